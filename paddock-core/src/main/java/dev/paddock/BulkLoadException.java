@@ -12,7 +12,7 @@ package dev.paddock;
 public final class BulkLoadException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  private static final int MAX_SUPPRESSED = 8;
+  private static final int MAX_SUPPRESSED_EXCEPTIONS = 8;
 
   @SuppressWarnings("serial") // Keys and values need not be serializable.
   private final transient BulkResult<?, ?> result;
@@ -21,7 +21,10 @@ public final class BulkLoadException extends PaddockException {
   public BulkLoadException(String message, BulkResult<?, ?> result) {
     super(message, result.failures().values().iterator().next());
     this.result = result;
-    result.failures().values().stream().skip(1).limit(MAX_SUPPRESSED).forEach(this::addSuppressed);
+    result.failures().values().stream()
+        .skip(1)
+        .limit(MAX_SUPPRESSED_EXCEPTIONS)
+        .forEach(this::addSuppressed);
   }
 
   /**

@@ -34,12 +34,12 @@ public final class CacheAsideBuilder<V> {
             "maxQueuedInvalidations",
             "maxValueBytes",
             "schemaVersion",
-            FALLBACK,
-            OUTBOX);
+            FALLBACK_TERM,
+            OUTBOX_TERM);
 
     @Override
-    protected @Nullable String name(String term) {
-      return UNSUPPORTED_OPTIONS.contains(term) ? null : super.name(term);
+    protected @Nullable String userFacingName(String term) {
+      return UNSUPPORTED_OPTIONS.contains(term) ? null : super.userFacingName(term);
     }
   }
 
@@ -139,7 +139,7 @@ public final class CacheAsideBuilder<V> {
     }
     return StoreCacheAside.of(
         new AsideWording()
-            .build(
+            .buildWithWording(
                 () ->
                     RawValues.build(
                         cacheBuilder, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),

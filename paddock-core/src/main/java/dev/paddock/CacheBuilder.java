@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class CacheBuilder<K, V> {
   private final String name;
   private final Codec<V> codec;
-  private final Opener<K, V> opener;
+  private final CacheFactory<K, V> cacheFactory;
   private @Nullable KeyFormat<? super K> keyFormat;
   private @Nullable Loader<K, V> loader;
   private @Nullable Otherwise<K, V> otherwise;
@@ -86,14 +86,14 @@ public final class CacheBuilder<K, V> {
   private @Nullable Boolean returnWhenQueued;
   private @Nullable Boolean adaptiveWaiting;
 
-  interface Opener<K, V> {
-    Cache<K, V> apply(CacheConfiguration<K, V> configuration, boolean requiresCopies);
+  interface CacheFactory<K, V> {
+    Cache<K, V> create(CacheConfiguration<K, V> configuration, boolean requiresCopies);
   }
 
-  CacheBuilder(String name, Codec<V> codec, Opener<K, V> opener) {
+  CacheBuilder(String name, Codec<V> codec, CacheFactory<K, V> cacheFactory) {
     this.name = name;
     this.codec = codec;
-    this.opener = opener;
+    this.cacheFactory = cacheFactory;
   }
 
   static <T> T setOnce(String option, @Nullable T before, T value) {
@@ -275,7 +275,7 @@ public final class CacheBuilder<K, V> {
    * @param part 0 to 0.5; 0.1 by default
    */
   public CacheBuilder<K, V> jitter(double part) {
-    jitter = setOnce("jitter", jitter, checkedJitter(part));
+    jitter = setOnce("jitter", jitter, checkJitter(part));
     return this;
   }
 
@@ -570,7 +570,7 @@ public final class CacheBuilder<K, V> {
    * @throws IllegalArgumentException if it is longer, or has an unpaired surrogate
    */
   public CacheBuilder<K, V> keyPrefix(String prefix) {
-    keyPrefix = setOnce("keyPrefix", keyPrefix, checkedPrefix(prefix));
+    keyPrefix = setOnce("keyPrefix", keyPrefix, checkKeyPrefix(prefix));
     return this;
   }
 
@@ -580,7 +580,7 @@ public final class CacheBuilder<K, V> {
    * @param bytes 0 or more; by default nothing is compressed
    */
   public CacheBuilder<K, V> compressAbove(int bytes) {
-    compressAbove = setOnce("compressAbove", compressAbove, checkedBytes(bytes, "compressAbove"));
+    compressAbove = setOnce("compressAbove", compressAbove, checkByteCount(bytes, "compressAbove"));
     return this;
   }
 
@@ -592,7 +592,7 @@ public final class CacheBuilder<K, V> {
    * @param bytes 0 or more; 16 MiB by default
    */
   public CacheBuilder<K, V> maxValueBytes(int bytes) {
-    maxValueBytes = setOnce("maxValueBytes", maxValueBytes, checkedBytes(bytes, "maxValueBytes"));
+    maxValueBytes = setOnce("maxValueBytes", maxValueBytes, checkByteCount(bytes, "maxValueBytes"));
     return this;
   }
 
@@ -785,24 +785,24 @@ public final class CacheBuilder<K, V> {
     return this;
   }
 
-  private static double checkedJitter(double part) {
+  private static double checkJitter(double part) {
     if (!(part >= 0 && part <= 0.5)) {
       throw new IllegalArgumentException("jitter must be between 0 and 0.5, is " + part);
     }
     return part;
   }
 
-  private static String checkedPrefix(String prefix) {
+  private static String checkKeyPrefix(String prefix) {
     requireNonNull(prefix, "prefix");
     if (prefix.length() > 200) {
       throw new IllegalArgumentException(
           "keyPrefix must have at most 200 characters, has " + prefix.length());
     }
-    Limits.utf8("keyPrefix", prefix);
+    Limits.encodeUtf8("keyPrefix", prefix);
     return prefix;
   }
 
-  private static int checkedBytes(int bytes, String option) {
+  private static int checkByteCount(int bytes, String option) {
     if (bytes < 0) {
       throw new IllegalArgumentException(option + " must not be negative, is " + bytes);
     }
@@ -863,13 +863,13 @@ public final class CacheBuilder<K, V> {
               + " exclude each other: choose one");
     }
     checkNearCacheAndTags();
-    checkLoaders();
+    checkLoaderOptions();
     Duration negative = negativeTimeToLive;
     if (negative == null) {
       negative = min(Duration.ofSeconds(30), ttl);
     }
     Cache<K, V> cache =
-        opener.apply(
+        cacheFactory.create(
             new CacheConfiguration<>(
                 name,
                 codec,
@@ -959,7 +959,7 @@ public final class CacheBuilder<K, V> {
     }
   }
 
-  private void checkLoaders() {
+  private void checkLoaderOptions() {
     if (loader != null && bulkLoader != null) {
       throw new IllegalStateException("loader and bulkLoader exclude each other: choose one");
     }

@@ -38,8 +38,8 @@ public final class FencingGate {
 
   private static final class Fence {
     final ReentrantLock lock = new ReentrantLock();
-    long token;
-    String uniqueId = "";
+    long highestToken;
+    String lastLeaseId = "";
   }
 
   /** A write to the resource. */
@@ -85,11 +85,12 @@ public final class FencingGate {
     Fence fence = fences.computeIfAbsent(resource, r -> new Fence());
     fence.lock.lock();
     try {
-      if (token < fence.token || (token == fence.token && !uniqueId.equals(fence.uniqueId))) {
-        return new FenceOutcome.Rejected(token, fence.token);
+      if (token < fence.highestToken
+          || (token == fence.highestToken && !uniqueId.equals(fence.lastLeaseId))) {
+        return new FenceOutcome.Rejected(token, fence.highestToken);
       }
-      fence.token = token;
-      fence.uniqueId = uniqueId;
+      fence.highestToken = token;
+      fence.lastLeaseId = uniqueId;
       write.run();
       return new FenceOutcome.Accepted(token);
     } finally {
@@ -113,9 +114,9 @@ public final class FencingGate {
     Fence fence = fences.computeIfAbsent(resource, r -> new Fence());
     fence.lock.lock();
     try {
-      if (floor >= fence.token) {
-        fence.token = floor;
-        fence.uniqueId = "";
+      if (floor >= fence.highestToken) {
+        fence.highestToken = floor;
+        fence.lastLeaseId = "";
       }
     } finally {
       fence.lock.unlock();

@@ -33,11 +33,11 @@ public final class HotKeys implements PaddockListener {
   private static final int DEFAULT_MAX_KEYS = 10_000;
   private static final long SCORE_PER_EVENT = 1_024;
 
-  private record Id(String cache, String key) {}
+  private record CacheAndKey(String cache, String key) {}
 
-  private static final class Counts {
+  private static final class KeyStats {
     /** Grows with each event and decays at each eviction, so that formerly hot keys drop out. */
-    final AtomicLong score = new AtomicLong();
+    final AtomicLong hotnessScore = new AtomicLong();
 
     final LongAdder loads = new LongAdder();
     final LongAdder loadNanos = new LongAdder();
@@ -65,7 +65,7 @@ public final class HotKeys implements PaddockListener {
       Duration waitTime,
       long contentions) {}
 
-  private final Map<Id, Counts> counts = new ConcurrentHashMap<>();
+  private final Map<CacheAndKey, KeyStats> statsByKey = new ConcurrentHashMap<>();
   private final AtomicBoolean evicting = new AtomicBoolean();
   private final int maxKeys;
 
@@ -92,22 +92,24 @@ public final class HotKeys implements PaddockListener {
   @Override
   public void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LoadEnded ended && ended.end() != CacheEvent.LoadEnd.AVOIDED) {
-      Counts stats = countsFor(event);
+      KeyStats stats = recordActivity(event);
       stats.loads.increment();
       stats.loadNanos.add(ended.duration().toNanos());
     } else if (event instanceof CacheEvent.WaitEnded ended) {
-      Counts stats = countsFor(event);
+      KeyStats stats = recordActivity(event);
       stats.waits.increment();
       stats.waitNanos.add(ended.duration().toNanos());
     } else if (event instanceof CacheEvent.LeaseContended) {
-      countsFor(event).contentions.increment();
+      recordActivity(event).contentions.increment();
     }
   }
 
-  private Counts countsFor(CacheEvent event) {
-    Counts stats = counts.computeIfAbsent(new Id(event.cache(), event.key()), id -> new Counts());
-    stats.score.addAndGet(SCORE_PER_EVENT);
-    if (counts.size() > maxKeys && evicting.compareAndSet(false, true)) {
+  private KeyStats recordActivity(CacheEvent event) {
+    KeyStats stats =
+        statsByKey.computeIfAbsent(
+            new CacheAndKey(event.cache(), event.key()), id -> new KeyStats());
+    stats.hotnessScore.addAndGet(SCORE_PER_EVENT);
+    if (statsByKey.size() > maxKeys && evicting.compareAndSet(false, true)) {
       try {
         evictColdest();
       } finally {
@@ -119,12 +121,14 @@ public final class HotKeys implements PaddockListener {
 
   /** Evicts the coldest quarter of the keys in one go, so that the keys rarely need sorting. */
   private void evictColdest() {
-    counts.entrySet().stream()
+    statsByKey.entrySet().stream()
         .map(
-            entry -> Map.entry(entry.getKey(), entry.getValue().score.getAndUpdate(s -> s * 7 / 8)))
-        .sorted(Map.Entry.<Id, Long>comparingByValue().reversed())
+            entry ->
+                Map.entry(
+                    entry.getKey(), entry.getValue().hotnessScore.getAndUpdate(s -> s * 7 / 8)))
+        .sorted(Map.Entry.<CacheAndKey, Long>comparingByValue().reversed())
         .skip(maxKeys - maxKeys / 4)
-        .forEach(entry -> counts.remove(entry.getKey()));
+        .forEach(entry -> statsByKey.remove(entry.getKey()));
   }
 
   /**
@@ -134,7 +138,7 @@ public final class HotKeys implements PaddockListener {
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostLoaded(int most) {
-    return top(most, HotKey::loads);
+    return topKeysBy(most, HotKey::loads);
   }
 
   /**
@@ -145,7 +149,7 @@ public final class HotKeys implements PaddockListener {
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostWaitedFor(int most) {
-    return top(most, key -> key.waitTime().toNanos());
+    return topKeysBy(most, key -> key.waitTime().toNanos());
   }
 
   /**
@@ -156,12 +160,12 @@ public final class HotKeys implements PaddockListener {
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostContended(int most) {
-    return top(most, HotKey::contentions);
+    return topKeysBy(most, HotKey::contentions);
   }
 
-  private List<HotKey> top(int most, ToLongFunction<HotKey> by) {
+  private List<HotKey> topKeysBy(int most, ToLongFunction<HotKey> by) {
     Limits.checkAtLeast(most, 1, "most");
-    return counts.entrySet().stream()
+    return statsByKey.entrySet().stream()
         .map(
             entry ->
                 new HotKey(
@@ -184,6 +188,6 @@ public final class HotKeys implements PaddockListener {
 
   /** Discards all statistics. */
   public void reset() {
-    counts.clear();
+    statsByKey.clear();
   }
 }

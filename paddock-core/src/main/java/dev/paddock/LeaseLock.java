@@ -68,7 +68,7 @@ public final class LeaseLock implements AutoCloseable {
     this.connection = connection;
   }
 
-  private LeasedWork runner(String name) {
+  private LeasedWork newLeasedWork(String name) {
     return new LeasedWork(this, connection.engine(name));
   }
 
@@ -153,7 +153,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runIfAcquired(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return runner(name).run(name, options, withoutResult(work));
+    return newLeasedWork(name).run(name, options, withoutResult(work));
   }
 
   /**
@@ -164,7 +164,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callIfAcquired(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return runner(name).run(name, options, requireNonNull(work, "work"));
+    return newLeasedWork(name).run(name, options, requireNonNull(work, "work"));
   }
 
   /**
@@ -181,7 +181,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runExclusively(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return runner(name).runExclusively(name, options, withoutResult(work));
+    return newLeasedWork(name).runExclusively(name, options, withoutResult(work));
   }
 
   /**
@@ -193,7 +193,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return runner(name).runExclusively(name, options, requireNonNull(work, "work"));
+    return newLeasedWork(name).runExclusively(name, options, requireNonNull(work, "work"));
   }
 
   private static <X extends Exception> LeaseWork<Void, X> withoutResult(LeaseTask<X> work) {
@@ -278,12 +278,12 @@ public final class LeaseLock implements AutoCloseable {
    * thread-safe.
    */
   public static final class Builder {
-    private @Nullable LeaseStoreFactory store;
+    private @Nullable LeaseStoreFactory storeFactory;
     private @Nullable Environment environment;
     private @Nullable Duration connectTimeout;
     private @Nullable Duration commandTimeout;
     private @Nullable Boolean startWithoutStore;
-    private @Nullable String holder;
+    private @Nullable String holderLabel;
     private @Nullable Long tokenBase;
     private final List<LeaseListener> listeners = new ArrayList<>();
 
@@ -325,7 +325,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(LeaseStoreFactory factory) {
-      store = setOnce("store", store, requireNonNull(factory, "factory"));
+      storeFactory = setOnce("store", storeFactory, requireNonNull(factory, "factory"));
       return this;
     }
 
@@ -401,7 +401,7 @@ public final class LeaseLock implements AutoCloseable {
         throw new IllegalArgumentException(
             "holder must have 1 to 200 characters and no control characters");
       }
-      holder = setOnce("holder", holder, label);
+      holderLabel = setOnce("holder", holderLabel, label);
       return this;
     }
 
@@ -433,7 +433,7 @@ public final class LeaseLock implements AutoCloseable {
      *     for locks, unless {@link #startWithoutStore} is set
      */
     public LeaseLock build() {
-      if (store == null) {
+      if (storeFactory == null) {
         throw new IllegalStateException("no store was set: call store(\"redis://...\")");
       }
       StoreOptions options =
@@ -444,12 +444,12 @@ public final class LeaseLock implements AutoCloseable {
       try {
         return new LeaseLock(
             new LeaseConnection(
-                store,
+                storeFactory,
                 env,
                 options,
                 List.copyOf(listeners),
                 new LeaseIdentity(
-                    holder == null ? LeaseIdentity.hostAndPid() : holder,
+                    holderLabel == null ? LeaseIdentity.hostAndPid() : holderLabel,
                     tokenBase == null ? 0 : tokenBase),
                 Boolean.TRUE.equals(startWithoutStore)));
       } catch (RuntimeException e) {

@@ -34,7 +34,7 @@ public final class LeaseOptions {
   private static final LeaseOptions DEFAULTS =
       new LeaseOptions(
           Duration.ofSeconds(30), Duration.ZERO, null, false, null, Duration.ZERO, true);
-  private static final Duration INDEFINITELY = Duration.ofDays(36_500);
+  private static final Duration UNLIMITED_HOLD_TIME = Duration.ofDays(36_500);
 
   private final Duration leaseTime;
   private final Duration waitTime;
@@ -42,7 +42,7 @@ public final class LeaseOptions {
   private final boolean interruptOnLoss;
   private final @Nullable Consumer<Lease> onLost;
   private final Duration holdAtLeast;
-  private final boolean portable;
+  private final boolean leaseTimePortable;
 
   private LeaseOptions(
       Duration leaseTime,
@@ -51,14 +51,14 @@ public final class LeaseOptions {
       boolean interruptOnLoss,
       @Nullable Consumer<Lease> onLost,
       Duration holdAtLeast,
-      boolean portable) {
+      boolean leaseTimePortable) {
     this.leaseTime = leaseTime;
     this.waitTime = waitTime;
     this.holdTimeMax = holdTimeMax;
     this.interruptOnLoss = interruptOnLoss;
     this.onLost = onLost;
     this.holdAtLeast = holdAtLeast;
-    this.portable = portable;
+    this.leaseTimePortable = leaseTimePortable;
   }
 
   /** Returns the default options: a lease time of 30 seconds, no waiting and no renewal. */
@@ -108,7 +108,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         onLost,
         holdAtLeast,
-        portable);
+        leaseTimePortable);
   }
 
   /**
@@ -126,7 +126,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         onLost,
         holdAtLeast,
-        portable);
+        leaseTimePortable);
   }
 
   /**
@@ -136,7 +136,8 @@ public final class LeaseOptions {
    * this option and has lost its lease too. Asynchronous work is cancelled instead.
    */
   public LeaseOptions interruptOnLoss() {
-    return new LeaseOptions(leaseTime, waitTime, holdTimeMax, true, onLost, holdAtLeast, portable);
+    return new LeaseOptions(
+        leaseTime, waitTime, holdTimeMax, true, onLost, holdAtLeast, leaseTimePortable);
   }
 
   /**
@@ -153,7 +154,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         requireNonNull(callback, "callback"),
         holdAtLeast,
-        portable);
+        leaseTimePortable);
   }
 
   /**
@@ -181,7 +182,13 @@ public final class LeaseOptions {
    */
   public LeaseOptions renewUntilReleased() {
     return new LeaseOptions(
-        leaseTime, waitTime, INDEFINITELY, interruptOnLoss, onLost, holdAtLeast, portable);
+        leaseTime,
+        waitTime,
+        UNLIMITED_HOLD_TIME,
+        interruptOnLoss,
+        onLost,
+        holdAtLeast,
+        leaseTimePortable);
   }
 
   /**
@@ -203,7 +210,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         onLost,
         LeaseTerms.checkDuration(duration, "holdAtLeast", 0),
-        portable);
+        leaseTimePortable);
   }
 
   /** Returns the minimum time for which others are kept out, or zero if there is none. */
@@ -217,7 +224,7 @@ public final class LeaseOptions {
    * @return true for the default and after {@link #portableLeaseTime}
    */
   public boolean isLeaseTimePortable() {
-    return portable;
+    return leaseTimePortable;
   }
 
   /** Returns how long the lease lasts unless it is renewed or extended. */

@@ -102,7 +102,7 @@ public final class Paddock implements AutoCloseable {
    */
   public <V> CacheAsideBuilder<V> cacheAside(String name, Codec<V> codec) {
     return new CacheAsideBuilder<>(
-        new CacheBuilder<>(checkCacheName(name), RawValues.INSTANCE, engine::openAdopted),
+        new CacheBuilder<>(checkCacheName(name), RawValues.INSTANCE, engine::openAdoptedCache),
         requireNonNull(codec, "codec"));
   }
 
@@ -117,7 +117,7 @@ public final class Paddock implements AutoCloseable {
               + StoreKey.of(name)
               + "\"");
     }
-    Limits.utf8("the name of a cache", name);
+    Limits.encodeUtf8("the name of a cache", name);
     return name;
   }
 
@@ -222,7 +222,7 @@ public final class Paddock implements AutoCloseable {
    * <p>A builder is not thread-safe.
    */
   public static final class Builder {
-    private @Nullable StoreFactory store;
+    private @Nullable StoreFactory storeFactory;
     private @Nullable Environment environment;
     private @Nullable Duration connectTimeout;
     private @Nullable Duration commandTimeout;
@@ -272,7 +272,7 @@ public final class Paddock implements AutoCloseable {
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(StoreFactory factory) {
-      store = setOnce("store", store, requireNonNull(factory, "factory"));
+      storeFactory = setOnce("store", storeFactory, requireNonNull(factory, "factory"));
       return this;
     }
 
@@ -403,7 +403,7 @@ public final class Paddock implements AutoCloseable {
      *     supported, unless {@link #startWithoutStore} is set
      */
     public Paddock build() {
-      if (store == null) {
+      if (storeFactory == null) {
         throw new IllegalStateException("no store was set: call store(\"redis://...\")");
       }
       StoreOptions options =
@@ -411,13 +411,13 @@ public final class Paddock implements AutoCloseable {
               connectTimeout == null ? Duration.ofSeconds(10) : connectTimeout,
               commandTimeout == null ? Duration.ofSeconds(1) : commandTimeout);
       Environment surroundings = environment == null ? SystemEnvironment.create() : environment;
-      StoreFactory factory = store;
+      StoreFactory factory = storeFactory;
       FillStore opened;
       try {
         opened =
             startWithoutStore != null && startWithoutStore
                 ? DeferredStore.open(factory, surroundings, options)
-                : Wording.current().open(() -> factory.open(surroundings, options));
+                : Wording.current().openRewordingErrors(() -> factory.open(surroundings, options));
       } catch (RuntimeException e) {
         surroundings.close();
         throw e;

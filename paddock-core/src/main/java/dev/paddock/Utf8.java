@@ -12,7 +12,7 @@ import java.nio.charset.CharacterCodingException;
 
 /** Strict UTF-8 conversion. It rejects malformed input, which {@link String} silently replaces. */
 final class Utf8 {
-  private static final char REPLACEMENT = '\uFFFD';
+  private static final char REPLACEMENT_CHARACTER = '\uFFFD';
 
   private Utf8() {}
 
@@ -30,7 +30,7 @@ final class Utf8 {
   static String decode(byte[] bytes) throws CharacterCodingException {
     String quick = new String(bytes, UTF_8);
     // U+FFFD may be real text or a substitute for malformed bytes. The strict decoder finds out.
-    return quick.indexOf(REPLACEMENT) < 0
+    return quick.indexOf(REPLACEMENT_CHARACTER) < 0
         ? quick
         : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
   }

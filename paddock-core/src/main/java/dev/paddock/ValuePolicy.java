@@ -31,16 +31,16 @@ public final class ValuePolicy<T> {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
 
   private final Class<? super T> type;
-  private final Predicate<T> test;
-  private final @Nullable Function<? super T, Duration> timeToLive;
+  private final Predicate<T> hitCondition;
+  private final @Nullable Function<? super T, Duration> ttlFunction;
 
   private ValuePolicy(
       Class<? super T> type,
-      Predicate<T> test,
-      @Nullable Function<? super T, Duration> timeToLive) {
+      Predicate<T> hitCondition,
+      @Nullable Function<? super T, Duration> ttlFunction) {
     this.type = type;
-    this.test = test;
-    this.timeToLive = timeToLive;
+    this.hitCondition = hitCondition;
+    this.ttlFunction = ttlFunction;
   }
 
   /**
@@ -62,7 +62,8 @@ public final class ValuePolicy<T> {
    * is replaced. A loaded value that fails it is returned, but not stored.
    */
   public ValuePolicy<T> hitIf(Predicate<? super T> test) {
-    return new ValuePolicy<>(type, this.test.and(requireNonNull(test, "test")), timeToLive);
+    return new ValuePolicy<>(
+        type, this.hitCondition.and(requireNonNull(test, "test")), ttlFunction);
   }
 
   /**
@@ -83,13 +84,13 @@ public final class ValuePolicy<T> {
    * @param timeToLive returns the TTL or {@link #DO_NOT_STORE}, but never null
    */
   public ValuePolicy<T> timeToLiveFrom(Function<? super T, Duration> timeToLive) {
-    return new ValuePolicy<>(type, test, requireNonNull(timeToLive, "timeToLive"));
+    return new ValuePolicy<>(type, hitCondition, requireNonNull(timeToLive, "timeToLive"));
   }
 
   /** Returns whether a stored value has this policy's type and passes its tests. */
   @SuppressWarnings("unchecked") // The class is checked, but its type arguments cannot be.
   public boolean isHit(@Nullable Object stored) {
-    return type.isInstance(stored) && test.test((T) requireNonNull(stored));
+    return type.isInstance(stored) && hitCondition.test((T) requireNonNull(stored));
   }
 
   /** Returns the TTL of a loaded value, {@link #DO_NOT_STORE}, or null if this policy sets none. */
@@ -97,11 +98,11 @@ public final class ValuePolicy<T> {
     if (!isHit(loaded)) {
       return DO_NOT_STORE;
     }
-    if (timeToLive == null) {
+    if (ttlFunction == null) {
       return null;
     }
     Duration computed =
-        requireNonNull(timeToLive.apply(loaded), "the function of timeToLiveFrom returned null");
+        requireNonNull(ttlFunction.apply(loaded), "the function of timeToLiveFrom returned null");
     return computed.compareTo(MIN_TTL) < 0 ? DO_NOT_STORE : computed;
   }
 }

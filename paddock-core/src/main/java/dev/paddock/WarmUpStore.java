@@ -38,25 +38,26 @@ final class WarmUpStore implements FillStore {
     this.environment = environment;
   }
 
-  private <T> CompletionStage<T> reply(T reply) {
+  private <T> CompletionStage<T> replyOnExecutor(T reply) {
     return CompletableFuture.supplyAsync(() -> reply, environment.executor());
   }
 
   @Override
   public CompletionStage<ReadReply> read(StoreKey key) {
-    return reply(ReadReply.MISSING);
+    return replyOnExecutor(ReadReply.MISSING);
   }
 
   @Override
   public CompletionStage<AcquireReply> acquire(AcquireRequest request) {
     Status status = storedEntry == null ? Status.GRANTED : Status.WAIT;
-    return reply(new AcquireReply(status, LEASE_EPOCH, 1, request.leaseMillis(), null, false));
+    return replyOnExecutor(
+        new AcquireReply(status, LEASE_EPOCH, 1, request.leaseMillis(), null, false));
   }
 
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
     storedEntry = request.entry();
-    return reply(FillOutcome.STORED);
+    return replyOnExecutor(FillOutcome.STORED);
   }
 
   @Override
@@ -77,13 +78,13 @@ final class WarmUpStore implements FillStore {
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis) {
-    return reply(ExtendOutcome.EXTENDED);
+    return replyOnExecutor(ExtendOutcome.EXTENDED);
   }
 
   @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
-    return reply(true);
+    return replyOnExecutor(true);
   }
 
   @Override

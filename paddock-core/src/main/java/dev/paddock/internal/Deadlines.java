@@ -31,13 +31,13 @@ public final class Deadlines {
 
   private final Environment env;
   private final long timeoutNanos;
-  private final Queue[] queues = new Queue[QUEUE_COUNT];
+  private final DeadlineQueue[] queues = new DeadlineQueue[QUEUE_COUNT];
 
   public Deadlines(Environment env, long timeoutNanos) {
     this.env = env;
     this.timeoutNanos = timeoutNanos;
     for (int i = 0; i < QUEUE_COUNT; i++) {
-      queues[i] = new Queue();
+      queues[i] = new DeadlineQueue();
     }
   }
 
@@ -47,7 +47,7 @@ public final class Deadlines {
    * objects.
    */
   public abstract static class Deadline {
-    private static final AtomicIntegerFieldUpdater<Deadline> DONE =
+    private static final AtomicIntegerFieldUpdater<Deadline> DONE_UPDATER =
         AtomicIntegerFieldUpdater.newUpdater(Deadline.class, "done");
 
     private long dueNanos;
@@ -63,7 +63,7 @@ public final class Deadlines {
 
     /** Cancels the deadline. Returns false if it has already expired or finished. */
     public final boolean finish() {
-      return DONE.compareAndSet(this, 0, 1);
+      return DONE_UPDATER.compareAndSet(this, 0, 1);
     }
 
     private boolean isDone() {
@@ -84,16 +84,16 @@ public final class Deadlines {
   }
 
   public void expireAll() {
-    for (Queue queue : queues) {
+    for (DeadlineQueue queue : queues) {
       queue.expireAll();
     }
   }
 
-  private final class Queue {
+  private final class DeadlineQueue {
     private final ShortLock lock = new ShortLock();
-    private final ArrayDeque<Deadline> waiting = new ArrayDeque<>();
-    private final List<Deadline> extended = new ArrayList<>();
-    private long recheckAtNanos;
+    private final ArrayDeque<Deadline> pendingDeadlines = new ArrayDeque<>();
+    private final List<Deadline> extendedDeadlines = new ArrayList<>();
+    private long recheckExtendedAtNanos;
     private long pauseGraceEndNanos = env.nanoTime();
     private boolean timerScheduled;
 
@@ -101,10 +101,10 @@ public final class Deadlines {
       boolean arm = false;
       lock.lock();
       try {
-        while (!waiting.isEmpty() && waiting.peek().isDone()) {
-          waiting.poll();
+        while (!pendingDeadlines.isEmpty() && pendingDeadlines.peek().isDone()) {
+          pendingDeadlines.poll();
         }
-        waiting.add(deadline);
+        pendingDeadlines.add(deadline);
         if (!timerScheduled) {
           timerScheduled = true;
           arm = true;
@@ -113,18 +113,18 @@ public final class Deadlines {
         lock.unlock();
       }
       if (arm) {
-        schedule(timeoutNanos);
+        scheduleNextCheck(timeoutNanos);
       }
     }
 
     /** Caps the delay so that checks are frequent: only a late check reveals a JVM pause. */
-    private void schedule(long delayNanos) {
+    private void scheduleNextCheck(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;
-      env.schedule(() -> checkDeadlines(planned), delay);
+      env.schedule(() -> expireOverdueDeadlines(planned), delay);
     }
 
-    private void checkDeadlines(long plannedNanos) {
+    private void expireOverdueDeadlines(long plannedNanos) {
       List<Deadline> due = new ArrayList<>();
       long now = env.nanoTime();
       long next = Long.MAX_VALUE;
@@ -134,33 +134,35 @@ public final class Deadlines {
           long grace = Math.min(now - plannedNanos, timeoutNanos);
           pauseGraceEndNanos = now + Math.max(grace, pauseGraceEndNanos - now);
         }
-        if (!extended.isEmpty() && now - recheckAtNanos >= 0) {
-          List<Deadline> again = new ArrayList<>(extended);
-          extended.clear();
-          again.forEach(deadline -> extendOrAddToDue(deadline, now, due));
+        if (!extendedDeadlines.isEmpty() && now - recheckExtendedAtNanos >= 0) {
+          List<Deadline> again = new ArrayList<>(extendedDeadlines);
+          extendedDeadlines.clear();
+          again.forEach(deadline -> extendOrCollectExpired(deadline, now, due));
         }
-        for (Deadline head = waiting.peek(); head != null; head = waiting.peek()) {
+        for (Deadline head = pendingDeadlines.peek();
+            head != null;
+            head = pendingDeadlines.peek()) {
           if (!head.isDone() && head.dueNanos - now > 0) {
             next = head.dueNanos - now;
             break;
           }
-          extendOrAddToDue(head, now, due);
-          waiting.poll();
+          extendOrCollectExpired(head, now, due);
+          pendingDeadlines.poll();
         }
-        if (!extended.isEmpty()) {
-          next = Math.min(next, recheckAtNanos - now);
+        if (!extendedDeadlines.isEmpty()) {
+          next = Math.min(next, recheckExtendedAtNanos - now);
         }
         timerScheduled = next != Long.MAX_VALUE;
       } finally {
         lock.unlock();
       }
       if (next != Long.MAX_VALUE) {
-        schedule(next);
+        scheduleNextCheck(next);
       }
       due.forEach(Deadline::expire);
     }
 
-    private void extendOrAddToDue(Deadline deadline, long now, List<Deadline> due) {
+    private void extendOrCollectExpired(Deadline deadline, long now, List<Deadline> due) {
       if (deadline.isDone()) {
         return;
       }
@@ -169,20 +171,20 @@ public final class Deadlines {
         due.add(deadline);
         return;
       }
-      if (extended.isEmpty() || left < recheckAtNanos - now) {
-        recheckAtNanos = now + left;
+      if (extendedDeadlines.isEmpty() || left < recheckExtendedAtNanos - now) {
+        recheckExtendedAtNanos = now + left;
       }
-      extended.add(deadline);
+      extendedDeadlines.add(deadline);
     }
 
     void expireAll() {
       List<Deadline> all;
       lock.lock();
       try {
-        all = new ArrayList<>(extended);
-        all.addAll(waiting);
-        extended.clear();
-        waiting.clear();
+        all = new ArrayList<>(extendedDeadlines);
+        all.addAll(pendingDeadlines);
+        extendedDeadlines.clear();
+        pendingDeadlines.clear();
       } finally {
         lock.unlock();
       }

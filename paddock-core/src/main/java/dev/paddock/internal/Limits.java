@@ -80,7 +80,7 @@ public final class Limits {
   }
 
   /** Encodes text as UTF-8. An error message shows the label {@code what}, never the text. */
-  public static byte[] utf8(String what, String text) {
+  public static byte[] encodeUtf8(String what, String text) {
     try {
       return KeyFormats.utf8(text);
     } catch (IllegalArgumentException e) {
@@ -91,7 +91,7 @@ public final class Limits {
   }
 
   public static String checkTag(String tag) {
-    int bytes = utf8("a tag", requireNonNull(tag, "tag")).length;
+    int bytes = encodeUtf8("a tag", requireNonNull(tag, "tag")).length;
     if (bytes < 1 || bytes > MAX_TAG_BYTES) {
       throw new IllegalArgumentException(
           "a tag must have 1 to "

@@ -22,7 +22,7 @@ public final class LruMap<K, V> {
   private final Map<K, V> entries = new LinkedHashMap<>(0, 0.75f, true);
   private final long maxWeight;
   private final ToIntFunction<V> weigher;
-  private long weight;
+  private long totalWeight;
   private volatile boolean empty = true;
 
   public LruMap(int maxSize) {
@@ -66,10 +66,10 @@ public final class LruMap<K, V> {
           subtractWeight(entries.remove(key));
           if (weigher.applyAsInt(value) <= maxWeight) {
             entries.put(key, value);
-            weight += weigher.applyAsInt(value);
+            totalWeight += weigher.applyAsInt(value);
           }
           Iterator<V> oldestFirst = entries.values().iterator();
-          while (weight > maxWeight) {
+          while (totalWeight > maxWeight) {
             subtractWeight(oldestFirst.next());
             oldestFirst.remove();
           }
@@ -86,7 +86,7 @@ public final class LruMap<K, V> {
     updateUnderLock(
         () -> {
           entries.values().removeIf(test);
-          weight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
+          totalWeight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
         });
   }
 
@@ -95,7 +95,7 @@ public final class LruMap<K, V> {
   }
 
   private void subtractWeight(@Nullable V removed) {
-    weight -= removed == null ? 0 : weigher.applyAsInt(removed);
+    totalWeight -= removed == null ? 0 : weigher.applyAsInt(removed);
   }
 
   private void updateUnderLock(Runnable change) {

@@ -67,11 +67,11 @@ public final class RetryingStoreOpener<S> {
     deferredAttempt.set(
         () -> {
           try {
-            publish(openStore.get());
+            publishOrClose(openStore.get());
           } catch (StoreException e) {
             onFirstFailure(e, outageText);
           } catch (RuntimeException | Error e) {
-            onFirstFailure(cannotOpen(e), outageText);
+            onFirstFailure(cannotOpenException(e), outageText);
           } finally {
             firstAttempt.complete(true);
           }
@@ -102,7 +102,7 @@ public final class RetryingStoreOpener<S> {
       try {
         env.executor().execute(attempt);
       } catch (RejectedExecutionException e) {
-        lastFailure = cannotOpen(e);
+        lastFailure = cannotOpenException(e);
         firstAttempt.complete(true);
       }
     }
@@ -131,7 +131,7 @@ public final class RetryingStoreOpener<S> {
     }
   }
 
-  private static StoreException cannotOpen(Throwable cause) {
+  private static StoreException cannotOpenException(Throwable cause) {
     return new StoreException("the store can't be opened: " + cause, cause, false);
   }
 
@@ -139,13 +139,13 @@ public final class RetryingStoreOpener<S> {
   private void scheduleRetry(Runnable attempt) {
     long pause = RETRY_DELAY_NANOS + Math.floorMod(env.randomLong(), RETRY_DELAY_NANOS / 2);
     try {
-      env.schedule(() -> submit(attempt), pause);
+      env.schedule(() -> runOnExecutor(attempt), pause);
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
   }
 
-  private void submit(Runnable attempt) {
+  private void runOnExecutor(Runnable attempt) {
     try {
       // Opening blocks, so it must not run on the timer thread.
       env.executor().execute(attempt);
@@ -175,12 +175,12 @@ public final class RetryingStoreOpener<S> {
       LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
       return;
     } catch (RuntimeException e) {
-      lastFailure = cannotOpen(e);
+      lastFailure = cannotOpenException(e);
       LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
       scheduleRetry(this::retryOpen);
       return;
     }
-    if (publish(store)) {
+    if (publishOrClose(store)) {
       LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
   }
@@ -188,7 +188,7 @@ public final class RetryingStoreOpener<S> {
   private void tryOpenQuietly() {
     try {
       if (!isClosed()) {
-        publish(openStore.get());
+        publishOrClose(openStore.get());
       }
     } catch (RuntimeException e) {
       lastFailure = e;
@@ -198,7 +198,7 @@ public final class RetryingStoreOpener<S> {
   }
 
   /** Returns false if this opener has stopped and the store was therefore closed. */
-  private boolean publish(S store) {
+  private boolean publishOrClose(S store) {
     boolean late;
     lock.lock();
     try {

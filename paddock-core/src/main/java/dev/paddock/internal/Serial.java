@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  */
 public final class Serial {
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger pendingTasks = new AtomicInteger();
+  private final AtomicInteger pendingTaskCount = new AtomicInteger();
   private final Consumer<Throwable> onFailure;
 
   public Serial(Consumer<Throwable> onFailure) {
@@ -23,7 +23,7 @@ public final class Serial {
 
   public void execute(Runnable task) {
     queue.add(task);
-    if (pendingTasks.getAndIncrement() != 0) {
+    if (pendingTaskCount.getAndIncrement() != 0) {
       return;
     }
     do {
@@ -35,6 +35,6 @@ public final class Serial {
       } catch (Throwable e) {
         onFailure.accept(e);
       }
-    } while (pendingTasks.decrementAndGet() != 0);
+    } while (pendingTaskCount.decrementAndGet() != 0);
   }
 }

@@ -23,12 +23,12 @@ public final class SystemEnvironment implements Environment {
 
   private final SecureRandom random = new SecureRandom();
   private final ScheduledThreadPoolExecutor timers;
-  private final ExecutorService threads;
+  private final ExecutorService threadPool;
   private final Executor executor;
 
   private SystemEnvironment(ScheduledThreadPoolExecutor timers, ExecutorService executor) {
     this.timers = timers;
-    this.threads = executor;
+    this.threadPool = executor;
     this.executor =
         executor instanceof ThreadPoolExecutor
             ? new WorkerPool(executor, task -> schedule(task, 100_000_000L), MAX_WORKERS)
@@ -120,6 +120,6 @@ public final class SystemEnvironment implements Environment {
   @Override
   public void close() {
     timers.shutdown();
-    threads.shutdown();
+    threadPool.shutdown();
   }
 }

@@ -20,31 +20,34 @@ import org.jspecify.annotations.Nullable;
  * rewording it, because a key could look like a term.
  */
 public class Wording {
-  public static final String PERMITS = "the limit's permits";
-  public static final String FALLBACK = "Otherwise.fallback";
-  public static final String OUTBOX = "the transactional outbox";
-  public static final String CODEC = "the codec";
+  public static final String PERMITS_TERM = "the limit's permits";
+  public static final String FALLBACK_TERM = "Otherwise.fallback";
+  public static final String OUTBOX_TERM = "the transactional outbox";
+  public static final String CODEC_TERM = "the codec";
 
-  public static final Wording JAVA = new Wording();
+  public static final Wording PLAIN_JAVA = new Wording();
 
-  private static final Pattern OPTION_NAME =
+  private static final Pattern TERM_PATTERN =
       Pattern.compile(
-          String.join("|", PERMITS, Pattern.quote(FALLBACK), OUTBOX, CODEC)
+          String.join("|", PERMITS_TERM, Pattern.quote(FALLBACK_TERM), OUTBOX_TERM, CODEC_TERM)
               + "|(?<![\\w.\\[-])[a-z]+(?:[A-Z][a-z]+)+\\b");
   private static final ThreadLocal<@Nullable Wording> CURRENT = new ThreadLocal<>();
 
   protected Wording() {}
 
-  /** Returns the wording of the enclosing {@link #build} call, or {@link #JAVA} outside one. */
+  /**
+   * Returns the wording of the enclosing {@link #buildWithWording} call, or {@link #PLAIN_JAVA}
+   * outside one.
+   */
   public static Wording current() {
-    return Objects.requireNonNullElse(CURRENT.get(), JAVA);
+    return Objects.requireNonNullElse(CURRENT.get(), PLAIN_JAVA);
   }
 
   /**
    * Runs a builder so that the object it creates uses this wording. A thread-local carries the
    * wording, because builders have no public option for it.
    */
-  public final <T> T build(Supplier<T> builder) {
+  public final <T> T buildWithWording(Supplier<T> builder) {
     Wording outer = CURRENT.get();
     CURRENT.set(this);
     try {
@@ -58,7 +61,7 @@ public class Wording {
    * Returns the user's name for an option, or null if it does not apply. Returns any other word
    * unchanged.
    */
-  protected @Nullable String name(String term) {
+  protected @Nullable String userFacingName(String term) {
     return term.equals("overloadExceptions") ? null : term;
   }
 
@@ -68,27 +71,30 @@ public class Wording {
   }
 
   /** Returns whether messages may show keys. False if they are hashes instead of Redis keys. */
-  public boolean hasRedisKeys() {
+  public boolean mayShowKeys() {
     return true;
   }
 
   public final String reword(String text) {
-    return OPTION_NAME
+    return TERM_PATTERN
         .matcher(text)
         .replaceAll(
             term ->
                 Matcher.quoteReplacement(
-                    Objects.requireNonNullElse(name(term.group()), term.group())));
+                    Objects.requireNonNullElse(userFacingName(term.group()), term.group())));
   }
 
   /** Like {@link #reword}, but returns "" if the text names an option that the user cannot set. */
-  public final String rewordIfApplicable(String text) {
-    return OPTION_NAME.matcher(text).results().anyMatch(term -> name(term.group()) == null)
+  public final String rewordOrOmit(String text) {
+    return TERM_PATTERN
+            .matcher(text)
+            .results()
+            .anyMatch(term -> userFacingName(term.group()) == null)
         ? ""
         : reword(text);
   }
 
-  public final <S> S open(Supplier<S> store) {
+  public final <S> S openRewordingErrors(Supplier<S> store) {
     try {
       return store.get();
     } catch (StoreException e) {

@@ -25,20 +25,20 @@ final class WorkerPool implements Executor {
   private final ConcurrentLinkedDeque<Runnable> queue = new ConcurrentLinkedDeque<>();
   private final AtomicBoolean workerStarting = new AtomicBoolean();
   private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
-  private final AtomicInteger workers = new AtomicInteger();
-  private final ExecutorService threads;
+  private final AtomicInteger workerCount = new AtomicInteger();
+  private final ExecutorService threadPool;
   private final Executor delayedExecutor;
   private final int maxWorkers;
 
-  WorkerPool(ExecutorService threads, Executor delayedExecutor, int maxWorkers) {
-    this.threads = threads;
+  WorkerPool(ExecutorService threadPool, Executor delayedExecutor, int maxWorkers) {
+    this.threadPool = threadPool;
     this.delayedExecutor = delayedExecutor;
     this.maxWorkers = maxWorkers;
   }
 
   @Override
   public void execute(Runnable task) {
-    if (threads.isShutdown()) {
+    if (threadPool.isShutdown()) {
       throw new RejectedExecutionException("the executor is shut down");
     }
     queue.add(task);
@@ -50,8 +50,8 @@ final class WorkerPool implements Executor {
   /** Makes sure that queued tasks get a worker. Returns false if a shutdown prevents that. */
   private boolean ensureWorker() {
     try {
-      if (workers.get() >= maxWorkers) {
-        watchForStall();
+      if (workerCount.get() >= maxWorkers) {
+        scheduleStallCheck();
       } else if (!workerStarting.get() && workerStarting.compareAndSet(false, true)) {
         start(false);
       }
@@ -62,13 +62,14 @@ final class WorkerPool implements Executor {
     }
   }
 
-  private void watchForStall() {
+  private void scheduleStallCheck() {
     Runnable oldest = queue.peek();
     if (oldest != null && stallCheckScheduled.compareAndSet(false, true)) {
       delayedExecutor.execute(
           () -> {
             stallCheckScheduled.set(false);
-            if (oldest.equals(queue.peek()) && workers.get() < maxWorkers + MAX_RESERVE_WORKERS) {
+            if (oldest.equals(queue.peek())
+                && workerCount.get() < maxWorkers + MAX_RESERVE_WORKERS) {
               start(true);
             }
             ensureWorker();
@@ -77,11 +78,11 @@ final class WorkerPool implements Executor {
   }
 
   private void start(boolean reserve) {
-    workers.incrementAndGet();
-    threads.execute(() -> work(reserve));
+    workerCount.incrementAndGet();
+    threadPool.execute(() -> runQueuedTasks(reserve));
   }
 
-  private void work(boolean reserve) {
+  private void runQueuedTasks(boolean reserve) {
     if (!reserve) {
       workerStarting.set(false);
     }
@@ -96,7 +97,7 @@ final class WorkerPool implements Executor {
         Thread.interrupted();
       }
     } finally {
-      workers.decrementAndGet();
+      workerCount.decrementAndGet();
       if (!queue.isEmpty()) {
         ensureWorker();
       }

@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
 public final class ReplayQueue<T> {
   private static final int BATCH_SIZE = 64;
   private static final long BATCH_PAUSE_NANOS = 10_000_000L;
-  private static final long RETRY_NANOS = 500_000_000L;
+  private static final long RETRY_INTERVAL_NANOS = 500_000_000L;
 
   /**
    * A queued command. Each {@code add} creates a new entry, so that the success of an earlier
    * attempt cannot remove it.
    */
-  private final class Entry {
+  private final class QueuedCommand {
     final T target;
     final int rank;
     final Supplier<? extends CompletionStage<?>> send;
@@ -51,7 +51,7 @@ public final class ReplayQueue<T> {
     long failures;
     @Nullable CompletableFuture<@Nullable Void> attempt;
 
-    Entry(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
+    QueuedCommand(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
       this.target = target;
       this.rank = rank;
       this.send = requireNonNull(send, "send");
@@ -65,7 +65,7 @@ public final class ReplayQueue<T> {
   /** Guards all changes to the queue and its entries. */
   private final ShortLock lock = new ShortLock();
 
-  private final Map<T, Entry> entries = new ConcurrentHashMap<>();
+  private final Map<T, QueuedCommand> entries = new ConcurrentHashMap<>();
   private final Set<Object> busyShards = new HashSet<>();
   private Environment.@Nullable Timer timer;
   private long nextSequence;
@@ -100,15 +100,15 @@ public final class ReplayQueue<T> {
   public boolean add(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
     lock.lock();
     try {
-      Entry old = entries.get(target);
+      QueuedCommand old = entries.get(target);
       if (closed || (old == null && entries.size() >= capacity)) {
         return false;
       }
       entries.put(
           target,
           old != null && old.rank > rank
-              ? new Entry(target, old.rank, old.send)
-              : new Entry(target, rank, send));
+              ? new QueuedCommand(target, old.rank, old.send)
+              : new QueuedCommand(target, rank, send));
       updateTimer();
       return true;
     } finally {
@@ -124,7 +124,7 @@ public final class ReplayQueue<T> {
         return false;
       }
       // Add before removing, so that readers never see an empty queue.
-      entries.put(target, new Entry(target, 0, send));
+      entries.put(target, new QueuedCommand(target, 0, send));
       entries.keySet().removeIf(other -> !other.equals(target));
       updateTimer();
       return true;
@@ -145,7 +145,7 @@ public final class ReplayQueue<T> {
 
   /** As {@link #supersede(Object)}, but a queued command of higher rank stays. */
   public Runnable supersede(T target, int rank) {
-    Entry entry = entries.get(target);
+    QueuedCommand entry = entries.get(target);
     return entry == null || entry.rank > rank ? () -> {} : () -> onAttemptEnded(entry, true);
   }
 
@@ -169,7 +169,7 @@ public final class ReplayQueue<T> {
     try {
       return entries.values().stream()
           .sorted(
-              Comparator.<Entry>comparingLong(entry -> entry.failures)
+              Comparator.<QueuedCommand>comparingLong(entry -> entry.failures)
                   .thenComparingLong(entry -> entry.sequence))
           .map(entry -> entry.target)
           .toList();
@@ -185,7 +185,7 @@ public final class ReplayQueue<T> {
    */
   public CompletableFuture<@Nullable Void> replay(T target) {
     CompletableFuture<@Nullable Void> attempt = new CompletableFuture<>();
-    Entry entry;
+    QueuedCommand entry;
     lock.lock();
     try {
       entry = entries.get(target);
@@ -218,7 +218,7 @@ public final class ReplayQueue<T> {
     return attempt.copy();
   }
 
-  private void onAttemptEnded(Entry entry, boolean succeeded) {
+  private void onAttemptEnded(QueuedCommand entry, boolean succeeded) {
     lock.lock();
     try {
       entry.attempt = null;
@@ -243,12 +243,13 @@ public final class ReplayQueue<T> {
     try {
       // Resend the commands that still await a reply, because an outage may have lost them.
       entries.replaceAll(
-          (target, old) -> old.attempt == null ? old : new Entry(target, old.rank, old.send));
+          (target, old) ->
+              old.attempt == null ? old : new QueuedCommand(target, old.rank, old.send));
     } finally {
       lock.unlock();
     }
     List<CompletableFuture<?>> shards = new ArrayList<>();
-    for (List<T> targets : byShard().values()) {
+    for (List<T> targets : targetsByShard().values()) {
       CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
       shards.add(done);
       sendBatch(targets, 0, 0, () -> done.complete(null));
@@ -272,7 +273,10 @@ public final class ReplayQueue<T> {
     boolean needed = !closed && !entries.isEmpty();
     if (needed && timer == null) {
       // Add jitter, so that processes do not all retry together.
-      timer = schedule(this::retry, RETRY_NANOS / 2 + Math.floorMod(env.randomLong(), RETRY_NANOS));
+      timer =
+          schedule(
+              this::retry,
+              RETRY_INTERVAL_NANOS / 2 + Math.floorMod(env.randomLong(), RETRY_INTERVAL_NANOS));
     } else if (!needed) {
       cancelTimer();
     }
@@ -294,7 +298,7 @@ public final class ReplayQueue<T> {
   }
 
   private void retry() {
-    Map<Object, List<T>> shards = byShard();
+    Map<Object, List<T>> shards = targetsByShard();
     lock.lock();
     try {
       cancelTimer();
@@ -316,7 +320,7 @@ public final class ReplayQueue<T> {
     }
   }
 
-  private Map<Object, List<T>> byShard() {
+  private Map<Object, List<T>> targetsByShard() {
     Map<Object, List<T>> shards = new LinkedHashMap<>();
     for (T target : targets()) {
       shards.computeIfAbsent(shardOf.apply(target), shard -> new ArrayList<>()).add(target);

@@ -85,12 +85,12 @@ public final class StoredEntry {
       byte[] payload) {
     this.negative = negative;
     this.compressed = compressed;
-    this.softExpiryMillis = notNegative(softExpiryMillis, "softExpiryMillis");
-    this.loadStartMillis = notNegative(loadStartMillis, "loadStartMillis");
-    this.loadMillis = notNegative(loadMillis, "loadMillis");
+    this.softExpiryMillis = requireNonNegative(softExpiryMillis, "softExpiryMillis");
+    this.loadStartMillis = requireNonNegative(loadStartMillis, "loadStartMillis");
+    this.loadMillis = requireNonNegative(loadMillis, "loadMillis");
     this.epoch = epoch;
-    this.seq = notNegative(seq, "seq");
-    this.schemaVersion = (int) notNegative(schemaVersion, "schemaVersion");
+    this.seq = requireNonNegative(seq, "seq");
+    this.schemaVersion = (int) requireNonNegative(schemaVersion, "schemaVersion");
     this.tags = List.copyOf(tags);
     this.markerVersions = List.of();
     this.payload = requireNonNull(payload, "payload");
@@ -100,7 +100,7 @@ public final class StoredEntry {
     this.negative = entry.negative;
     this.compressed = entry.compressed;
     this.softExpiryMillis = entry.softExpiryMillis;
-    this.loadStartMillis = notNegative(loadStartMillis, "loadStartMillis");
+    this.loadStartMillis = requireNonNegative(loadStartMillis, "loadStartMillis");
     this.loadMillis = entry.loadMillis;
     this.epoch = entry.epoch;
     this.seq = entry.seq;
@@ -141,7 +141,7 @@ public final class StoredEntry {
     return markerVersions;
   }
 
-  private static long notNegative(long value, String name) {
+  private static long requireNonNegative(long value, String name) {
     if (value < 0) {
       throw new IllegalArgumentException(name + " must not be negative, is " + value);
     }

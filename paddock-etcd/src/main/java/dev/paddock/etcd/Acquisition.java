@@ -31,7 +31,7 @@ final class Acquisition {
   private State state = State.GRANTING;
   private @Nullable KeyTtl keyTtl;
   private long initialTtlSeconds;
-  private long token;
+  private long fencingToken;
   private final String holder;
   private final AtomicReference<Environment.Timer> removalTimer = new AtomicReference<>(() -> {});
 
@@ -48,7 +48,7 @@ final class Acquisition {
   }
 
   /** Records the new etcd lease and enters WRITING. Returns false if already abandoned. */
-  boolean beginWrite(KeyTtl granted, long seconds) {
+  boolean tryBeginKeyWrite(KeyTtl granted, long seconds) {
     lock.lock();
     try {
       keyTtl = granted;
@@ -66,7 +66,7 @@ final class Acquisition {
   LeaseReply markHeld(long createRevision, long validMillis) {
     lock.lock();
     try {
-      token = createRevision;
+      fencingToken = createRevision;
       if (state == State.WRITING) {
         state = State.HELD;
       }
@@ -115,10 +115,10 @@ final class Acquisition {
     }
   }
 
-  long token() {
+  long fencingToken() {
     lock.lock();
     try {
-      return token;
+      return fencingToken;
     } finally {
       lock.unlock();
     }

@@ -58,7 +58,7 @@ final class Commands {
     final CompletableFuture<T> result = new CompletableFuture<>();
     volatile Environment.Timer timer = () -> {};
     private final String operation;
-    private final String name;
+    private final String lockName;
     private final Function<Client, ? extends CompletionStage<T>> command;
     private final Consumer<T> onExtraReply;
     private final int firstMember = members.preferredIndex();
@@ -68,11 +68,11 @@ final class Commands {
 
     Command(
         String operation,
-        String name,
+        String lockName,
         Function<Client, ? extends CompletionStage<T>> command,
         Consumer<T> onExtraReply) {
       this.operation = operation;
-      this.name = name;
+      this.lockName = lockName;
       this.command = command;
       this.onExtraReply = onExtraReply;
     }
@@ -82,7 +82,7 @@ final class Commands {
         return;
       }
       if (count == MAX_HEDGED_ATTEMPTS) {
-        result.completeExceptionally(Failures.timedOut(operation, name, timeout, lastError));
+        result.completeExceptionally(Failures.timedOut(operation, lockName, timeout, lastError));
         return;
       }
       try {
@@ -90,7 +90,7 @@ final class Commands {
             environment.schedule(
                 () -> hedgeOrTimeOut(count + 1), timeout.toNanos() / MAX_HEDGED_ATTEMPTS);
       } catch (RejectedExecutionException e) {
-        result.completeExceptionally(Failures.closed(operation, name));
+        result.completeExceptionally(Failures.closed(operation, lockName));
         return;
       }
       sendToNextMember(members.size() - 1);
@@ -129,7 +129,7 @@ final class Commands {
       }
       if (!Failures.isUnavailable(error) || membersWithTlsFailure.size() == members.size()) {
         members.resetReconnectBackoff();
-        result.completeExceptionally(Failures.of(operation, name, error));
+        result.completeExceptionally(Failures.of(operation, lockName, error));
       } else if (failoversLeft > 0 && !result.isDone()) {
         sendToNextMember(failoversLeft - 1);
       }

@@ -99,7 +99,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   CompletableFuture<Boolean> checkVersions(Duration timeout) {
-    return new ServerVersions(members, address, timeout).check();
+    return new ServerVersions(members, address, timeout).warnIfUnsafe();
   }
 
   @Override
@@ -144,12 +144,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     new GrantedLease(
                         answer.getID(),
                         answer.getTTL(),
-                        own.beginWrite(
+                        own.tryBeginKeyWrite(
                             new KeyTtl(environment, answer.getID(), request.leaseMillis()),
                             answer.getTTL())))
             .thenCompose(
                 lease -> {
-                  if (!lease.wanted()) {
+                  if (!lease.stillNeeded()) {
                     revokeInBackground(lease.id());
                     throw Failures.abandoned(request.name());
                   }
@@ -179,7 +179,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return reply;
   }
 
-  private record GrantedLease(long id, long ttlSeconds, boolean wanted) {}
+  private record GrantedLease(long id, long ttlSeconds, boolean stillNeeded) {}
 
   private CompletableFuture<LeaseReply> putKeyIfAbsent(
       LeaseRequest request, Acquisition own, GrantedLease lease) {
@@ -293,7 +293,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           ? extendWithNewEtcdLease(name, owner, token, leaseMillis, ttl)
           : extend(name, owner, token, leaseMillis, etcdLease);
     }
-    return read("EXTEND", name)
+    return readLockKey("EXTEND", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
@@ -305,11 +305,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   private CompletableFuture<LeaseExtension> extendWithNewEtcdLease(
       String name, String owner, long token, long leaseMillis, KeyTtl ttl) {
-    return read("EXTEND", name)
+    return readLockKey("EXTEND", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
-              KeyTtl.Move move =
+              KeyTtl.LeaseMove move =
                   found != null && isSameLease(owner, token, found)
                       ? ttl.beginMove(leaseMillis)
                       : null;
@@ -317,7 +317,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                 removeAcquisition(owner, acquisitions.get(owner));
                 return CompletableFuture.completedFuture(LeaseExtension.LOST);
               }
-              return moveToNewLease("EXTEND", name, found, move.millis())
+              return moveToNewLease("EXTEND", name, found, move.ttlMillis())
                   .thenCompose(
                       lease -> {
                         if (lease.isEmpty()) {
@@ -335,7 +335,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return found.getCreateRevision() == token && owns(owner, found);
   }
 
-  private CompletableFuture<GetResponse> read(String operation, String name) {
+  private CompletableFuture<GetResponse> readLockKey(String operation, String name) {
     return commands.send(
         operation, name, client -> client.getKVClient().get(LeaseRecord.key(name)));
   }
@@ -346,7 +346,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         .send("EXTEND", name, client -> keepAlive(client, etcdLease))
         .thenCompose(
             kept ->
-                read("EXTEND", name)
+                readLockKey("EXTEND", name)
                     .thenApply(
                         response -> {
                           KeyValue found = firstOrNull(response);
@@ -423,7 +423,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   private CompletionStage<Boolean> releaseUntracked(String name, String owner) {
-    return read("RELEASE", name)
+    return readLockKey("RELEASE", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
@@ -471,7 +471,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       ttl.forbidMoves();
     }
     removeAcquisition(owner, own);
-    return read("RELEASE", name)
+    return readLockKey("RELEASE", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
@@ -550,7 +550,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     Acquisition own = acquisitions.get(owner);
     return watches.watchForLoss(
         name,
-        own == null ? 0 : own.token() + 1,
+        own == null ? 0 : own.fencingToken() + 1,
         signal -> {
           if (signal == Signal.LOST) {
             removeAcquisition(owner, acquisitions.get(owner));
@@ -564,7 +564,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (closed.get()) {
       return CompletableFuture.failedFuture(Failures.closed("INSPECT", name));
     }
-    return read("INSPECT", name)
+    return readLockKey("INSPECT", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);

@@ -21,7 +21,7 @@ final class KeyTtl {
    *   to an etcd lease that the key is about to leave.
    */
 
-  record Move(long number, long millis) {}
+  record LeaseMove(long sequence, long ttlMillis) {}
 
   private final Environment environment;
   private final ReentrantLock lock = new ReentrantLock();
@@ -82,22 +82,22 @@ final class KeyTtl {
    * Begins moving the key to a new etcd lease, or returns null after {@link #forbidMoves}. The
    * caller must read the key first.
    */
-  @Nullable Move beginMove(long leaseMillis) {
+  @Nullable LeaseMove beginMove(long leaseMillis) {
     lock.lock();
     try {
-      return movesForbidden ? null : new Move(++lastStartedMove, recordExtension(leaseMillis));
+      return movesForbidden ? null : new LeaseMove(++lastStartedMove, recordExtension(leaseMillis));
     } finally {
       lock.unlock();
     }
   }
 
-  void completeMove(Move move, long newLease) {
+  void completeMove(LeaseMove move, long newLease) {
     lock.lock();
     try {
-      if (move.number() == lastStartedMove) {
+      if (move.sequence() == lastStartedMove) {
         lastCompletedMove = lastStartedMove;
         etcdLeaseId = newLease;
-        requestedSeconds = ceilSeconds(move.millis());
+        requestedSeconds = ceilSeconds(move.ttlMillis());
       }
     } finally {
       lock.unlock();

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The value of a lock's key. It is text, so that operators can read it with etcdctl. */
 record LeaseRecord(String owner, long ttlSeconds, String holder) {
-  private static final ByteSequence PREFIX = ByteSequence.from("paddock/lease/", UTF_8);
+  private static final ByteSequence KEY_PREFIX = ByteSequence.from("paddock/lease/", UTF_8);
 
   static ByteSequence key(String name) {
-    return PREFIX.concat(ByteSequence.from(name, UTF_8));
+    return KEY_PREFIX.concat(ByteSequence.from(name, UTF_8));
   }
 
   ByteSequence value() {

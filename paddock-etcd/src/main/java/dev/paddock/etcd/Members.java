@@ -22,18 +22,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Members {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long BACKOFF_RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final List<Client> clients;
   private final Environment environment;
   private final AtomicInteger preferredIndex = new AtomicInteger();
-  private final AtomicLong nextResetNanos;
+  private final AtomicLong nextBackoffResetNanos;
   private volatile boolean canResetBackoff = true;
 
   Members(List<Client> clients, Environment environment) {
     this.clients = clients;
     this.environment = environment;
-    this.nextResetNanos = new AtomicLong(environment.nanoTime());
+    this.nextBackoffResetNanos = new AtomicLong(environment.nanoTime());
   }
 
   int size() {
@@ -63,10 +63,10 @@ final class Members {
   /** Resets gRPC's reconnect backoff, which grows to two minutes. Runs at most twice a second. */
   void resetReconnectBackoff() {
     long now = environment.nanoTime();
-    long due = nextResetNanos.get();
+    long due = nextBackoffResetNanos.get();
     if (!canResetBackoff
         || now - due < 0
-        || !nextResetNanos.compareAndSet(due, now + RESET_INTERVAL_NANOS)) {
+        || !nextBackoffResetNanos.compareAndSet(due, now + BACKOFF_RESET_INTERVAL_NANOS)) {
       return;
     }
     try {

@@ -49,15 +49,15 @@ final class ServerVersions {
    * Checks each member's etcd version. The future never fails, and waits only for the preferred
    * member, so that an unreachable member does not delay connecting.
    */
-  CompletableFuture<Boolean> check() {
+  CompletableFuture<Boolean> warnIfUnsafe() {
     int preferred = members.preferredIndex();
     for (int i = 1; i < members.size(); i++) {
-      var unused = check(preferred + i);
+      var unused = warnIfUnsafe(preferred + i);
     }
-    return check(preferred);
+    return warnIfUnsafe(preferred);
   }
 
-  private CompletableFuture<Boolean> check(int member) {
+  private CompletableFuture<Boolean> warnIfUnsafe(int member) {
     StatusObserver observer = new StatusObserver();
     try {
       // Call gRPC directly. jetcd's status call needs the member's address, which an application's

@@ -61,7 +61,7 @@ final class Watches {
     return new ReleaseSubscription(ready, end);
   }
 
-  private record ReleaseSubscription(CompletableFuture<Boolean> confirmed, Runnable end)
+  private record ReleaseSubscription(CompletableFuture<Boolean> confirmed, Runnable stopWatch)
       implements HintSubscription {
     @Override
     public CompletionStage<Boolean> ready() {
@@ -71,7 +71,7 @@ final class Watches {
     @Override
     public void close() {
       confirmed.complete(false);
-      end.run();
+      stopWatch.run();
     }
   }
 

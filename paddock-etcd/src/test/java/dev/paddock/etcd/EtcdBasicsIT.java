@@ -5,7 +5,7 @@
 package dev.paddock.etcd;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.testkit.internal.ScheduledJob;
+import dev.paddock.testkit.internal.ScheduledJobAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,7 +17,7 @@ final class EtcdBasicsIT {
   @Test
   void job_startedEverywhereAtOnce_runsOnce() throws Exception {
     try (EtcdCluster etcd = EtcdCluster.start(1)) {
-      ScheduledJob.assertRunsOnce(() -> LeaseLock.connect(etcd.uri()));
+      ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(etcd.uri()));
     }
   }
 }

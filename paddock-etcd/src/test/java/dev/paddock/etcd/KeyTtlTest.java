@@ -16,7 +16,7 @@ final class KeyTtlTest {
   private final VirtualEnvironment time = new VirtualEnvironment(1);
   private final KeyTtl ttl = new KeyTtl(time, 7, 12_000);
 
-  private KeyTtl.Move move(long millis) {
+  private KeyTtl.LeaseMove move(long millis) {
     return requireNonNull(ttl.beginMove(millis));
   }
 
@@ -30,18 +30,18 @@ final class KeyTtlTest {
   @Test
   void move_coversEarlierExtensions() {
     time.advance(Duration.ofSeconds(11));
-    assertThat(move(2_000).millis()).isEqualTo(2_000);
+    assertThat(move(2_000).ttlMillis()).isEqualTo(2_000);
 
     ttl.recordExtension(12_000);
     time.advance(Duration.ofSeconds(1));
-    assertThat(move(2_000).millis()).isEqualTo(11_000);
+    assertThat(move(2_000).ttlMillis()).isEqualTo(11_000);
   }
 
   @Test
   void keepAlive_waitsForTheLatestMoveToSucceed() {
-    KeyTtl.Move first = move(12_000);
+    KeyTtl.LeaseMove first = move(12_000);
     assertThat(ttl.leaseToKeepAlive(12_000)).isZero();
-    KeyTtl.Move second = move(12_000);
+    KeyTtl.LeaseMove second = move(12_000);
 
     ttl.completeMove(first, 8);
     assertThat(ttl.leaseToKeepAlive(12_000)).isZero();

@@ -308,7 +308,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
         message.append(", byte ").append(jackson.getLocation().getByteOffset());
       }
     }
-    return new CodecException(message.toString(), Redacted.of(e, MAX_CAUSES));
+    return new CodecException(message.toString(), RedactedException.of(e, MAX_CAUSES));
   }
 
   /** Appends the failed property's path, hiding names that may be user data, such as map keys. */
@@ -349,17 +349,17 @@ public final class Jackson2Codec<V> implements Codec<V> {
   }
 
   /** A copy of an exception that keeps its class name and stack trace, but not its message. */
-  private static final class Redacted extends RuntimeException {
+  private static final class RedactedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    private Redacted(String message, @Nullable Throwable cause) {
+    private RedactedException(String message, @Nullable Throwable cause) {
       super(message, cause);
     }
 
-    static Redacted of(Throwable original, int depth) {
+    static RedactedException of(Throwable original, int depth) {
       Throwable cause = original.getCause();
-      Redacted redacted =
-          new Redacted(
+      RedactedException redacted =
+          new RedactedException(
               original.getClass().getName() + ", whose message is left out: it may quote the value",
               cause == null || depth == 0 ? null : of(cause, depth - 1));
       redacted.setStackTrace(original.getStackTrace());

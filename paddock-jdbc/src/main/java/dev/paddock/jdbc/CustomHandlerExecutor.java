@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * before the caller's transaction committed.
  */
 final class CustomHandlerExecutor {
-  static final int MAX_RUNNING = 8;
+  static final int MAX_RUNNING_CALLS = 8;
 
-  private static final int MAX_WAITING = 10_000;
+  private static final int MAX_WAITING_CALLS = 10_000;
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private record Arguments(String cache, ByteBuffer payload) {}
@@ -77,7 +77,7 @@ final class CustomHandlerExecutor {
   private @Nullable Call enqueue(Call call) {
     lock.lock();
     try {
-      return waiting.size() < MAX_WAITING
+      return waiting.size() < MAX_WAITING_CALLS
           ? waiting.computeIfAbsent(call.arguments, arguments -> call)
           : waiting.get(call.arguments);
     } finally {
@@ -100,7 +100,7 @@ final class CustomHandlerExecutor {
       try {
         env.executor().execute(() -> run(call));
       } catch (RejectedExecutionException paddockClosed) {
-        release(call);
+        freeSlot(call);
         call.done.completeExceptionally(paddockClosed);
       }
     }
@@ -109,7 +109,7 @@ final class CustomHandlerExecutor {
   private @Nullable Call takeNextRunnable() {
     lock.lock();
     try {
-      if (running.size() < MAX_RUNNING) {
+      if (running.size() < MAX_RUNNING_CALLS) {
         for (Call call : waiting.values()) {
           if (running.add(call.arguments)) {
             return waiting.remove(call.arguments);
@@ -122,7 +122,7 @@ final class CustomHandlerExecutor {
     }
   }
 
-  private void release(Call call) {
+  private void freeSlot(Call call) {
     lock.lock();
     try {
       running.remove(call.arguments);
@@ -136,7 +136,7 @@ final class CustomHandlerExecutor {
     var unused =
         call.done.whenComplete(
             (result, error) -> {
-              release(call);
+              freeSlot(call);
               startNext();
             });
     try {

@@ -26,14 +26,14 @@ final class DeliveryOutage {
   private final AtomicBoolean probing = new AtomicBoolean();
 
   /** Pings the server that has failed. Null unless there is an outage. */
-  private volatile @Nullable Supplier<CompletionStage<?>> ping;
+  private volatile @Nullable Supplier<CompletionStage<?>> pingFailedServer;
 
   DeliveryOutage(Environment env) {
     this.env = env;
   }
 
   boolean isActive() {
-    return ping != null;
+    return pingFailedServer != null;
   }
 
   /** Watches a delivery. Any confirmed row ends an outage, and a slow failure may start one. */
@@ -44,10 +44,10 @@ final class DeliveryOutage {
     return delivery.thenApply(
         confirmed -> {
           if (confirmed > 0) {
-            end();
+            recordSuccess();
           } else if (successes.get() == before
               && env.nanoTime() - beganNanos >= SLOW_FAILURE_NANOS) {
-            ping = pingItsServer;
+            pingFailedServer = pingItsServer;
           }
           return confirmed;
         });
@@ -59,21 +59,21 @@ final class DeliveryOutage {
    * evict a value that the thread puts after its commit.
    */
   void probe() {
-    Supplier<CompletionStage<?>> due = ping;
+    Supplier<CompletionStage<?>> due = pingFailedServer;
     if (due != null && probing.compareAndSet(false, true)) {
       due.get()
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
-                  end();
+                  recordSuccess();
                 }
                 probing.set(false);
               });
     }
   }
 
-  private void end() {
+  private void recordSuccess() {
     successes.incrementAndGet();
-    ping = null;
+    pingFailedServer = null;
   }
 }

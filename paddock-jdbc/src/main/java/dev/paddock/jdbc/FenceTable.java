@@ -43,7 +43,7 @@ public final class FenceTable {
   public static final String NAME = "paddock_fence";
 
   private static final int MAX_NAME_LENGTH = 200;
-  private static final String RESOURCE_TYPE =
+  private static final String RESOURCE_COLUMN_TYPE =
       "VARCHAR(" + MAX_NAME_LENGTH + ") " + MySqlDialect.EXACT_COLLATION + " NOT NULL";
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -75,7 +75,7 @@ public final class FenceTable {
     return "CREATE TABLE "
         + table
         + " (resource "
-        + RESOURCE_TYPE
+        + RESOURCE_COLUMN_TYPE
         + " PRIMARY KEY, token BIGINT NOT NULL, owner CHAR(32) NOT NULL)";
   }
 
@@ -89,7 +89,7 @@ public final class FenceTable {
    * @return SQL for MySQL and MariaDB; other databases need no migration
    */
   public String mysqlMigration() {
-    return "ALTER TABLE " + table + " MODIFY resource " + RESOURCE_TYPE;
+    return "ALTER TABLE " + table + " MODIFY resource " + RESOURCE_COLUMN_TYPE;
   }
 
   /**

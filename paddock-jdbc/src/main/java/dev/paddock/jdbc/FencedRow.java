@@ -59,19 +59,24 @@ public final class FencedRow {
   private static final int MAX_ATTEMPTS = 5;
 
   private final String table;
-  private final List<String> keys;
-  private final List<String> values;
+  private final List<String> keyColumns;
+  private final List<String> valueColumns;
   private final FencedRowSql sql;
 
-  private final FencedRow fenceOnly;
+  private final FencedRow fenceOnlyWriter;
 
   private FencedRow(
-      String table, List<String> keys, List<String> values, String fence, String owner) {
+      String table,
+      List<String> keyColumns,
+      List<String> valueColumns,
+      String fence,
+      String owner) {
     this.table = table;
-    this.keys = keys;
-    this.values = values;
-    this.sql = FencedRowSql.of(table, keys, values, fence, owner);
-    this.fenceOnly = values.isEmpty() ? this : new FencedRow(table, keys, List.of(), fence, owner);
+    this.keyColumns = keyColumns;
+    this.valueColumns = valueColumns;
+    this.sql = FencedRowSql.of(table, keyColumns, valueColumns, fence, owner);
+    this.fenceOnlyWriter =
+        valueColumns.isEmpty() ? this : new FencedRow(table, keyColumns, List.of(), fence, owner);
   }
 
   /**
@@ -190,9 +195,10 @@ public final class FencedRow {
     // a gap lock needs InnoDB and ends at the commit. Do not make up values for NOT NULL columns,
     // because the application would read them as data.
     try {
-      return fenceOnly.write(connection, lease, key, List.of());
+      return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {
-      if (!NULL_VIOLATION_SQL_STATE.equals(e.getSQLState()) && !MySqlDialect.lacksDefault(e)) {
+      if (!NULL_VIOLATION_SQL_STATE.equals(e.getSQLState())
+          && !MySqlDialect.isMissingDefaultError(e)) {
         throw e;
       }
       throw new SQLException(
@@ -256,12 +262,12 @@ public final class FencedRow {
     if (token < 1) {
       throw new IllegalArgumentException("a fencing token is at least 1, is " + token);
     }
-    checkColumnCount("key", keys, key);
-    checkColumnCount("value", values, columns);
-    for (int i = 0; i < keys.size(); i++) {
+    checkColumnCount("key", keyColumns, key);
+    checkColumnCount("value", valueColumns, columns);
+    for (int i = 0; i < keyColumns.size(); i++) {
       if (key.get(i) == null) {
         throw new IllegalArgumentException(
-            "key column " + keys.get(i) + " of " + table + " must not be null");
+            "key column " + keyColumns.get(i) + " of " + table + " must not be null");
       }
     }
     boolean mysql = MySqlDialect.isUsedBy(connection);
@@ -321,7 +327,7 @@ public final class FencedRow {
     try (PreparedStatement upsert = connection.prepareStatement(sql.mysqlUpsert())) {
       executeInsert(upsert, true, token, uniqueId, key, columns);
     } catch (SQLException e) {
-      if (MySqlDialect.cannotInsert(e)) {
+      if (MySqlDialect.allowsUpdateFallback(e)) {
         return null;
       }
       throw e;
@@ -341,7 +347,7 @@ public final class FencedRow {
     if (rows > 1) {
       throw new IllegalStateException(
           "the key "
-              + keys
+              + keyColumns
               + " of "
               + table
               + " identifies "
@@ -437,10 +443,10 @@ public final class FencedRow {
     try {
       insert.executeUpdate();
     } catch (SQLException e) {
-      if (mysql && MySqlDialect.keyDoesNotFit(e)) {
+      if (mysql && MySqlDialect.isKeyTruncationError(e)) {
         throw new SQLDataException(
             "the key %s does not fit the columns %s of %s, which would cut or round it"
-                .formatted(key, keys, table),
+                .formatted(key, keyColumns, table),
             e.getSQLState(),
             e.getErrorCode(),
             e);

@@ -40,12 +40,12 @@ record FencedRowSql(
                 String.join(", ", keys),
                 String.join(", ", written),
                 "?, ".repeat(keys.size() + written.size() - 1));
-    String mysqlInsert = insertUpToOwner + MySqlDialect.parameterIfKeyFits(keys) + ")";
+    String mysqlInsert = insertUpToOwner + MySqlDialect.placeholderWithTruncationCheck(keys) + ")";
     return new FencedRowSql(
         update,
         "SELECT %s, %s FROM %s WHERE %s".formatted(fence, owner, table, where),
         insertUpToOwner + "?)",
         mysqlInsert,
-        mysqlInsert + MySqlDialect.onDuplicateKey(keys, values, fence, owner));
+        mysqlInsert + MySqlDialect.onDuplicateKeyClause(keys, values, fence, owner));
   }
 }

@@ -35,12 +35,12 @@ final class MySqlDialect {
   }
 
   /** Returns whether an insert failed, but the transaction can still try a plain update. */
-  static boolean cannotInsert(SQLException error) {
+  static boolean allowsUpdateFallback(SQLException error) {
     return CANNOT_INSERT_ERROR_CODES.contains(error.getErrorCode())
         || String.valueOf(error.getSQLState()).startsWith("23");
   }
 
-  static boolean lacksDefault(SQLException error) {
+  static boolean isMissingDefaultError(SQLException error) {
     return error.getErrorCode() == 1364 || error.getErrorCode() == 1423;
   }
 
@@ -53,14 +53,16 @@ final class MySqlDialect {
    * <p>Checking afterwards would need a savepoint for every write. Column metadata costs a round
    * trip and covers only lengths. Strict mode would change how the other columns are stored.
    */
-  static String parameterIfKeyFits(List<String> keys) {
+  static String placeholderWithTruncationCheck(List<String> keys) {
     return keys.stream()
         .map(key -> key + " <=> ?")
         .collect(Collectors.joining(" AND ", "IF(~0 + (NOT (", ")), ?, NULL)"));
   }
 
-  /** Returns whether the error is the overflow caused by {@link #parameterIfKeyFits}. */
-  static boolean keyDoesNotFit(SQLException error) {
+  /**
+   * Returns whether the error is the overflow caused by {@link #placeholderWithTruncationCheck}.
+   */
+  static boolean isKeyTruncationError(SQLException error) {
     return error.getErrorCode() == 1690 && String.valueOf(error.getMessage()).contains("~");
   }
 
@@ -69,7 +71,8 @@ final class MySqlDialect {
    * because a conflict on another unique index triggers it too. It assigns the token last, because
    * the other assignments must still see the old token.
    */
-  static String onDuplicateKey(List<String> keys, List<String> values, String fence, String owner) {
+  static String onDuplicateKeyClause(
+      List<String> keys, List<String> values, String fence, String owner) {
     String accepted =
         keys.stream().map(key -> key + " = VALUES(" + key + ") AND ").collect(Collectors.joining())
             + "(%1$s IS NULL OR %1$s < VALUES(%1$s) OR (%1$s = VALUES(%1$s) AND %2$s = VALUES(%2$s)))"

@@ -26,15 +26,15 @@ import java.util.concurrent.TimeUnit;
  */
 final class NextDueRowFinder {
   private static final long LOOK_BACK_MILLIS = 10_000;
-  private static final long SLOW_SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+  private static final long SLOW_SWEEP_THRESHOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
   private static final long PAUSE_TO_SWEEP_RATIO = 2_000;
-  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final int MAX_EMPTY_STATES = 32;
+  private static final long MAX_SWEEP_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int MAX_TRACKED_EMPTY_STATES = 32;
 
   private final OutboxStore store;
   private final Environment env;
 
-  private final Map<Long, Long> searchStarts = new ConcurrentSkipListMap<>();
+  private final Map<Long, Long> searchStartMillisByState = new ConcurrentSkipListMap<>();
 
   // These fields need no lock, because each poll happens-before the next.
   private long lastSweepNanos;
@@ -47,54 +47,55 @@ final class NextDueRowFinder {
     this.lastSweepNanos = env.nanoTime();
   }
 
-  List<OutboxRow> findHeads(long nowMillis, long roundTripNanos) throws SQLException {
+  List<OutboxRow> findFirstDuePerState(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
         env.nanoTime() - lastSweepNanos >= sweepPauseNanos
-            ? sweep(roundTripNanos)
+            ? sweepAllStates(roundTripNanos)
             : searchKnownStates(recent);
-    if (searchStarts.size() > heads.size() + MAX_EMPTY_STATES) {
-      searchStarts.clear();
+    if (searchStartMillisByState.size() > heads.size() + MAX_TRACKED_EMPTY_STATES) {
+      searchStartMillisByState.clear();
     }
-    searchStarts.replaceAll((state, start) -> recent);
-    searchStarts.put(OutboxRow.NEW, recent);
-    searchStarts.put(OutboxRow.CLAIMED, recent);
-    heads.forEach(head -> searchStarts.put(head.state(), Math.min(head.dueAt(), recent)));
+    searchStartMillisByState.replaceAll((state, start) -> recent);
+    searchStartMillisByState.put(OutboxRow.NEW, recent);
+    searchStartMillisByState.put(OutboxRow.CLAIMED, recent);
+    heads.forEach(
+        head -> searchStartMillisByState.put(head.state(), Math.min(head.dueAt(), recent)));
     return heads;
   }
 
   /** Includes a state in future searches. The relay calls this when it moves rows to the state. */
   void trackState(long state, long nowMillis) {
-    searchStarts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
+    searchStartMillisByState.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
   /** Returns a lower bound for the due times of the known undelivered rows. */
-  long backlogStart() {
+  long backlogSearchStartMillis() {
     return Math.min(
-        searchStarts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
-        searchStarts.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
+        searchStartMillisByState.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
+        searchStartMillisByState.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
   }
 
-  private List<OutboxRow> sweep(long roundTripNanos) throws SQLException {
+  private List<OutboxRow> sweepAllStates(long roundTripNanos) throws SQLException {
     long began = env.nanoTime();
-    List<OutboxRow> heads = store.heads();
+    List<OutboxRow> heads = store.findFirstDuePerState();
     lastSweepNanos = env.nanoTime();
     long cost = lastSweepNanos - began - (heads.size() + 1) * roundTripNanos;
     // Back off only after two slow sweeps in a row, because a JVM pause can slow a single sweep.
     long confirmed = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
     sweepPauseNanos =
-        confirmed < SLOW_SWEEP_NANOS
+        confirmed < SLOW_SWEEP_THRESHOLD_NANOS
             ? 0
-            : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
+            : Math.min(MAX_SWEEP_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
     return heads;
   }
 
   private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
-    for (Map.Entry<Long, Long> start : searchStarts.entrySet()) {
+    for (Map.Entry<Long, Long> start : searchStartMillisByState.entrySet()) {
       // Always search the last ten seconds, in case the database's clock was set back.
-      OutboxRow head = store.head(start.getKey(), Math.min(start.getValue(), recent));
+      OutboxRow head = store.findFirstDue(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {
         heads.add(head);
       }

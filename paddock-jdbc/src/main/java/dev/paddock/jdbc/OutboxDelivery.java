@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends committed rows to Redis. The relay later marks the confirmed rows as delivered. */
 final class OutboxDelivery {
   /** If the queue is full, a confirmed row is not marked as delivered, so it is sent again. */
-  private static final int MAX_CONFIRMED_ROWS = 100_000;
+  private static final int CONFIRMED_QUEUE_CAPACITY = 100_000;
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
@@ -41,11 +41,11 @@ final class OutboxDelivery {
   record ConfirmedRow(byte[] id, long state) {}
 
   final LongAdder deliveredRows = new LongAdder();
-  final LongAdder failures = new LongAdder();
+  final LongAdder failedDeliveries = new LongAdder();
 
   final DeliveryOutage outage;
   private final BlockingQueue<ConfirmedRow> confirmedRows =
-      new LinkedBlockingQueue<>(MAX_CONFIRMED_ROWS);
+      new LinkedBlockingQueue<>(CONFIRMED_QUEUE_CAPACITY);
   private final Invalidator invalidator;
   private final Outbox.@Nullable CustomHandler handler;
   private final Map<Outbox.CustomHandler, CustomHandlerExecutor> handlerExecutors =
@@ -69,7 +69,7 @@ final class OutboxDelivery {
    * Prepares a row for delivery by the transaction that inserted it, so that the delivery can keep
    * the values that this transaction has put.
    */
-  OutboxRow forOwnTransaction(OutboxRow row) {
+  OutboxRow withReplacementPayload(OutboxRow row) {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
@@ -94,7 +94,7 @@ final class OutboxDelivery {
   }
 
   private CompletableFuture<Integer> sendAll(List<OutboxRow> rows, long writer) {
-    Outbox.CustomHandler via = handlerOf(writer);
+    Outbox.CustomHandler via = handlerForWriter(writer);
     Map<ByteBuffer, CompletableFuture<Generation>> sent = new HashMap<>();
     AtomicInteger confirmed = new AtomicInteger();
     CompletableFuture<?>[] outcomes = new CompletableFuture<?>[rows.size()];
@@ -105,7 +105,10 @@ final class OutboxDelivery {
                   ByteBuffer.wrap(row.payload()),
                   unused ->
                       decode(row)
-                          .thenCompose(message -> send(message, row.replacement(), via, writer)))
+                          .thenCompose(
+                              message ->
+                                  readGenerationThenSend(
+                                      message, row.replacementPayload(), via, writer)))
               .whenComplete(
                   (generation, error) -> {
                     if (error == null) {
@@ -113,18 +116,20 @@ final class OutboxDelivery {
                       deliveredRows.increment();
                       confirmedRows.offer(new ConfirmedRow(row.id(), nextState(row, generation)));
                     } else {
-                      failures.increment();
+                      failedDeliveries.increment();
                       log.warn(
                           isStopped()
                               ? "is stopping and leaves an invalidation to the next relay"
                               : "cannot deliver an invalidation and will retry",
-                          describe(row, error));
+                          describeFailure(row, error));
                     }
                   });
     }
     CompletableFuture<Integer> count =
         CompletableFuture.allOf(outcomes).handle((nothing, error) -> confirmed.get());
-    return writer == DeliveryRoute.RELAY || rows.isEmpty() || !(via instanceof DeliveryRoute)
+    return writer == DeliveryRoute.RELAY_WRITER_ID
+            || rows.isEmpty()
+            || !(via instanceof DeliveryRoute)
         ? count
         : outage.observe(
             count,
@@ -134,12 +139,15 @@ final class OutboxDelivery {
   /** Reads the {@link Generation} of a row's Redis server. The result is null if that fails. */
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
-        .thenCompose(message -> readGeneration(message, handlerOf(DeliveryRoute.RELAY), true))
+        .thenCompose(
+            message ->
+                readGeneration(message, handlerForWriter(DeliveryRoute.RELAY_WRITER_ID), true))
         .<@Nullable Generation>handle(
             (generation, error) -> {
               if (error != null && !isStopped()) {
                 log.warn(
-                    "cannot check Redis for lost writes and keeps its rows", describe(row, error));
+                    "cannot check Redis for lost writes and keeps its rows",
+                    describeFailure(row, error));
               }
               return generation;
             });
@@ -149,8 +157,8 @@ final class OutboxDelivery {
     return completedFuture(row).thenApply(OutboxMessage::decode);
   }
 
-  private Outbox.@Nullable CustomHandler handlerOf(long writer) {
-    return writer == DeliveryRoute.RELAY && handler instanceof DeliveryRoute route
+  private Outbox.@Nullable CustomHandler handlerForWriter(long writer) {
+    return writer == DeliveryRoute.RELAY_WRITER_ID && handler instanceof DeliveryRoute route
         ? route.forRelay()
         : handler;
   }
@@ -166,14 +174,14 @@ final class OutboxDelivery {
         fresh || allShards
             ? redis.generation(message.invalidation(), allShards)
             : redis.recentGeneration(message.invalidation());
-    return route == null ? read : route.generation(read);
+    return route == null ? read : route.generationWithFallback(read);
   }
 
   /**
    * Reads the server's {@link Generation}, then sends the message. If the generation were read
    * afterwards, it could be that of a new primary that never got the write.
    */
-  private CompletionStage<Generation> send(
+  private CompletionStage<Generation> readGenerationThenSend(
       OutboxMessage message,
       byte @Nullable [] replacement,
       Outbox.@Nullable CustomHandler via,
@@ -196,11 +204,11 @@ final class OutboxDelivery {
     // invalidation for a retry, which keeps the caller's next read from seeing the old value.
     return ready
         .handle((read, error) -> error == null)
-        .thenCompose(announced -> sendVia(via, invalidation, announced))
+        .thenCompose(announced -> sendInvalidation(via, invalidation, announced))
         .thenCompose(done -> ready);
   }
 
-  private CompletionStage<?> sendVia(
+  private CompletionStage<?> sendInvalidation(
       Outbox.@Nullable CustomHandler via, Invalidation invalidation, boolean announced) {
     if (via instanceof DeliveryRoute route) {
       return announced ? route.sendAfterLogging(invalidation) : route.send(invalidation);
@@ -242,20 +250,21 @@ final class OutboxDelivery {
   private long nextState(OutboxRow row, Generation generation) {
     // Finish a row's scheduled repeats even if this relay can detect Redis restarts. Otherwise, a
     // relay that cannot detect them would keep putting the row back at the start of the schedule.
-    if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
+    if (row.state() >= OutboxRow.AWAITING_FIRST_REPEAT
+        && row.state() < OutboxRow.REPEATS_FINISHED) {
       return row.state() + 1;
     }
     if (generation.id() != 0) {
-      return OutboxRow.stateOf(generation);
+      return OutboxRow.deliveredStateFor(generation);
     }
     log.warn(
         "cannot detect a restart or failover, so it repeats invalidations on a schedule",
         "check that scripts may call INFO and, on a cluster, CLUSTER NODES");
-    return OutboxRow.UNVERIFIED;
+    return OutboxRow.AWAITING_FIRST_REPEAT;
   }
 
   /** Describes a failure without the key or tag, which may be personal data. */
-  private static String describe(OutboxRow row, Throwable error) {
+  private static String describeFailure(OutboxRow row, Throwable error) {
     String text = OutboxLog.describe(error);
     return "cache "
         + StoreKey.of(row.cache())

@@ -15,22 +15,24 @@ final class OutboxLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final String name;
+  private final String outboxName;
   private final Environment env;
-  private final Map<String, Long> loggedAt = new ConcurrentHashMap<>();
+  private final Map<String, Long> lastLoggedNanosByMessage = new ConcurrentHashMap<>();
 
-  OutboxLog(String name, Environment env) {
-    this.name = name;
+  OutboxLog(String outboxName, Environment env) {
+    this.outboxName = outboxName;
     this.env = env;
   }
 
   /** Logs a warning. The message must be a constant, because it identifies the kind of warning. */
   void warn(String message, String detail) {
     long now = env.nanoTime();
-    Long last = loggedAt.putIfAbsent(message, now);
+    Long last = lastLoggedNanosByMessage.putIfAbsent(message, now);
     if (last == null
-        || (now - last >= LOG_INTERVAL_NANOS && loggedAt.replace(message, last, now))) {
-      LOGGER.log(System.Logger.Level.WARNING, "Outbox " + name + " " + message + ": " + detail);
+        || (now - last >= LOG_INTERVAL_NANOS
+            && lastLoggedNanosByMessage.replace(message, last, now))) {
+      LOGGER.log(
+          System.Logger.Level.WARNING, "Outbox " + outboxName + " " + message + ": " + detail);
     }
   }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The payload of a row. Different Paddock versions may share the table, so any change to the
- * encoding needs a new {@link #VERSION}.
+ * encoding needs a new {@link #ENCODING_VERSION}.
  *
  * @param invalidation what to send; for a custom message, it only supplies the cache name and a key
  *     for routing
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
 record OutboxMessage(Invalidation invalidation, byte @Nullable [] customPayload) {
-  private static final byte VERSION = 1;
+  private static final byte ENCODING_VERSION = 1;
   private static final int HEADER_BYTES = 2 + 2 * Long.BYTES + 3 * Integer.BYTES;
 
   byte[] encode() {
@@ -35,7 +35,7 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] customPayload)
         };
     ByteBuffer out =
         ByteBuffer.allocate(HEADER_BYTES + space.length + subject.length + extra.length);
-    out.put(VERSION).put((byte) kind);
+    out.put(ENCODING_VERSION).put((byte) kind);
     out.putLong(invalidation.marginMillis()).putLong(invalidation.markerTtlMillis());
     for (byte[] field : List.of(space, subject, extra)) {
       out.putInt(field.length).put(field);
@@ -45,7 +45,7 @@ record OutboxMessage(Invalidation invalidation, byte @Nullable [] customPayload)
 
   static OutboxMessage decode(OutboxRow row) {
     ByteBuffer in = ByteBuffer.wrap(row.payload());
-    if (in.remaining() < HEADER_BYTES || in.get() != VERSION) {
+    if (in.remaining() < HEADER_BYTES || in.get() != ENCODING_VERSION) {
       throw unreadableException();
     }
     byte code = in.get();

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutboxRelay {
   private static final long CLAIM_TIMEOUT_MILLIS = 2_000;
-  private static final long FIRST_REPEAT_MILLIS = 5_000;
-  private static final long SECOND_REPEAT_MILLIS = 30_000;
+  private static final long FIRST_REPEAT_DELAY_MILLIS = 5_000;
+  private static final long SECOND_REPEAT_DELAY_MILLIS = 30_000;
 
   /** If a row is due this much later than a new row would be, the database clock was set back. */
-  private static final long CLOCK_STEP_MILLIS = 10_000;
+  private static final long CLOCK_SETBACK_THRESHOLD_MILLIS = 10_000;
 
   /** The pause between backlog counts, per row, because counting a large backlog is expensive. */
   private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
@@ -51,12 +51,12 @@ final class OutboxRelay {
   private final long takeoverDelayMillis;
   private final LongAdder repeatedRows = new LongAdder();
 
-  private volatile long clockOffsetMillis;
+  private volatile long databaseClockOffsetMillis;
   private volatile OutboxStore.Backlog backlog = new OutboxStore.Backlog(0, 0, 0);
-  private volatile long lastCountNanos;
+  private volatile long lastBacklogCountNanos;
   private volatile boolean databaseAvailable = true;
   private volatile boolean closed;
-  private volatile Environment.Timer timer = () -> {};
+  private volatile Environment.Timer nextPollTimer = () -> {};
 
   OutboxRelay(
       String name,
@@ -77,14 +77,14 @@ final class OutboxRelay {
 
   void start() throws SQLException {
     long roundTripNanos = syncDatabaseClock();
-    dueRowFinder.findHeads(nowMillis(), roundTripNanos);
+    dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
     countBacklog();
-    schedule(0);
+    schedulePoll(0);
   }
 
   /** Estimates the database's clock, which all processes share, without a round trip. */
   long nowMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(env.nanoTime()) + clockOffsetMillis;
+    return TimeUnit.NANOSECONDS.toMillis(env.nanoTime()) + databaseClockOffsetMillis;
   }
 
   OutboxRow newRow(OutboxMessage message) {
@@ -113,13 +113,13 @@ final class OutboxRelay {
         Duration.ofMillis(age),
         delivery.deliveredRows.sum(),
         repeatedRows.sum(),
-        delivery.failures.sum(),
+        delivery.failedDeliveries.sum(),
         databaseAvailable);
   }
 
   void close() {
     closed = true;
-    timer.cancel();
+    nextPollTimer.cancel();
     try {
       markDelivered();
     } catch (SQLException | RuntimeException e) {
@@ -127,15 +127,15 @@ final class OutboxRelay {
     }
   }
 
-  private void schedule(long delayNanos) {
+  private void schedulePoll(long delayNanos) {
     try {
-      timer = env.schedule(this::run, delayNanos);
+      nextPollTimer = env.schedule(this::pollAndReschedule, delayNanos);
     } catch (RejectedExecutionException paddockClosed) {
       closed = true;
     }
   }
 
-  private void run() {
+  private void pollAndReschedule() {
     var unused =
         thenOnExecutor(completedFuture(true), start -> poll())
             .whenComplete(
@@ -144,7 +144,7 @@ final class OutboxRelay {
                     return;
                   }
                   databaseAvailable = error == null;
-                  schedule(error == null && more ? 0 : pollIntervalNanos);
+                  schedulePoll(error == null && more ? 0 : pollIntervalNanos);
                   if (error != null && !closed) {
                     log.warn("cannot poll its table and will retry", OutboxLog.describe(error));
                   }
@@ -156,26 +156,29 @@ final class OutboxRelay {
     delivery.outage.probe();
     long roundTripNanos = syncDatabaseClock();
     markDelivered();
-    List<OutboxRow> first = dueRowFinder.findHeads(nowMillis(), roundTripNanos);
-    if (env.nanoTime() - lastCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
+    List<OutboxRow> first = dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
+    if (env.nanoTime() - lastBacklogCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       countBacklog();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
     for (OutboxRow head : first) {
-      more = thenOnExecutor(more, before -> processState(head).thenApply(here -> before || here));
+      more =
+          thenOnExecutor(
+              more, before -> deliverOrDeleteBatch(head).thenApply(here -> before || here));
     }
     return more;
   }
 
-  private CompletableFuture<Boolean> processState(OutboxRow head) throws SQLException {
+  private CompletableFuture<Boolean> deliverOrDeleteBatch(OutboxRow head) throws SQLException {
     long now = nowMillis();
-    if (head.state() < OutboxRow.FINISHED) {
+    if (head.state() < OutboxRow.REPEATS_FINISHED) {
       long latest = backlog.latestDueAt();
-      long dueBy = latest > now + takeoverDelayMillis + CLOCK_STEP_MILLIS ? latest : now;
-      return head.dueAt() <= dueBy ? deliver(head, dueBy) : completedFuture(false);
+      long dueBy =
+          latest > now + takeoverDelayMillis + CLOCK_SETBACK_THRESHOLD_MILLIS ? latest : now;
+      return head.dueAt() <= dueBy ? claimAndDeliverBatch(head, dueBy) : completedFuture(false);
     }
-    if (head.state() == OutboxRow.FINISHED) {
-      return completedFuture(purge(head, now));
+    if (head.state() == OutboxRow.REPEATS_FINISHED) {
+      return completedFuture(deleteExpiredBatch(head, now));
     }
     // All rows in this state went to the same server, so one check for a restart covers them all.
     return thenOnExecutor(
@@ -184,40 +187,42 @@ final class OutboxRelay {
           if (generation == null) {
             return completedFuture(false);
           }
-          if (OutboxRow.stateOf(generation) == head.state()) {
-            return completedFuture(purge(head, now));
+          if (OutboxRow.deliveredStateFor(generation) == head.state()) {
+            return completedFuture(deleteExpiredBatch(head, now));
           }
           log.warn(
               "repeats its retained invalidations",
               "Redis restarted or failed over, or processes with this outbox name use different servers");
-          return deliver(head, Long.MAX_VALUE);
+          return claimAndDeliverBatch(head, Long.MAX_VALUE);
         });
   }
 
-  private CompletableFuture<Boolean> deliver(OutboxRow head, long dueBy) throws SQLException {
+  private CompletableFuture<Boolean> claimAndDeliverBatch(OutboxRow head, long dueBy)
+      throws SQLException {
     long state = head.state();
     // After a failover, repeat the newest rows first, because they are the likeliest to be lost.
-    List<OutboxRow> rows = store.due(head, dueBy, state > OutboxRow.FINISHED);
+    List<OutboxRow> rows = store.findDueBatch(head, dueBy, state > OutboxRow.REPEATS_FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
     // Marking the rows as claimed keeps other relays from sending them too. That only saves work,
     // because delivering a row twice is harmless.
     if (rows.isEmpty()
-        || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_TIMEOUT_MILLIS) == 0) {
+        || store.claimForDelivery(ids(rows), state, dueBy, nowMillis() + CLAIM_TIMEOUT_MILLIS)
+            == 0) {
       return completedFuture(full);
     }
     if (state > OutboxRow.CLAIMED) {
       repeatedRows.add(rows.size());
     }
     return thenOnExecutor(
-        delivery.deliver(rows, DeliveryRoute.RELAY),
+        delivery.deliver(rows, DeliveryRoute.RELAY_WRITER_ID),
         confirmed -> {
           markDelivered();
           return completedFuture(full && (confirmed > 0 || state != OutboxRow.CLAIMED));
         });
   }
 
-  private boolean purge(OutboxRow head, long now) throws SQLException {
-    List<OutboxRow> rows = head.dueAt() <= now ? store.due(head, now, false) : List.of();
+  private boolean deleteExpiredBatch(OutboxRow head, long now) throws SQLException {
+    List<OutboxRow> rows = head.dueAt() <= now ? store.findDueBatch(head, now, false) : List.of();
     if (!rows.isEmpty()) {
       store.delete(ids(rows), head.state());
     }
@@ -234,31 +239,31 @@ final class OutboxRelay {
       List<byte[]> ids = group.getValue();
       for (int from = 0; from < ids.size(); from += OutboxStore.BATCH_SIZE) {
         List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH_SIZE));
-        store.mark(batch, group.getKey(), nowMillis() + millisUntilDue(group.getKey()));
+        store.updateState(batch, group.getKey(), nowMillis() + millisUntilDue(group.getKey()));
       }
     }
   }
 
   private long millisUntilDue(long state) {
-    if (state == OutboxRow.UNVERIFIED) {
-      return FIRST_REPEAT_MILLIS;
+    if (state == OutboxRow.AWAITING_FIRST_REPEAT) {
+      return FIRST_REPEAT_DELAY_MILLIS;
     }
-    if (state == OutboxRow.UNVERIFIED + 1) {
-      return SECOND_REPEAT_MILLIS;
+    if (state == OutboxRow.AWAITING_FIRST_REPEAT + 1) {
+      return SECOND_REPEAT_DELAY_MILLIS;
     }
-    return state == OutboxRow.FINISHED ? 0 : retentionMillis;
+    return state == OutboxRow.REPEATS_FINISHED ? 0 : retentionMillis;
   }
 
   /** Synchronizes with the database's clock, and returns the query's duration in nanoseconds. */
   private long syncDatabaseClock() throws SQLException {
     long began = env.nanoTime();
-    clockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());
+    databaseClockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());
     return env.nanoTime() - began;
   }
 
   private void countBacklog() throws SQLException {
-    backlog = store.backlog(dueRowFinder.backlogStart());
-    lastCountNanos = env.nanoTime();
+    backlog = store.backlog(dueRowFinder.backlogSearchStartMillis());
+    lastBacklogCountNanos = env.nanoTime();
   }
 
   private static List<byte[]> ids(List<OutboxRow> rows) {
@@ -267,7 +272,7 @@ final class OutboxRelay {
 
   /** Continues on the executor, where JDBC may block. */
   private <T extends @Nullable Object> CompletableFuture<Boolean> thenOnExecutor(
-      CompletableFuture<T> stage, Step<T> step) {
+      CompletableFuture<T> stage, PollContinuation<T> step) {
     try {
       return stage.thenComposeAsync(
           value -> {
@@ -283,7 +288,7 @@ final class OutboxRelay {
     }
   }
 
-  private interface Step<T extends @Nullable Object> {
+  private interface PollContinuation<T extends @Nullable Object> {
     CompletableFuture<Boolean> run(T value) throws SQLException;
   }
 }

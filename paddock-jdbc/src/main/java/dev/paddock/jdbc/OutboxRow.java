@@ -8,11 +8,12 @@ import dev.paddock.spi.Generation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the outbox table. Its state is one of the constants below, or {@linkplain #stateOf
- * identifies} the {@link Generation} of the server that the row was delivered to.
+ * One row of the outbox table. Its state is one of the constants below, or {@linkplain
+ * #deliveredStateFor identifies} the {@link Generation} of the server that the row was delivered
+ * to.
  *
- * @param replacement if not null, the committing thread passes this payload to the custom handler
- *     instead of sending the row; it is not stored in the table
+ * @param replacementPayload if not null, the committing thread passes this payload to the custom
+ *     handler instead of sending the row; it is not stored in the table
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record OutboxRow(
@@ -21,7 +22,7 @@ record OutboxRow(
     byte[] payload,
     long state,
     long dueAt,
-    byte @Nullable [] replacement) {
+    byte @Nullable [] replacementPayload) {
   /** The row awaits delivery by its own transaction. A relay takes over at the due time. */
   static final long NEW = 0;
 
@@ -32,16 +33,16 @@ record OutboxRow(
    * The row was delivered to a server whose restarts and failovers cannot be detected, so it is
    * repeated on a schedule. Each repeat increments the state.
    */
-  static final long UNVERIFIED = 2;
+  static final long AWAITING_FIRST_REPEAT = 2;
 
   /** The row has had all its scheduled repeats, and can be deleted. */
-  static final long FINISHED = 5;
+  static final long REPEATS_FINISHED = 5;
 
   OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt) {
     this(id, cache, payload, state, dueAt, null);
   }
 
-  static long stateOf(Generation generation) {
+  static long deliveredStateFor(Generation generation) {
     return generation.id() >>> 2 | 1L << 62;
   }
 }

@@ -22,19 +22,19 @@ interface OutboxStore {
   Backlog backlog(long dueFrom) throws SQLException;
 
   /** Returns the row that is due first in each state, ordered by state. */
-  List<OutboxRow> heads() throws SQLException;
+  List<OutboxRow> findFirstDuePerState() throws SQLException;
 
   /** Returns a state's earliest row that is due at or after {@code dueFrom}, or null. */
-  @Nullable OutboxRow head(long state, long dueFrom) throws SQLException;
+  @Nullable OutboxRow findFirstDue(long state, long dueFrom) throws SQLException;
 
   /** Returns a batch of rows in {@code head}'s state, due between that row and {@code dueBy}. */
-  List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
+  List<OutboxRow> findDueBatch(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
   /** Reserves the rows still in {@code state} and due by {@code dueBy}, and returns how many. */
-  int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
+  int claimForDelivery(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
   /** Sets the state and due time of the given rows, skipping any that no longer exist. */
-  void mark(List<byte[]> ids, long state, long dueAt) throws SQLException;
+  void updateState(List<byte[]> ids, long state, long dueAt) throws SQLException;
 
   /** Deletes the given rows if they are still in {@code state}. */
   void delete(List<byte[]> ids, long state) throws SQLException;

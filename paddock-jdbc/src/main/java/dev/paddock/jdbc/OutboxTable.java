@@ -24,28 +24,28 @@ final class OutboxTable implements OutboxStore {
 
   private final DataSource dataSource;
   private final String table;
-  private final String name;
+  private final String outboxName;
   private final OutboxDialect dialect;
-  private final int isolation;
+  private final int poolIsolationLevel;
   private final String insertSql;
-  private final String selectPrefix;
+  private final String selectSqlPrefix;
 
-  OutboxTable(DataSource dataSource, String table, String name) throws SQLException {
+  OutboxTable(DataSource dataSource, String table, String outboxName) throws SQLException {
     this.dataSource = dataSource;
     this.table = table;
-    this.name = name;
+    this.outboxName = outboxName;
     try (Connection connection = dataSource.getConnection()) {
       this.dialect = OutboxDialect.of(connection);
-      this.isolation = connection.getTransactionIsolation();
+      this.poolIsolationLevel = connection.getTransactionIsolation();
     }
     this.insertSql =
         "INSERT INTO %s (%s, outbox_name, created_at) VALUES (?, ?, ?, ?, ?, ?, ?)"
             .formatted(table, COLUMNS);
-    this.selectPrefix = "SELECT " + COLUMNS + " FROM " + table + " WHERE outbox_name = ? AND ";
+    this.selectSqlPrefix = "SELECT " + COLUMNS + " FROM " + table + " WHERE outbox_name = ? AND ";
   }
 
   void requireTable() {
-    SQLException problem = probeTable();
+    SQLException problem = findTableAccessError();
     if (problem != null) {
       throw new IllegalStateException(
           "The outbox table %s is missing or unreadable. Create it with Outbox.createTable, or add %s to your migrations:%n%s"
@@ -56,7 +56,7 @@ final class OutboxTable implements OutboxStore {
 
   void create() throws SQLException {
     // Check for the table first, because the database user may not be allowed to run DDL.
-    if (probeTable() == null) {
+    if (findTableAccessError() == null) {
       return;
     }
     try {
@@ -65,15 +65,18 @@ final class OutboxTable implements OutboxStore {
       }
     } catch (SQLException e) {
       // Ignore the failure if another process has just created the table.
-      if (probeTable() != null) {
+      if (findTableAccessError() != null) {
         throw e;
       }
     }
   }
 
-  private @Nullable SQLException probeTable() {
+  private @Nullable SQLException findTableAccessError() {
     try {
-      execute(selectPrefix + "created_at = 0 AND 1 = 0", List.of(name), Statement::getUpdateCount);
+      execute(
+          selectSqlPrefix + "created_at = 0 AND 1 = 0",
+          List.of(outboxName),
+          Statement::getUpdateCount);
       return null;
     } catch (SQLException e) {
       return e;
@@ -89,7 +92,7 @@ final class OutboxTable implements OutboxStore {
         statement.setBytes(3, row.payload());
         statement.setLong(4, row.state());
         statement.setLong(5, row.dueAt());
-        statement.setString(6, name);
+        statement.setString(6, outboxName);
         statement.setLong(7, createdAt);
         if (rows.size() == 1) {
           statement.executeUpdate();
@@ -118,50 +121,53 @@ final class OutboxTable implements OutboxStore {
     return query(
             "SELECT COUNT(*), MIN(created_at), MAX(due_at) FROM (%1$s UNION ALL %1$s) backlog"
                 .formatted(oneState),
-            List.of(name, OutboxRow.NEW, dueFrom, name, OutboxRow.CLAIMED, dueFrom),
+            List.of(outboxName, OutboxRow.NEW, dueFrom, outboxName, OutboxRow.CLAIMED, dueFrom),
             row -> new Backlog(row.getLong(1), row.getLong(2), row.getLong(3)))
         .get(0);
   }
 
   @Override
-  public List<OutboxRow> heads() throws SQLException {
-    String sql = selectPrefix + "state >= ? ORDER BY outbox_name, state, due_at LIMIT 1";
+  public List<OutboxRow> findFirstDuePerState() throws SQLException {
+    String sql = selectSqlPrefix + "state >= ? ORDER BY outbox_name, state, due_at LIMIT 1";
     List<OutboxRow> heads = new ArrayList<>();
     long from = OutboxRow.NEW;
     while (heads.size() < BATCH_SIZE
-        && heads.addAll(query(sql, List.of(name, from), OutboxTable::mapRow))) {
+        && heads.addAll(query(sql, List.of(outboxName, from), OutboxTable::mapRow))) {
       from = heads.get(heads.size() - 1).state() + 1;
     }
     return heads;
   }
 
   @Override
-  public @Nullable OutboxRow head(long state, long dueFrom) throws SQLException {
+  public @Nullable OutboxRow findFirstDue(long state, long dueFrom) throws SQLException {
     List<OutboxRow> first =
         query(
-            selectPrefix + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
-            List.of(name, state, dueFrom),
+            selectSqlPrefix
+                + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
+            List.of(outboxName, state, dueFrom),
             OutboxTable::mapRow);
     return first.isEmpty() ? null : first.get(0);
   }
 
   @Override
-  public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
+  public List<OutboxRow> findDueBatch(OutboxRow head, long dueBy, boolean latestFirst)
+      throws SQLException {
     String order = "outbox_name%1$s, state%1$s, due_at%1$s".formatted(latestFirst ? " DESC" : "");
     return query(
-        selectPrefix
+        selectSqlPrefix
             + "state = ? AND due_at BETWEEN ? AND ? ORDER BY "
             + order
             + " LIMIT "
             + BATCH_SIZE,
-        List.of(name, head.state(), head.dueAt(), dueBy),
+        List.of(outboxName, head.state(), head.dueAt(), dueBy),
         OutboxTable::mapRow);
   }
 
   @Override
-  public int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException {
+  public int claimForDelivery(List<byte[]> ids, long state, long dueBy, long until)
+      throws SQLException {
     return executeForIds(
-        updatePrefix() + " state = ? AND due_at <= ? AND",
+        updateSqlPrefix() + " state = ? AND due_at <= ? AND",
         ids,
         OutboxRow.CLAIMED,
         until,
@@ -170,7 +176,7 @@ final class OutboxTable implements OutboxStore {
   }
 
   @Override
-  public void mark(List<byte[]> ids, long state, long dueAt) throws SQLException {
+  public void updateState(List<byte[]> ids, long state, long dueAt) throws SQLException {
     // On MySQL, skip rows that a savepoint rollback removed. Updating them would take gap locks.
     List<byte[]> existing =
         dialect == OutboxDialect.MYSQL
@@ -180,7 +186,7 @@ final class OutboxTable implements OutboxStore {
                 row -> row.getBytes(1))
             : ids;
     if (!existing.isEmpty()) {
-      executeForIds(updatePrefix(), existing, state, dueAt);
+      executeForIds(updateSqlPrefix(), existing, state, dueAt);
     }
   }
 
@@ -189,7 +195,7 @@ final class OutboxTable implements OutboxStore {
     executeForIds(dialect.deleteFrom(table) + " WHERE state = ? AND", ids, state);
   }
 
-  private String updatePrefix() {
+  private String updateSqlPrefix() {
     return "UPDATE " + dialect.withPrimaryKeyHint(table) + " SET state = ?, due_at = ? WHERE";
   }
 
@@ -238,7 +244,7 @@ final class OutboxTable implements OutboxStore {
   private <T> T execute(String sql, List<Object> parameters, SqlFunction<Statement, T> result)
       throws SQLException {
     try (Connection connection = dataSource.getConnection();
-        RelayStatement statement = new RelayStatement(connection, dialect, isolation)) {
+        RelayStatement statement = new RelayStatement(connection, dialect, poolIsolationLevel)) {
       return result.apply(statement.execute(sql, parameters));
     }
   }

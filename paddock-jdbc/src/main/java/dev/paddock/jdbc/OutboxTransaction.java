@@ -37,13 +37,13 @@ public final class OutboxTransaction {
    */
   private static final int MAX_ROWS_IN_MEMORY = 100_000;
 
-  private static final long MAX_WAIT_SECONDS = 30;
+  private static final long DELIVERY_TIMEOUT_SECONDS = 30;
 
   private final Connection connection;
   private final OutboxTable table;
   private final OutboxRelay relay;
   private final Invalidator invalidator;
-  private final List<OutboxRow> rows = new ArrayList<>(1);
+  private final List<OutboxRow> insertedRows = new ArrayList<>(1);
   private final List<OutboxRow> bufferedRows = new ArrayList<>();
   private boolean defersInserts;
   private boolean exceededRowLimit;
@@ -78,30 +78,30 @@ public final class OutboxTransaction {
   public void flush() throws SQLException {
     if (!bufferedRows.isEmpty()) {
       // Reset the due times, so that no relay takes the rows before this transaction sends them.
-      write(relay.withNewDueTimes(bufferedRows));
+      insertRows(relay.withNewDueTimes(bufferedRows));
       bufferedRows.clear();
     }
   }
 
   /** Records {@link Cache#invalidate}. */
   public <K> void invalidate(Cache<K, ?> cache, K key) throws SQLException {
-    insertOrBuffer(List.of(row(invalidator.ofKey(cache, key))));
+    insertOrBuffer(List.of(newRow(invalidator.ofKey(cache, key))));
   }
 
   /** Records {@link Cache#invalidateAll}, as one row per key. */
   public <K> void invalidateAll(Cache<K, ?> cache, Collection<? extends K> keys)
       throws SQLException {
-    insertOrBuffer(keys.stream().map(key -> row(invalidator.ofKey(cache, key))).toList());
+    insertOrBuffer(keys.stream().map(key -> newRow(invalidator.ofKey(cache, key))).toList());
   }
 
   /** Records {@link Cache#invalidateTag}. */
   public void invalidateTag(Cache<?, ?> cache, String tag) throws SQLException {
-    insertOrBuffer(List.of(row(invalidator.ofTag(cache, tag))));
+    insertOrBuffer(List.of(newRow(invalidator.ofTag(cache, tag))));
   }
 
   /** Records {@link Cache#clear}. */
   public void clear(Cache<?, ?> cache) throws SQLException {
-    insertOrBuffer(List.of(row(invalidator.ofAll(cache))));
+    insertOrBuffer(List.of(newRow(invalidator.ofAll(cache))));
   }
 
   /**
@@ -152,7 +152,7 @@ public final class OutboxTransaction {
    */
   public boolean afterCommit() {
     try {
-      return deliver().get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+      return deliver().get(DELIVERY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -177,12 +177,12 @@ public final class OutboxTransaction {
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
-    List<OutboxRow> committed = new ArrayList<>(rows);
+    List<OutboxRow> committed = new ArrayList<>(insertedRows);
     // Also send rows that the caller forgot to flush, although no relay can retry them.
     committed.addAll(bufferedRows);
     boolean complete = !exceededRowLimit;
     reset();
-    committed.replaceAll(relay.delivery::forOwnTransaction);
+    committed.replaceAll(relay.delivery::withReplacementPayload);
     return deliver(committed, Thread.currentThread().getId())
         .thenApply(confirmed -> complete && confirmed == committed.size());
   }
@@ -204,12 +204,12 @@ public final class OutboxTransaction {
   }
 
   private void reset() {
-    rows.clear();
+    insertedRows.clear();
     bufferedRows.clear();
     exceededRowLimit = false;
   }
 
-  private OutboxRow row(Invalidation invalidation) {
+  private OutboxRow newRow(Invalidation invalidation) {
     return relay.newRow(new OutboxMessage(invalidation, null));
   }
 
@@ -219,7 +219,7 @@ public final class OutboxTransaction {
           "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
     }
     if (!defersInserts) {
-      write(added);
+      insertRows(added);
       return;
     }
     bufferedRows.addAll(added);
@@ -228,10 +228,10 @@ public final class OutboxTransaction {
     }
   }
 
-  private void write(List<OutboxRow> added) throws SQLException {
+  private void insertRows(List<OutboxRow> added) throws SQLException {
     table.insert(connection, added, relay.nowMillis());
-    int room = MAX_ROWS_IN_MEMORY - rows.size();
+    int room = MAX_ROWS_IN_MEMORY - insertedRows.size();
     exceededRowLimit |= added.size() > room;
-    rows.addAll(added.size() > room ? added.subList(0, room) : added);
+    insertedRows.addAll(added.size() > room ? added.subList(0, room) : added);
   }
 }

@@ -22,40 +22,42 @@ import org.jspecify.annotations.Nullable;
  * PgBouncer, the application's next transaction could inherit that level.
  */
 final class RelayStatement implements AutoCloseable {
-  private static final int TIMEOUT_SECONDS = 10;
+  private static final int QUERY_TIMEOUT_SECONDS = 10;
 
   private final Connection connection;
   private final OutboxDialect dialect;
-  private final int isolation;
-  private final boolean autoCommit;
-  private final int networkTimeout;
+  private final int poolIsolationLevel;
+  private final boolean originalAutoCommit;
+  private final int originalNetworkTimeoutMillis;
   private @Nullable PreparedStatement statement;
   private boolean needsRollback;
 
-  RelayStatement(Connection connection, OutboxDialect dialect, int isolation) throws SQLException {
+  RelayStatement(Connection connection, OutboxDialect dialect, int poolIsolationLevel)
+      throws SQLException {
     this.connection = connection;
     this.dialect = dialect;
-    this.isolation = isolation;
-    this.autoCommit = connection.getAutoCommit();
-    this.networkTimeout = connection.getNetworkTimeout();
+    this.poolIsolationLevel = poolIsolationLevel;
+    this.originalAutoCommit = connection.getAutoCommit();
+    this.originalNetworkTimeoutMillis = connection.getNetworkTimeout();
   }
 
   /** Returns the executed statement, positioned at its result. */
   Statement execute(String sql, List<Object> parameters) throws SQLException {
     // Set a timeout, or a database that vanishes in a failover would stall the relay forever.
-    connection.setNetworkTimeout(Runnable::run, 2 * TIMEOUT_SECONDS * 1000);
-    if (!autoCommit) {
+    connection.setNetworkTimeout(Runnable::run, 2 * QUERY_TIMEOUT_SECONDS * 1000);
+    if (!originalAutoCommit) {
       connection.setAutoCommit(true);
     }
-    if (dialect.isSafeIsolationForRelay(isolation)) {
-      return send(sql, parameters);
+    if (dialect.isSafeIsolationForRelay(poolIsolationLevel)) {
+      return prepareAndExecute(sql, parameters);
     }
     return switch (dialect) {
       case POSTGRESQL -> {
         // Use one round trip, so that a relay that freezes cannot leave the transaction open.
         needsRollback = true;
         Statement results =
-            send("BEGIN ISOLATION LEVEL READ COMMITTED; " + sql + "; COMMIT", parameters);
+            prepareAndExecute(
+                "BEGIN ISOLATION LEVEL READ COMMITTED; " + sql + "; COMMIT", parameters);
         needsRollback = false;
         results.getMoreResults();
         yield results;
@@ -65,23 +67,23 @@ final class RelayStatement implements AutoCloseable {
         // starts a transaction, the rollback in close() discards the setting.
         needsRollback = true;
         executePlain("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
-        yield send(sql, parameters);
+        yield prepareAndExecute(sql, parameters);
       }
       case H2 -> {
         // H2 can set the isolation level only per connection. This is safe, because H2 connections
         // never share a session, and close() restores the level.
         connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-        yield send(sql, parameters);
+        yield prepareAndExecute(sql, parameters);
       }
     };
   }
 
-  private Statement send(String sql, List<Object> parameters) throws SQLException {
+  private Statement prepareAndExecute(String sql, List<Object> parameters) throws SQLException {
     PreparedStatement prepared = connection.prepareStatement(sql);
     statement = prepared;
     // Set no timeout on H2, which would keep it for the connection's next user.
     if (dialect != OutboxDialect.H2) {
-      prepared.setQueryTimeout(TIMEOUT_SECONDS);
+      prepared.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
     }
     for (int i = 0; i < parameters.size(); i++) {
       prepared.setObject(i + 1, parameters.get(i));
@@ -104,12 +106,12 @@ final class RelayStatement implements AutoCloseable {
     if (needsRollback) {
       executePlain("ROLLBACK");
     }
-    if (dialect == OutboxDialect.H2 && !dialect.isSafeIsolationForRelay(isolation)) {
-      connection.setTransactionIsolation(isolation);
+    if (dialect == OutboxDialect.H2 && !dialect.isSafeIsolationForRelay(poolIsolationLevel)) {
+      connection.setTransactionIsolation(poolIsolationLevel);
     }
-    if (!autoCommit) {
+    if (!originalAutoCommit) {
       connection.setAutoCommit(false);
     }
-    connection.setNetworkTimeout(Runnable::run, networkTimeout);
+    connection.setNetworkTimeout(Runnable::run, originalNetworkTimeoutMillis);
   }
 }

@@ -156,7 +156,7 @@ final class H2OutboxTest extends OutboxContract {
     tx.invalidate(cache, "a");
     commit();
     pass(1);
-    sql("UPDATE " + table + " SET state = " + (OutboxRow.FINISHED - 1) + ", due_at = 0");
+    sql("UPDATE " + table + " SET state = " + (OutboxRow.REPEATS_FINISHED - 1) + ", due_at = 0");
 
     pass(2);
 

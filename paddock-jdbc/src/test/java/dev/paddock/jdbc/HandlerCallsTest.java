@@ -42,7 +42,7 @@ final class HandlerCallsTest {
 
   private void finishAll() {
     while (!threads.isEmpty()) {
-      assertThat(threads).hasSizeLessThanOrEqualTo(CustomHandlerExecutor.MAX_RUNNING);
+      assertThat(threads).hasSizeLessThanOrEqualTo(CustomHandlerExecutor.MAX_RUNNING_CALLS);
       threads.remove().run();
     }
   }

@@ -47,7 +47,8 @@ abstract class InnoDbContract extends FencedWritesContract {
     void markingARowThatWasRolledBack_locksNoGap() throws Exception {
       tx.invalidate(cache, "a");
       connection.commit();
-      OutboxRow kept = new OutboxTable(pool.dataSource(), table, "shop").heads().get(0);
+      OutboxRow kept =
+          new OutboxTable(pool.dataSource(), table, "shop").findFirstDuePerState().get(0);
       try (Connection patient = InnoDbContract.this.connect();
           Statement holder = connection.createStatement()) {
         OutboxTable store =
@@ -59,7 +60,8 @@ abstract class InnoDbContract extends FencedWritesContract {
         FutureTask<Void> marking =
             new FutureTask<>(
                 () -> {
-                  store.mark(List.of(new byte[16], kept.id()), OutboxRow.FINISHED, 0);
+                  store.updateState(
+                      List.of(new byte[16], kept.id()), OutboxRow.REPEATS_FINISHED, 0);
                   return null;
                 });
         new Thread(marking).start();
@@ -78,7 +80,7 @@ abstract class InnoDbContract extends FencedWritesContract {
           marking.get();
         }
       }
-      assertThat(count(table + " WHERE state = " + OutboxRow.FINISHED)).isOne();
+      assertThat(count(table + " WHERE state = " + OutboxRow.REPEATS_FINISHED)).isOne();
     }
   }
 

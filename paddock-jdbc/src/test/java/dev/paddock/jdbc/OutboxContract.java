@@ -331,7 +331,7 @@ abstract class OutboxContract {
     int isolation = pooled.getTransactionIsolation();
     pooled.setTransactionIsolation(level);
     OutboxTable missing = new OutboxTable(pool.dataSource(), "missing", "shop");
-    assertThatThrownBy(missing::heads).isInstanceOf(SQLException.class);
+    assertThatThrownBy(missing::findFirstDuePerState).isInstanceOf(SQLException.class);
     assertThat(rows()).isZero();
     pooled.setTransactionIsolation(isolation);
   }
@@ -366,7 +366,7 @@ abstract class OutboxContract {
                     "heads",
                     () -> {
                       sweeps.incrementAndGet();
-                      return store.heads();
+                      return store.findFirstDuePerState();
                     }));
     tx = outbox.on(connection);
     put("abandoned", "late");
@@ -436,9 +436,9 @@ abstract class OutboxContract {
       assertThat(commit()).isTrue();
     }
     OutboxTable store = new OutboxTable(pool.dataSource(), name, "shop");
-    OutboxRow row = store.heads().get(0);
+    OutboxRow row = store.findFirstDuePerState().get(0);
     store.delete(List.of(row.id()), row.state());
-    assertThat(store.heads()).isEmpty();
+    assertThat(store.findFirstDuePerState()).isEmpty();
     sql("DROP TABLE " + name);
   }
 }

@@ -58,10 +58,10 @@ final class PostgresFencedWritesIT extends FencedWritesContract {
         sql("VACUUM ANALYZE " + table);
         OutboxTable store = new OutboxTable(pool.dataSource(), table, "shop");
         long before = blocksRead();
-        assertThat(store.head(OutboxRow.NEW, 40_000)).isNull();
+        assertThat(store.findFirstDue(OutboxRow.NEW, 40_000)).isNull();
         assertThat(store.backlog(40_000).rows()).isZero();
         long searched = blocksRead();
-        assertThat(store.heads()).isEmpty();
+        assertThat(store.findFirstDuePerState()).isEmpty();
         assertThat(searched - before).isLessThan(40);
         assertThat(blocksRead() - searched).as("a sweep").isGreaterThan(200);
       }

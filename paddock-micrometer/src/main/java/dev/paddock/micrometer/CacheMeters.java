@@ -25,8 +25,15 @@ import org.jspecify.annotations.Nullable;
 /** The meters of one cache. They are registered up front, so an event needs no registry lookup. */
 final class CacheMeters {
   /** The {@code operation} tags of store failures. {@link OwnCacheMeters} adds more. */
-  private static final String[] OPERATIONS = {
-    "get", "get_or_acquire", "fill", "put", "invalidate", "extend", "release", Meters.OTHER
+  private static final String[] STORE_OPERATIONS = {
+    "get",
+    "get_or_acquire",
+    "fill",
+    "put",
+    "invalidate",
+    "extend",
+    "release",
+    Meters.OTHER_TAG_VALUE
   };
 
   private static final double[] LEASE_USE_BUCKETS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
@@ -41,33 +48,33 @@ final class CacheMeters {
 
   private final Counter leasesGranted;
   private final Counter leasesRegranted;
-  private final Counter degradedGrants;
+  private final Counter degradedLeaseGrants;
   private final Counter leasesContended;
   private final Counter leaseRenewals;
   private final Counter leasesExpired;
   private final Counter leasesTakenOver;
-  private final Counter leaseInvalidated;
+  private final Counter leasesInvalidated;
   private final Timer leaseHoldTime;
   private final Timer leaseTimeLeftAtEnd;
   private final DistributionSummary leaseFractionUsed;
-  private final Counter leaseTooShort;
+  private final Counter leaseTooShortWarnings;
 
   private final Counter loadsLeased;
   private final Counter loadsUnleased;
   private final AtomicInteger loadsActive = new AtomicInteger();
-  private final Map<LoadEnd, Timer> loads = new EnumMap<>(LoadEnd.class);
+  private final Map<LoadEnd, Timer> loadTimeByOutcome = new EnumMap<>(LoadEnd.class);
   private final Counter loadsAvoided;
   private final Counter refreshes;
   private final Counter loadsRefused;
   private final Counter duplicateLoadsStoredLate;
   private final Counter duplicateLoadsSuperseded;
-  private final Counter refreshTooEarly;
+  private final Counter refreshTooEarlyWarnings;
 
-  private final Map<FillOutcome, Counter> fills;
+  private final Map<FillOutcome, Counter> fillsByOutcome;
   private final Counter fillsWithUnknownOutcome;
   private final Counter valuesNotStored;
 
-  private final Map<WaitEnd, Timer> waits;
+  private final Map<WaitEnd, Timer> waitTimeByOutcome;
   private final Counter degradedToFailure;
   private final Counter degradedToLoad;
   private final Map<ExtraLoad.Cause, Counter> extraLoads;
@@ -76,8 +83,8 @@ final class CacheMeters {
   private final Counter invalidationsQueued;
   private final Counter invalidationsReplayed;
   private final Counter invalidationQueueOverflows;
-  private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknownOutcomes;
+  private final Map<String, Counter> failuresByOperation;
+  private final Map<String, Counter> unknownOutcomesByOperation;
 
   CacheMeters(Meters all, String cache, SpringCounters springCounters, boolean adopted) {
     this.springCounters = springCounters;
@@ -93,14 +100,14 @@ final class CacheMeters {
     String aboutLease = "Requests for fill leases, by outcome";
     leasesGranted = meters.counter(lease, aboutLease, "outcome", "granted");
     leasesRegranted = meters.counter(lease, aboutLease, "outcome", "granted_again");
-    degradedGrants = meters.counter(lease, aboutLease, "outcome", "degraded");
+    degradedLeaseGrants = meters.counter(lease, aboutLease, "outcome", "degraded");
     leasesContended = meters.counter(lease, aboutLease, "outcome", "contended");
     leaseRenewals = meters.counter("paddock.fill.lease.renewed", "Extensions of fill leases");
     String lost = "paddock.fill.lease.lost";
     String aboutLost = "Fill leases lost while their load ran";
     leasesExpired = meters.counter(lost, aboutLost, "reason", "ran_out");
     leasesTakenOver = meters.counter(lost, aboutLost, "reason", "taken");
-    leaseInvalidated = meters.counter(lost, aboutLost, "reason", "invalidated");
+    leasesInvalidated = meters.counter(lost, aboutLost, "reason", "invalidated");
     leaseHoldTime = meters.timer("paddock.fill.lease.held", "How long fill leases were held");
     leaseTimeLeftAtEnd =
         meters.timer(
@@ -111,7 +118,7 @@ final class CacheMeters {
             "Hold time of fill leases as a fraction of their duration; above 1 if renewed",
             "ratio",
             LEASE_USE_BUCKETS);
-    leaseTooShort =
+    leaseTooShortWarnings =
         meters.counter(
             "paddock.fill.lease.too.short", "Warnings that too many fill leases were too short");
 
@@ -121,7 +128,8 @@ final class CacheMeters {
     loadsUnleased = meters.counter(started, aboutStarted, "leased", "false");
     meters.gauge("paddock.load.active", "Loads in progress in this process", loadsActive);
     for (LoadEnd end : EnumSet.complementOf(EnumSet.of(LoadEnd.AVOIDED))) {
-      loads.put(end, meters.timer("paddock.load", "Loads, by how they ended", "end", end));
+      loadTimeByOutcome.put(
+          end, meters.timer("paddock.load", "Loads, by how they ended", "end", end));
     }
     loadsAvoided =
         meters.counter("paddock.load.avoided", "Misses answered by another caller's load");
@@ -131,19 +139,19 @@ final class CacheMeters {
     String aboutDuplicate = "Loads known to have overlapped another load of the same key";
     duplicateLoadsStoredLate = meters.counter(duplicate, aboutDuplicate, "reason", "late");
     duplicateLoadsSuperseded = meters.counter(duplicate, aboutDuplicate, "reason", "superseded");
-    refreshTooEarly =
+    refreshTooEarlyWarnings =
         meters.counter(
             "paddock.refresh.too.early", "Warnings that early refreshes start far too early");
 
     String fill = "paddock.fill";
     String aboutFill = "Attempts to store a loaded value, by outcome";
-    fills =
+    fillsByOutcome =
         Meters.meterPerEnumConstant(
             FillOutcome.class, outcome -> meters.counter(fill, aboutFill, "outcome", outcome));
     fillsWithUnknownOutcome = meters.counter(fill, aboutFill, "outcome", "unknown");
     valuesNotStored = meters.counter("paddock.not.stored", "Loaded values that may not be stored");
 
-    waits =
+    waitTimeByOutcome =
         Meters.meterPerEnumConstant(
             WaitEnd.class,
             end ->
@@ -170,8 +178,8 @@ final class CacheMeters {
     invalidationsQueued = meters.counter(replay, aboutReplay, "outcome", "queued");
     invalidationsReplayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
     invalidationQueueOverflows = meters.counter(replay, aboutReplay, "outcome", "overflow");
-    failures = registerFailureCounters(meters, "failed", OPERATIONS);
-    unknownOutcomes = registerFailureCounters(meters, "unknown", OPERATIONS);
+    failuresByOperation = registerFailureCounters(meters, "failed", STORE_OPERATIONS);
+    unknownOutcomesByOperation = registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
     if (!adopted) {
       var unused = ownCacheMeters();
     }
@@ -218,20 +226,20 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.NearHit) {
       ownCacheMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
-      Meters.meterFor(waits, wait.end()).record(wait.duration());
-    } else if (!countLoad(event) && !countLease(event)) {
-      countOther(event);
+      Meters.meterFor(waitTimeByOutcome, wait.end()).record(wait.duration());
+    } else if (!countIfLoadEvent(event) && !countIfLeaseEvent(event)) {
+      countOtherEvent(event);
     }
   }
 
-  private boolean countLoad(CacheEvent event) {
+  private boolean countIfLoadEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LoadStarted started) {
       (started.leased() ? loadsLeased : loadsUnleased).increment();
       loadsActive.incrementAndGet();
     } else if (event instanceof CacheEvent.LoadEnded ended) {
       loadsActive.decrementAndGet();
       if (ended.end() != LoadEnd.AVOIDED) {
-        Meters.meterFor(loads, ended.end()).record(ended.duration());
+        Meters.meterFor(loadTimeByOutcome, ended.end()).record(ended.duration());
       }
     } else if (event instanceof CacheEvent.LoadAvoided) {
       loadsAvoided.increment();
@@ -245,8 +253,8 @@ final class CacheMeters {
       valuesNotStored.increment();
       // Count the refused write here. When Redis is out of memory, it refuses the lease too, so no
       // FillEnded event follows.
-      if (Coordinator.STORE_FULL.equals(skipped.reason())) {
-        Meters.meterFor(fills, FillOutcome.REFUSED).increment();
+      if (Coordinator.STORE_FULL_REASON.equals(skipped.reason())) {
+        Meters.meterFor(fillsByOutcome, FillOutcome.REFUSED).increment();
       }
     } else {
       return false;
@@ -256,7 +264,8 @@ final class CacheMeters {
 
   private void countFill(CacheEvent.FillEnded fill) {
     FillOutcome outcome = fill.outcome();
-    (outcome == null ? fillsWithUnknownOutcome : Meters.meterFor(fills, outcome)).increment();
+    (outcome == null ? fillsWithUnknownOutcome : Meters.meterFor(fillsByOutcome, outcome))
+        .increment();
     if (outcome == FillOutcome.STORED_LATE) {
       duplicateLoadsStoredLate.increment();
     } else if (outcome == FillOutcome.SUPERSEDED) {
@@ -267,35 +276,35 @@ final class CacheMeters {
     }
   }
 
-  private boolean countLease(CacheEvent event) {
+  private boolean countIfLeaseEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LeaseGranted grant) {
       Counter kind = grant.seq() > 1 ? leasesRegranted : leasesGranted;
-      (grant.degraded() ? degradedGrants : kind).increment();
+      (grant.degraded() ? degradedLeaseGrants : kind).increment();
     } else if (event instanceof CacheEvent.LeaseContended) {
       leasesContended.increment();
     } else if (event instanceof CacheEvent.LeaseRenewed) {
       leaseRenewals.increment();
     } else if (event instanceof CacheEvent.LeaseLost lost) {
       Counter taken =
-          lost.outcome() == ExtendOutcome.INVALIDATED ? leaseInvalidated : leasesTakenOver;
+          lost.outcome() == ExtendOutcome.INVALIDATED ? leasesInvalidated : leasesTakenOver;
       (lost.outcome() == null ? leasesExpired : taken).increment();
     } else if (event instanceof CacheEvent.LeaseEnded ended) {
       leaseHoldTime.record(ended.held());
       leaseTimeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
-      leaseFractionUsed.record(fraction(ended.held(), ended.leaseTime()));
+      leaseFractionUsed.record(fractionOfLeaseUsed(ended.held(), ended.leaseTime()));
     } else if (event instanceof CacheEvent.LeaseTooShort) {
-      leaseTooShort.increment();
+      leaseTooShortWarnings.increment();
     } else {
       return false;
     }
     return true;
   }
 
-  private static double fraction(Duration held, Duration leaseTime) {
+  private static double fractionOfLeaseUsed(Duration held, Duration leaseTime) {
     return (double) held.toNanos() / Math.max(1, leaseTime.toNanos());
   }
 
-  private void countOther(CacheEvent event) {
+  private void countOtherEvent(CacheEvent event) {
     if (event instanceof Degraded how && how.how() == Degraded.How.FAILED) {
       degradedToFailure.increment();
     } else if (event instanceof Degraded how && how.how() == Degraded.How.LOAD) {
@@ -309,10 +318,11 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.StoreFailed failed
         && !OwnCacheMeters.coversOperation(failed)) {
       Meters.meterForNameOrOther(
-              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
+              failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
+              failed.operation())
           .increment();
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
-      refreshTooEarly.increment();
+      refreshTooEarlyWarnings.increment();
     } else if (event instanceof CacheEvent.InvalidationQueued) {
       invalidationsQueued.increment();
     } else if (event instanceof CacheEvent.InvalidationReplayed) {

@@ -13,7 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The meters of the locks that share a {@code lease} tag, or of all locks if tagging is off. */
 final class LeaseMeters {
-  private static final String[] OPERATIONS = {"acquire", "extend", "release", Meters.OTHER};
+  private static final String[] STORE_OPERATIONS = {
+    "acquire", "extend", "release", Meters.OTHER_TAG_VALUE
+  };
 
   private final Timer waitUntilAcquired;
   private final Timer waitUntilRefused;
@@ -22,8 +24,8 @@ final class LeaseMeters {
   private final Timer timeLeftAtEnd;
   private final Counter extensionCount;
   private final Map<LeaseEvent.LossReason, Counter> lossesByReason;
-  private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknownOutcomes;
+  private final Map<String, Counter> failuresByOperation;
+  private final Map<String, Counter> unknownOutcomesByOperation;
   private final Counter cleanupsThatReleased;
   private final Counter cleanupsThatFoundNoLease;
   private final Counter cleanupsWithUnknownOutcome;
@@ -54,12 +56,12 @@ final class LeaseMeters {
     String aboutFailed = "Operations that failed, or had no answer in time (unknown)";
     Meters surelyFailed = meters.withTag("outcome", "failed");
     Meters perhapsDone = meters.withTag("outcome", "unknown");
-    failures =
+    failuresByOperation =
         Meters.meterPerName(
-            OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
-    unknownOutcomes =
+            STORE_OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
+    unknownOutcomesByOperation =
         Meters.meterPerName(
-            OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
+            STORE_OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
     String aboutCleaned = "Releases retried after an unknown outcome, by result";
     cleanupsThatReleased = meters.counter(cleaned, aboutCleaned, "outcome", "released");
@@ -83,7 +85,8 @@ final class LeaseMeters {
       timeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
     } else if (event instanceof LeaseEvent.StoreFailed failed) {
       Meters.meterForNameOrOther(
-              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
+              failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
+              failed.operation())
           .increment();
     } else if (event instanceof LeaseEvent.CleanedUp cleaned) {
       Boolean released = cleaned.released();

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 final class Meters {
   /** The catch-all tag value for unlisted operations and for locks without a tag value. */
-  static final String OTHER = "other";
+  static final String OTHER_TAG_VALUE = "other";
 
-  private static final Duration[] BUCKETS = {
+  private static final Duration[] TIMER_BUCKETS = {
     Duration.ofMillis(1),
     Duration.ofMillis(5),
     Duration.ofMillis(10),
@@ -46,16 +46,16 @@ final class Meters {
 
   private final MeterRegistry registry;
   private final Tags tags;
-  private final boolean histograms;
+  private final boolean publishesHistograms;
 
-  Meters(MeterRegistry registry, Tags tags, boolean histograms) {
+  Meters(MeterRegistry registry, Tags tags, boolean publishesHistograms) {
     this.registry = registry;
     this.tags = tags;
-    this.histograms = histograms;
+    this.publishesHistograms = publishesHistograms;
   }
 
   Meters withTag(String key, String value) {
-    return new Meters(registry, tags.and(key, value), histograms);
+    return new Meters(registry, tags.and(key, value), publishesHistograms);
   }
 
   Counter counter(String name, String description) {
@@ -72,8 +72,8 @@ final class Meters {
 
   Timer timer(String name, String description) {
     Timer.Builder builder = Timer.builder(name).description(description).tags(tags);
-    if (histograms) {
-      builder.serviceLevelObjectives(BUCKETS);
+    if (publishesHistograms) {
+      builder.serviceLevelObjectives(TIMER_BUCKETS);
     }
     return builder.register(registry);
   }
@@ -89,7 +89,7 @@ final class Meters {
   DistributionSummary summary(String name, String description, String unit, double... buckets) {
     DistributionSummary.Builder builder =
         DistributionSummary.builder(name).description(description).baseUnit(unit).tags(tags);
-    if (histograms) {
+    if (publishesHistograms) {
       builder.serviceLevelObjectives(buckets);
     }
     return builder.register(registry);
@@ -128,7 +128,10 @@ final class Meters {
     return all;
   }
 
-  /** Creates a meter for each name, keyed in upper case. The names must include {@link #OTHER}. */
+  /**
+   * Creates a meter for each name, keyed in upper case. The names must include {@link
+   * #OTHER_TAG_VALUE}.
+   */
   static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {
@@ -143,7 +146,9 @@ final class Meters {
 
   static <M> M meterForNameOrOther(Map<String, M> meters, String name) {
     @Nullable M meter = meters.get(name);
-    return meter != null ? meter : requireNonNull(meters.get(OTHER.toUpperCase(Locale.ROOT)));
+    return meter != null
+        ? meter
+        : requireNonNull(meters.get(OTHER_TAG_VALUE.toUpperCase(Locale.ROOT)));
   }
 
   /** Replaces a negative duration with zero, because timers drop negative values. */

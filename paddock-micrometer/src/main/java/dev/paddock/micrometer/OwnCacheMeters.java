@@ -21,25 +21,25 @@ final class OwnCacheMeters {
   private final Counter negativeHits;
   private final Counter nearHits;
   private final Counter staleReads;
-  private final Counter outageReads;
+  private final Counter readsServedDuringOutage;
   private final Timer staleAge;
   private final Counter outdatedEntries;
   private final Counter markersLost;
   private final Counter degradedToFallback;
   private final Counter degradedToStale;
-  private final Counter invalidatedHard;
-  private final Counter invalidatedSoft;
-  private final Counter invalidatedTag;
+  private final Counter hardInvalidations;
+  private final Counter softInvalidations;
+  private final Counter tagInvalidations;
   private final Counter cacheClears;
-  private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknownOutcomes;
+  private final Map<String, Counter> failuresByOperation;
+  private final Map<String, Counter> unknownOutcomesByOperation;
 
   OwnCacheMeters(Meters meters, SpringCounters springCounters) {
     this.springCounters = springCounters;
     negativeHits = CacheMeters.registerReadCounter(meters, "negative");
     nearHits = CacheMeters.registerReadCounter(meters, "near");
     staleReads = CacheMeters.registerReadCounter(meters, "stale");
-    outageReads = CacheMeters.registerReadCounter(meters, "outage");
+    readsServedDuringOutage = CacheMeters.registerReadCounter(meters, "outage");
     staleAge = meters.timer("paddock.stale.age", "How long served values had been stale");
     outdatedEntries =
         meters.counter(
@@ -52,12 +52,13 @@ final class OwnCacheMeters {
     String aboutInvalidation =
         "Keys invalidated (hard) or made stale (soft), tags invalidated (tag), and the cache cleared"
             + " (all) by this process";
-    invalidatedHard = meters.counter(invalidation, aboutInvalidation, "kind", "hard");
-    invalidatedSoft = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
-    invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
+    hardInvalidations = meters.counter(invalidation, aboutInvalidation, "kind", "hard");
+    softInvalidations = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
+    tagInvalidations = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
     cacheClears = meters.counter(invalidation, aboutInvalidation, "kind", "all");
-    failures = CacheMeters.registerFailureCounters(meters, "failed", STORE_OPERATIONS);
-    unknownOutcomes = CacheMeters.registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
+    failuresByOperation = CacheMeters.registerFailureCounters(meters, "failed", STORE_OPERATIONS);
+    unknownOutcomesByOperation =
+        CacheMeters.registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
   }
 
   static boolean coversOperation(CacheEvent.StoreFailed failed) {
@@ -75,7 +76,7 @@ final class OwnCacheMeters {
         recordHit(staleReads);
       }
     } else if (event instanceof CacheEvent.OutageServed) {
-      recordHit(outageReads);
+      recordHit(readsServedDuringOutage);
     } else if (event instanceof CacheEvent.Outdated) {
       outdatedEntries.increment();
     } else if (event instanceof CacheEvent.MarkerLost) {
@@ -83,15 +84,16 @@ final class OwnCacheMeters {
     } else if (event instanceof Degraded how) {
       (how.how() == Degraded.How.STALE ? degradedToStale : degradedToFallback).increment();
     } else if (event instanceof CacheEvent.Invalidated invalidated) {
-      (invalidated.hard() ? invalidatedHard : invalidatedSoft).increment();
+      (invalidated.hard() ? hardInvalidations : softInvalidations).increment();
       if (invalidated.hard()) {
         springCounters.recordRemoval();
       }
     } else if (event instanceof CacheEvent.TagInvalidated by) {
-      (by.tag() == null ? cacheClears : invalidatedTag).increment();
+      (by.tag() == null ? cacheClears : tagInvalidations).increment();
     } else if (event instanceof CacheEvent.StoreFailed failed) {
       Meters.meterForNameOrOther(
-              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
+              failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
+              failed.operation())
           .increment();
     }
   }

@@ -45,14 +45,14 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class PaddockMetrics implements PaddockListener, LeaseListener {
-  static final int LEASE_TAGS_MAX = 100;
+  static final int MAX_LEASE_TAG_VALUES = 100;
 
   private final MeterRegistry registry;
   private final Tags tags;
   private final Meters meters;
   private final StateMeters stateMeters;
-  private final @Nullable String cacheManager;
-  private final @Nullable Function<? super String, String> leaseTag;
+  private final @Nullable String cacheManagerName;
+  private final @Nullable Function<? super String, String> leaseTagMapper;
   private final ConcurrentHashMap<String, CacheMeters> metersByCache = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, LeaseMeters> metersByLeaseTag = new ConcurrentHashMap<>();
 
@@ -66,13 +66,13 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     tags = builder.tags;
     meters = new Meters(registry, tags, builder.histograms);
     stateMeters = new StateMeters(meters);
-    cacheManager = builder.springNames ? builder.managerOrDefault() : null;
-    leaseTag = builder.leaseTag;
+    cacheManagerName = builder.springNames ? builder.managerOrDefault() : null;
+    leaseTagMapper = builder.leaseTag;
     meters.gauge(
         "paddock.breaker.open",
         "Open circuit breakers; each shard has one",
         null,
-        () -> stateMeters.openBreakers().orElseGet(openBreakerCount::get));
+        () -> stateMeters.openBreakerCount().orElseGet(openBreakerCount::get));
     breakerOpenings =
         meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
     builder.caches.forEach(this::of);
@@ -106,7 +106,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param queued returns the size of the integration's queue for a cache name
    */
   public void monitor(Paddock paddock, ToIntFunction<String> queued) {
-    stateMeters.add(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
+    stateMeters.monitor(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
   }
 
   /**
@@ -117,7 +117,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param adopted the names of further caches, whose values the application stores itself
    */
   public void registerCaches(Collection<String> adopted) {
-    stateMeters.ownCaches().forEach(cache -> register(cache, false));
+    stateMeters.nonAdoptedCacheNames().forEach(cache -> register(cache, false));
     adopted.forEach(cache -> register(cache, true));
     stateMeters.registerAll();
   }
@@ -165,35 +165,36 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     return new CacheMeters(
         meters,
         cache,
-        cacheManager == null
+        cacheManagerName == null
             ? SpringCounters.unpublished(cache)
-            : new SpringCounters(registry, tags, cacheManager, cache),
+            : new SpringCounters(registry, tags, cacheManagerName, cache),
         adopted);
   }
 
   private LeaseMeters leaseMeters(String name) {
-    if (leaseTag == null) {
+    if (leaseTagMapper == null) {
       LeaseMeters known = metersByLeaseTag.get("");
       return known != null
           ? known
           : metersByLeaseTag.computeIfAbsent("", all -> new LeaseMeters(meters));
     }
-    String value = leaseTag.apply(name);
+    String value = leaseTagMapper.apply(name);
     if (value == null || value.isEmpty()) {
-      value = Meters.OTHER;
+      value = Meters.OTHER_TAG_VALUE;
     }
     LeaseMeters known = metersByLeaseTag.get(value);
     if (known != null) {
       return known;
     }
-    String bounded = metersByLeaseTag.size() < LEASE_TAGS_MAX ? value : Meters.OTHER;
+    String bounded =
+        metersByLeaseTag.size() < MAX_LEASE_TAG_VALUES ? value : Meters.OTHER_TAG_VALUE;
     return metersByLeaseTag.computeIfAbsent(
         bounded, tag -> new LeaseMeters(meters.withTag("lease", tag)));
   }
 
   /** Builds a {@link PaddockMetrics}. Not thread-safe. */
   public static final class Builder {
-    private static final String DEFAULT_MANAGER = "paddock";
+    private static final String DEFAULT_CACHE_MANAGER_NAME = "paddock";
 
     private final MeterRegistry registry;
     private Tags tags = Tags.empty();
@@ -269,7 +270,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     private String managerOrDefault() {
-      return cacheManager == null ? DEFAULT_MANAGER : cacheManager;
+      return cacheManager == null ? DEFAULT_CACHE_MANAGER_NAME : cacheManager;
     }
 
     /**

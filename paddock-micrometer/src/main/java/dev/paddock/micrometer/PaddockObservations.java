@@ -102,12 +102,13 @@ public final class PaddockObservations {
 
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) throws Exception {
-      return PaddockObservations.load(startLoad(cache, context, parent), loader, key, context);
+      return PaddockObservations.load(
+          startLoadObservation(cache, context, parent), loader, key, context);
     }
 
     @Override
     public Consumer<WaitEnd> waitBegins() {
-      return startWait(cache, parent);
+      return startWaitObservation(cache, parent);
     }
   }
 
@@ -125,18 +126,19 @@ public final class PaddockObservations {
     @Override
     public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context)
         throws Exception {
-      return PaddockObservations.loadAsync(startLoad(cache, context, parent), loader, key, context);
+      return PaddockObservations.loadAsync(
+          startLoadObservation(cache, context, parent), loader, key, context);
     }
 
     @Override
     public Consumer<WaitEnd> waitBegins() {
-      return startWait(cache, parent);
+      return startWaitObservation(cache, parent);
     }
   }
 
   /** Starts observing a wait as a child of {@code parent}, whichever thread calls this. */
   @SuppressWarnings("try") // The scope variable is never read.
-  private Consumer<WaitEnd> startWait(String cache, @Nullable Observation parent) {
+  private Consumer<WaitEnd> startWaitObservation(String cache, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(WAIT_OBSERVATION, registry)
             .contextualName("wait for " + cache)
@@ -166,13 +168,15 @@ public final class PaddockObservations {
     Observation parent = registry.getCurrentObservation();
     if (loader instanceof AsyncBulkLoader<K, V> async) {
       AsyncBulkLoader<K, V> observed =
-          (keys, context) -> loadAllAsync(startBulk(cache, parent), async, keys, context);
+          (keys, context) ->
+              loadAllAsync(startBulkLoadObservation(cache, parent), async, keys, context);
       return observed;
     }
-    return (keys, context) -> loadAll(startBulk(cache, parent), loader, keys, context);
+    return (keys, context) ->
+        loadAll(startBulkLoadObservation(cache, parent), loader, keys, context);
   }
 
-  private Observation startLoad(
+  private Observation startLoadObservation(
       String cache, LoadContext<?, ?> context, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(LOAD_OBSERVATION, registry)
@@ -182,7 +186,7 @@ public final class PaddockObservations {
     return startChild(observation, parent);
   }
 
-  private Observation startBulk(String cache, @Nullable Observation parent) {
+  private Observation startBulkLoadObservation(String cache, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(BULK_LOAD_OBSERVATION, registry)
             .contextualName("load many of " + cache)

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 /** Gauges that read the state of the monitored Paddocks. */
 final class StateMeters {
   private final Meters meters;
-  private final Map<Paddock, ToIntFunction<String>> externalQueueSizes = new ConcurrentHashMap<>();
+  private final Map<Paddock, ToIntFunction<String>> integrationQueueSizesByPaddock =
+      new ConcurrentHashMap<>();
   private final Set<String> cachesWithEvents = ConcurrentHashMap.newKeySet();
   private final Set<String> registeredCaches = ConcurrentHashMap.newKeySet();
   private final Set<String> registeredLimits = ConcurrentHashMap.newKeySet();
@@ -27,11 +28,11 @@ final class StateMeters {
     this.meters = meters;
   }
 
-  void add(Paddock paddock, ToIntFunction<String> queued) {
-    externalQueueSizes.keySet().removeIf(other -> !other.state().open());
-    externalQueueSizes.put(paddock, queued);
+  void monitor(Paddock paddock, ToIntFunction<String> queued) {
+    integrationQueueSizesByPaddock.keySet().removeIf(other -> !other.state().open());
+    integrationQueueSizesByPaddock.put(paddock, queued);
     cachesWithEvents.clear();
-    register(paddock);
+    registerMissingGauges(paddock);
   }
 
   /** Registers any missing gauges at a cache's first event, since the cache may be new. */
@@ -42,12 +43,12 @@ final class StateMeters {
   }
 
   void registerAll() {
-    externalQueueSizes.keySet().forEach(this::register);
+    integrationQueueSizesByPaddock.keySet().forEach(this::registerMissingGauges);
   }
 
   /** Counts open circuit breakers, ignoring closed Paddocks. Empty if no Paddock is monitored. */
-  OptionalInt openBreakers() {
-    return externalQueueSizes.keySet().stream()
+  OptionalInt openBreakerCount() {
+    return integrationQueueSizesByPaddock.keySet().stream()
         .map(Paddock::state)
         .mapToInt(state -> state.open() ? state.silentShards() : 0)
         .reduce(Integer::sum);
@@ -55,7 +56,7 @@ final class StateMeters {
 
   /** Whether the application, not Paddock, reads and encodes the values of a monitored cache. */
   boolean isAdopted(String name) {
-    return externalQueueSizes.keySet().stream()
+    return integrationQueueSizesByPaddock.keySet().stream()
         .flatMap(paddock -> paddock.caches().stream())
         .anyMatch(
             cache ->
@@ -63,15 +64,15 @@ final class StateMeters {
                     && cache.configuration().keyFormat() instanceof RawValues);
   }
 
-  List<String> ownCaches() {
-    return externalQueueSizes.keySet().stream()
+  List<String> nonAdoptedCacheNames() {
+    return integrationQueueSizesByPaddock.keySet().stream()
         .flatMap(paddock -> paddock.caches().stream())
         .filter(cache -> !(cache.configuration().keyFormat() instanceof RawValues))
         .map(cache -> cache.name())
         .toList();
   }
 
-  private void register(Paddock paddock) {
+  private void registerMissingGauges(Paddock paddock) {
     for (var cache : paddock.caches()) {
       String name = cache.name();
       if (registeredCaches.add(name)) {
@@ -86,21 +87,23 @@ final class StateMeters {
     }
     for (LoadLimitState limit : paddock.loadLimits()) {
       if (registeredLimits.add(limit.name())) {
-        registerLimit(limit.name());
+        registerLoadLimitGauges(limit.name());
       }
     }
   }
 
   private int pendingInvalidations(String name) {
-    return externalQueueSizes.values().stream().mapToInt(queued -> queued.applyAsInt(name)).sum()
-        + externalQueueSizes.keySet().stream()
+    return integrationQueueSizesByPaddock.values().stream()
+            .mapToInt(queued -> queued.applyAsInt(name))
+            .sum()
+        + integrationQueueSizesByPaddock.keySet().stream()
             .flatMap(paddock -> paddock.caches().stream())
             .filter(cache -> cache.name().equals(name))
             .mapToInt(cache -> cache.queuedInvalidations())
             .sum();
   }
 
-  private void registerLimit(String name) {
+  private void registerLoadLimitGauges(String name) {
     Meters limit = meters.withTag("limit", name);
     limit.gauge(
         "paddock.limit.permits",
@@ -123,7 +126,7 @@ final class StateMeters {
   }
 
   private Stream<LoadLimitState> limitStates(String name) {
-    return externalQueueSizes.keySet().stream()
+    return integrationQueueSizesByPaddock.keySet().stream()
         .flatMap(paddock -> paddock.loadLimits().stream())
         .filter(limit -> limit.name().equals(name));
   }

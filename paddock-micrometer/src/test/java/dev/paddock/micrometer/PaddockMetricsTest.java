@@ -390,7 +390,7 @@ final class PaddockMetricsTest {
     registry.get("paddock.lease.extended").counters().stream()
         .map(counter -> counter.getId().getTag("lease"))
         .forEach(values::add);
-    assertThat(values).hasSize(PaddockMetrics.LEASE_TAGS_MAX);
+    assertThat(values).hasSize(PaddockMetrics.MAX_LEASE_TAG_VALUES);
     assertThat(count("paddock.lease.extended", "lease", "other")).isEqualTo(1 + 902);
   }
 

@@ -71,7 +71,7 @@ final class ChangeLogCalls {
     }
     List<Long> times = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      long time = Digits.decimal(reply.get(0), i * DIGITS_PER_FIELD, DIGITS_PER_FIELD);
+      long time = Digits.parseDecimal(reply.get(0), i * DIGITS_PER_FIELD, DIGITS_PER_FIELD);
       if (time < 0) {
         throw new Replies.MalformedReply("a time is invalid");
       }

@@ -43,7 +43,7 @@ final class ChangeMessages implements Consumer<byte[]> {
     }
     long barrier =
         message.length > TIMESTAMP_DIGITS && message[0] == 'B'
-            ? Digits.decimal(message, 1, TIMESTAMP_DIGITS)
+            ? Digits.parseDecimal(message, 1, TIMESTAMP_DIGITS)
             : -1;
     if (barrier < 0) {
       listener.missed();

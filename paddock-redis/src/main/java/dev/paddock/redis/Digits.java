@@ -7,7 +7,7 @@ package dev.paddock.redis;
 /** Encodes and decodes the fixed-width ASCII numbers of headers and scripts. */
 final class Digits {
   private static final int TOKEN_DIGITS = 19;
-  private static final byte[] HEX = {
+  private static final byte[] HEX_DIGITS = {
     '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'
   };
 
@@ -32,7 +32,7 @@ final class Digits {
   }
 
   /** Parses up to 18 digits. Returns -1 if a byte is not a digit. */
-  static long decimal(byte[] from, int at, int width) {
+  static long parseDecimal(byte[] from, int at, int width) {
     long value = 0;
     for (int i = at; i < at + width; i++) {
       int digit = from[i] - '0';
@@ -50,12 +50,12 @@ final class Digits {
   }
 
   /** Parses a fencing token of 19 digits. Returns -1 if it is malformed. */
-  static long token(byte[] from) {
+  static long parseToken(byte[] from) {
     if (from.length != TOKEN_DIGITS) {
       return -1;
     }
-    long high = decimal(from, 0, 9);
-    long low = decimal(from, 9, 10);
+    long high = parseDecimal(from, 0, 9);
+    long low = parseDecimal(from, 9, 10);
     if (high < 0 || low < 0) {
       return -1;
     }
@@ -67,7 +67,7 @@ final class Digits {
   static void putHex(byte[] to, int at, long value) {
     long rest = value;
     for (int i = at + 15; i >= at; i--) {
-      to[i] = HEX[(int) (rest & 15)];
+      to[i] = HEX_DIGITS[(int) (rest & 15)];
       rest >>>= 4;
     }
   }
@@ -89,7 +89,7 @@ final class Digits {
   }
 
   /** Reads 16 digits that {@link #isHex} has accepted. */
-  static long hex(byte[] from, int at) {
+  static long parseHex(byte[] from, int at) {
     long value = 0;
     for (int i = at; i < at + 16; i++) {
       int c = from[i];

@@ -40,24 +40,24 @@ final class EntryFormat {
   static final int FIXED_HEADER_BYTES = 99;
 
   static final long MAX_TIMESTAMP_MILLIS = 9_999_999_999_999_999L;
-  static final long LOAD_MILLIS_MAX = 9_999_999_999L;
-  static final long SEQ_MAX = 9_999_999_999L;
+  static final long MAX_LOAD_MILLIS = 9_999_999_999L;
+  static final long MAX_SEQUENCE = 9_999_999_999L;
 
-  private static final int LENGTH_AT = 5;
-  private static final int FLAGS_AT = 10;
-  private static final int SOFT_EXPIRY_AT = 15;
-  private static final int LOAD_START_AT = 32;
-  private static final int LOAD_TIME_AT = 49;
-  private static final int EPOCH_AT = 60;
-  private static final int SEQ_AT = 77;
-  private static final int SCHEMA_AT = 88;
+  private static final int HEADER_LENGTH_OFFSET = 5;
+  private static final int FLAGS_OFFSET = 10;
+  private static final int SOFT_EXPIRY_OFFSET = 15;
+  private static final int LOAD_START_OFFSET = 32;
+  private static final int LOAD_TIME_OFFSET = 49;
+  private static final int EPOCH_OFFSET = 60;
+  private static final int SEQUENCE_OFFSET = 77;
+  private static final int SCHEMA_VERSION_OFFSET = 88;
   private static final int MALFORMED = -1;
   private static final int MAX_HEADER_BYTES = 9_999;
   private static final int TAG_COUNT_DIGITS = 2;
-  private static final int TAGS_MAX = 99;
+  private static final int MAX_TAGS = 99;
   private static final int TAG_LENGTH_DIGITS = 4;
-  private static final int VERSION_DIGITS = 16;
-  private static final byte[] NOTHING = {};
+  private static final int MARKER_VERSION_DIGITS = 16;
+  private static final byte[] EMPTY_BYTES = {};
 
   private EntryFormat() {}
 
@@ -74,7 +74,7 @@ final class EntryFormat {
     int header =
         FIXED_HEADER_BYTES
             + extension.length
-            + (versions.isEmpty() ? 0 : versionsLength(versions.size()));
+            + (versions.isEmpty() ? 0 : markerVersionsLength(versions.size()));
     if (header > MAX_HEADER_BYTES) {
       throw new IllegalArgumentException(
           "the tags of an entry must not need more than "
@@ -89,7 +89,7 @@ final class EntryFormat {
       int at = FIXED_HEADER_BYTES + extension.length;
       bytes[at] = 'M';
       for (int i = 0; i < versions.size(); i++) {
-        Digits.putHex(bytes, at + 1 + i * VERSION_DIGITS, versions.get(i));
+        Digits.putHex(bytes, at + 1 + i * MARKER_VERSION_DIGITS, versions.get(i));
       }
       bytes[header - 1] = '\n';
     }
@@ -99,11 +99,11 @@ final class EntryFormat {
 
   private static byte[] encodeTags(List<String> tags) {
     if (tags.isEmpty()) {
-      return NOTHING;
+      return EMPTY_BYTES;
     }
-    if (tags.size() > TAGS_MAX) {
+    if (tags.size() > MAX_TAGS) {
       throw new IllegalArgumentException(
-          "an entry must not have more than " + TAGS_MAX + " tags, has " + tags.size());
+          "an entry must not have more than " + MAX_TAGS + " tags, has " + tags.size());
     }
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     byte[] count = new byte[TAG_COUNT_DIGITS];
@@ -123,7 +123,7 @@ final class EntryFormat {
     long count =
         end - FIXED_HEADER_BYTES < TAG_COUNT_DIGITS
             ? MALFORMED
-            : Digits.decimal(bytes, FIXED_HEADER_BYTES, TAG_COUNT_DIGITS);
+            : Digits.parseDecimal(bytes, FIXED_HEADER_BYTES, TAG_COUNT_DIGITS);
     if (count < 1) {
       return StoredEntry.UNREADABLE_TAGS;
     }
@@ -131,7 +131,9 @@ final class EntryFormat {
     int at = FIXED_HEADER_BYTES + TAG_COUNT_DIGITS;
     while (tags.size() < count) {
       long length =
-          end - at < TAG_LENGTH_DIGITS ? MALFORMED : Digits.decimal(bytes, at, TAG_LENGTH_DIGITS);
+          end - at < TAG_LENGTH_DIGITS
+              ? MALFORMED
+              : Digits.parseDecimal(bytes, at, TAG_LENGTH_DIGITS);
       at += TAG_LENGTH_DIGITS;
       if (length < 1 || length > end - at) {
         return StoredEntry.UNREADABLE_TAGS;
@@ -142,35 +144,35 @@ final class EntryFormat {
     return tags;
   }
 
-  static byte[] identity(StoredEntry entry) {
+  static byte[] encodeIdentifyingFields(StoredEntry entry) {
     byte[] header = new byte[FIXED_HEADER_BYTES];
     putHeader(header, entry, FIXED_HEADER_BYTES);
-    return Arrays.copyOfRange(header, SOFT_EXPIRY_AT, FIXED_HEADER_BYTES - 1);
+    return Arrays.copyOfRange(header, SOFT_EXPIRY_OFFSET, FIXED_HEADER_BYTES - 1);
   }
 
   private static void putHeader(byte[] to, StoredEntry entry, int length) {
-    if (entry.seq() > SEQ_MAX) {
+    if (entry.seq() > MAX_SEQUENCE) {
       throw new IllegalArgumentException(
-          "seq must not be above " + SEQ_MAX + ", is " + entry.seq());
+          "seq must not be above " + MAX_SEQUENCE + ", is " + entry.seq());
     }
     Arrays.fill(to, 0, FIXED_HEADER_BYTES, (byte) ' ');
     to[0] = 'P';
     to[1] = 'D';
     to[2] = 'K';
     to[3] = '1';
-    Digits.putDecimal(to, LENGTH_AT, 4, length);
-    to[FLAGS_AT] = (byte) (entry.negative() ? 'N' : 'V');
-    to[FLAGS_AT + 1] = (byte) (entry.compressed() ? 'C' : '-');
-    to[FLAGS_AT + 2] = (byte) (entry.tags().isEmpty() ? '-' : 'T');
-    to[FLAGS_AT + 3] = '-';
+    Digits.putDecimal(to, HEADER_LENGTH_OFFSET, 4, length);
+    to[FLAGS_OFFSET] = (byte) (entry.negative() ? 'N' : 'V');
+    to[FLAGS_OFFSET + 1] = (byte) (entry.compressed() ? 'C' : '-');
+    to[FLAGS_OFFSET + 2] = (byte) (entry.tags().isEmpty() ? '-' : 'T');
+    to[FLAGS_OFFSET + 3] = '-';
     Digits.putDecimal(
-        to, SOFT_EXPIRY_AT, 16, Math.min(entry.softExpiryMillis(), MAX_TIMESTAMP_MILLIS));
+        to, SOFT_EXPIRY_OFFSET, 16, Math.min(entry.softExpiryMillis(), MAX_TIMESTAMP_MILLIS));
     Digits.putDecimal(
-        to, LOAD_START_AT, 16, Math.min(entry.loadStartMillis(), MAX_TIMESTAMP_MILLIS));
-    Digits.putDecimal(to, LOAD_TIME_AT, 10, Math.min(entry.loadMillis(), LOAD_MILLIS_MAX));
-    Digits.putHex(to, EPOCH_AT, entry.epoch());
-    Digits.putDecimal(to, SEQ_AT, 10, entry.seq());
-    Digits.putDecimal(to, SCHEMA_AT, 10, entry.schemaVersion());
+        to, LOAD_START_OFFSET, 16, Math.min(entry.loadStartMillis(), MAX_TIMESTAMP_MILLIS));
+    Digits.putDecimal(to, LOAD_TIME_OFFSET, 10, Math.min(entry.loadMillis(), MAX_LOAD_MILLIS));
+    Digits.putHex(to, EPOCH_OFFSET, entry.epoch());
+    Digits.putDecimal(to, SEQUENCE_OFFSET, 10, entry.seq());
+    Digits.putDecimal(to, SCHEMA_VERSION_OFFSET, 10, entry.schemaVersion());
     to[FIXED_HEADER_BYTES - 1] = '\n';
   }
 
@@ -188,28 +190,28 @@ final class EntryFormat {
     if (!hasSeparators(bytes)) {
       return new ReadReply.Unreadable("fields of the header out of place");
     }
-    byte kind = bytes[FLAGS_AT];
-    byte compressed = bytes[FLAGS_AT + 1];
-    byte tagged = bytes[FLAGS_AT + 2];
+    byte kind = bytes[FLAGS_OFFSET];
+    byte compressed = bytes[FLAGS_OFFSET + 1];
+    byte tagged = bytes[FLAGS_OFFSET + 2];
     if ((kind != 'V' && kind != 'N')
         || (compressed != 'C' && compressed != '-')
         || (tagged != 'T' && tagged != '-')
-        || bytes[FLAGS_AT + 3] != '-') {
+        || bytes[FLAGS_OFFSET + 3] != '-') {
       return new ReadReply.Unreadable("unknown flags");
     }
-    long length = Digits.decimal(bytes, LENGTH_AT, 4);
-    long soft = Digits.decimal(bytes, SOFT_EXPIRY_AT, 16);
-    long start = Digits.decimal(bytes, LOAD_START_AT, 16);
-    long load = Digits.decimal(bytes, LOAD_TIME_AT, 10);
-    long seq = Digits.decimal(bytes, SEQ_AT, 10);
-    long schema = Digits.decimal(bytes, SCHEMA_AT, 10);
+    long length = Digits.parseDecimal(bytes, HEADER_LENGTH_OFFSET, 4);
+    long soft = Digits.parseDecimal(bytes, SOFT_EXPIRY_OFFSET, 16);
+    long start = Digits.parseDecimal(bytes, LOAD_START_OFFSET, 16);
+    long load = Digits.parseDecimal(bytes, LOAD_TIME_OFFSET, 10);
+    long seq = Digits.parseDecimal(bytes, SEQUENCE_OFFSET, 10);
+    long schema = Digits.parseDecimal(bytes, SCHEMA_VERSION_OFFSET, 10);
     if (length == MALFORMED
         || soft == MALFORMED
         || start == MALFORMED
         || load == MALFORMED
         || seq == MALFORMED
         || schema == MALFORMED
-        || !Digits.isHex(bytes, EPOCH_AT)) {
+        || !Digits.isHex(bytes, EPOCH_OFFSET)) {
       return new ReadReply.Unreadable("a number in the header is malformed");
     }
     if (length < FIXED_HEADER_BYTES || length > bytes.length) {
@@ -229,36 +231,36 @@ final class EntryFormat {
             soft,
             start,
             load,
-            Digits.hex(bytes, EPOCH_AT),
+            Digits.parseHex(bytes, EPOCH_OFFSET),
             seq,
             (int) schema,
             tags,
             Arrays.copyOfRange(bytes, (int) length, bytes.length));
     return new ReadReply.Found(
-        length == FIXED_HEADER_BYTES ? entry : withVersions(entry, bytes, (int) length));
+        length == FIXED_HEADER_BYTES ? entry : withMarkerVersions(entry, bytes, (int) length));
   }
 
-  private static int versionsLength(int count) {
-    return count * VERSION_DIGITS + 2;
+  private static int markerVersionsLength(int count) {
+    return count * MARKER_VERSION_DIGITS + 2;
   }
 
-  private static StoredEntry withVersions(StoredEntry entry, byte[] bytes, int end) {
+  private static StoredEntry withMarkerVersions(StoredEntry entry, byte[] bytes, int end) {
     List<String> tags = entry.tags();
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
       return entry;
     }
     int at = tags.isEmpty() ? FIXED_HEADER_BYTES : FIXED_HEADER_BYTES + TAG_COUNT_DIGITS;
     for (int i = 0; i < tags.size(); i++) {
-      at += TAG_LENGTH_DIGITS + (int) Digits.decimal(bytes, at, TAG_LENGTH_DIGITS);
+      at += TAG_LENGTH_DIGITS + (int) Digits.parseDecimal(bytes, at, TAG_LENGTH_DIGITS);
     }
     Long[] versions = new Long[tags.size() + 1];
-    if (end - at < versionsLength(versions.length) || bytes[at] != 'M') {
+    if (end - at < markerVersionsLength(versions.length) || bytes[at] != 'M') {
       return entry;
     }
     for (int i = 0; i < versions.length; i++) {
-      int from = at + 1 + i * VERSION_DIGITS;
+      int from = at + 1 + i * MARKER_VERSION_DIGITS;
       // Use -1 for a malformed version. It matches no real version, so the entry counts as a miss.
-      versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
+      versions[i] = Digits.isHex(bytes, from) ? Digits.parseHex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));
   }
@@ -273,19 +275,19 @@ final class EntryFormat {
     }
     boolean known = bytes[3] == '1' && hasSeparators(bytes);
     return new StoredForm.ValueHead(
-        known && bytes[FLAGS_AT + 2] == 'T',
-        known ? Math.max(0, Digits.decimal(bytes, LOAD_START_AT, 16)) : 0);
+        known && bytes[FLAGS_OFFSET + 2] == 'T',
+        known ? Math.max(0, Digits.parseDecimal(bytes, LOAD_START_OFFSET, 16)) : 0);
   }
 
   private static boolean hasSeparators(byte[] bytes) {
-    return bytes[LENGTH_AT - 1] == ' '
-        && bytes[FLAGS_AT - 1] == ' '
-        && bytes[SOFT_EXPIRY_AT - 1] == ' '
-        && bytes[LOAD_START_AT - 1] == ' '
-        && bytes[LOAD_TIME_AT - 1] == ' '
-        && bytes[EPOCH_AT - 1] == ' '
-        && bytes[SEQ_AT - 1] == ' '
-        && bytes[SCHEMA_AT - 1] == ' '
+    return bytes[HEADER_LENGTH_OFFSET - 1] == ' '
+        && bytes[FLAGS_OFFSET - 1] == ' '
+        && bytes[SOFT_EXPIRY_OFFSET - 1] == ' '
+        && bytes[LOAD_START_OFFSET - 1] == ' '
+        && bytes[LOAD_TIME_OFFSET - 1] == ' '
+        && bytes[EPOCH_OFFSET - 1] == ' '
+        && bytes[SEQUENCE_OFFSET - 1] == ' '
+        && bytes[SCHEMA_VERSION_OFFSET - 1] == ' '
         && bytes[FIXED_HEADER_BYTES - 1] == '\n';
   }
 }

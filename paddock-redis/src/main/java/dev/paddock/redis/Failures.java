@@ -22,9 +22,9 @@ final class Failures {
    * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
    * ACL may allow one write and reject the next.
    */
-  private static final Pattern NOTHING_WRITTEN = errorCodePattern("UNDONE");
+  private static final Pattern NOTHING_WRITTEN_CODE = errorCodePattern("UNDONE");
 
-  private static final Pattern PARTLY_WRITTEN = errorCodePattern("PARTIAL");
+  private static final Pattern PARTLY_WRITTEN_CODE = errorCodePattern("PARTIAL");
   private static final Pattern WRITE_STATUS_PREFIX =
       Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
   private static final Pattern READ_ONLY = errorCodePattern("READONLY");
@@ -39,15 +39,15 @@ final class Failures {
   }
 
   static boolean isNoScript(Throwable error) {
-    return error instanceof RedisReplyException && NO_SCRIPT.matcher(text(error)).find();
+    return error instanceof RedisReplyException && NO_SCRIPT.matcher(messageOf(error)).find();
   }
 
   static boolean isWrongType(Throwable error) {
-    return error instanceof RedisReplyException && WRONG_TYPE.matcher(text(error)).find();
+    return error instanceof RedisReplyException && WRONG_TYPE.matcher(messageOf(error)).find();
   }
 
   static boolean isNoPermission(Throwable error) {
-    return error instanceof RedisReplyException && NO_PERMISSION.matcher(text(error)).find();
+    return error instanceof RedisReplyException && NO_PERMISSION.matcher(messageOf(error)).find();
   }
 
   static StoreException of(String operation, Object key, Throwable error) {
@@ -55,7 +55,7 @@ final class Failures {
       return known;
     }
     if (error instanceof RedisReplyException) {
-      String message = text(error);
+      String message = messageOf(error);
       return new StoreException(
           operation
               + " of "
@@ -77,10 +77,11 @@ final class Failures {
   }
 
   private static boolean mayHaveHappened(String message) {
-    if (PARTLY_WRITTEN.matcher(message).find()) {
+    if (PARTLY_WRITTEN_CODE.matcher(message).find()) {
       return true;
     }
-    return !NOTHING_WRITTEN.matcher(message).find() && !REJECTION_CODES.matcher(message).find();
+    return !NOTHING_WRITTEN_CODE.matcher(message).find()
+        && !REJECTION_CODES.matcher(message).find();
   }
 
   static StoreException openFailure(Throwable error) {
@@ -89,7 +90,7 @@ final class Failures {
     }
     String why =
         error instanceof RedisReplyException
-            ? ": the server answered " + stripWriteStatus(text(error))
+            ? ": the server answered " + stripWriteStatus(messageOf(error))
             : "";
     return new StoreException("the Redis store can't be opened" + why, error, false);
   }
@@ -101,12 +102,12 @@ final class Failures {
         true);
   }
 
-  static StoreException closed(String operation, Object key) {
+  static StoreException storeClosed(String operation, Object key) {
     return new StoreException(
         operation + " of " + abbreviate(key) + ": the store is closed", null, false);
   }
 
-  private static String text(Throwable error) {
+  private static String messageOf(Throwable error) {
     return String.valueOf(error.getMessage());
   }
 

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FencedWrite {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "FENCED_WRITE");
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_BYTES = {};
   private static final String NO_LEASE_ID = "-";
 
   private final byte[][] keys;
@@ -73,7 +73,7 @@ public final class FencedWrite {
    * @return the claim, to be sent; rejected if a later holder has claimed or written the key
    */
   public static FencedWrite claim(byte[] key, Lease lease) {
-    return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "FLOOR", NOTHING, 0);
+    return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "FLOOR", EMPTY_BYTES, 0);
   }
 
   /**
@@ -109,7 +109,9 @@ public final class FencedWrite {
         uniqueId,
         "SET",
         requireNonNull(value, "value"),
-        timeToLive == null ? 0 : Math.min(timeToLive.toMillis(), ScriptArguments.MILLIS_MAX));
+        timeToLive == null
+            ? 0
+            : Math.min(timeToLive.toMillis(), ScriptArguments.MAX_DURATION_MILLIS));
   }
 
   /**
@@ -119,7 +121,7 @@ public final class FencedWrite {
    * @param lease supplies the token, even if it is no longer valid
    */
   public static FencedWrite delete(byte[] key, Lease lease) {
-    return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "DEL", NOTHING, 0);
+    return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "DEL", EMPTY_BYTES, 0);
   }
 
   /**
@@ -132,7 +134,7 @@ public final class FencedWrite {
    * @throws IllegalArgumentException if the floor is less than 1
    */
   public static FencedWrite raiseFloor(byte[] key, long floor) {
-    return new FencedWrite(key, floor, NO_LEASE_ID, "FLOOR", NOTHING, 0);
+    return new FencedWrite(key, floor, NO_LEASE_ID, "FLOOR", EMPTY_BYTES, 0);
   }
 
   /** Returns a copy of the script, for {@code EVAL}. */
@@ -168,9 +170,9 @@ public final class FencedWrite {
    * @throws IllegalArgumentException if the reply is not from this script
    */
   public FenceOutcome outcome(List<byte[]> reply) {
-    long token = Digits.token(args[0]);
+    long token = Digits.parseToken(args[0]);
     if (reply.size() == 2) {
-      long last = Digits.token(reply.get(1));
+      long last = Digits.parseToken(reply.get(1));
       String status = new String(reply.get(0), ISO_8859_1);
       if (last >= 0 && status.equals("ACCEPTED")) {
         return new FenceOutcome.Accepted(token);

@@ -55,7 +55,7 @@ record KeyScan(
       bytes("COUNT"),
       bytes("1000")
     };
-    return send(routingKeyFor(slot), args)
+    return sendScan(routingKeyFor(slot), args)
         .handle(
             (reply, error) -> {
               if (error != null) {
@@ -66,12 +66,15 @@ record KeyScan(
               }
               String next = new String(reply.get(0), ISO_8859_1);
               return new KeyPage(
-                  reply.stream().skip(1).map(key -> scansLeases ? valueKey(key) : key).toList(),
+                  reply.stream()
+                      .skip(1)
+                      .map(key -> scansLeases ? valueKeyFromLeaseKey(key) : key)
+                      .toList(),
                   next.equals("0") ? nextServerCursor(slot) : slot + " " + next);
             });
   }
 
-  private CompletionStage<List<byte[]>> send(byte[] key, byte[][] args) {
+  private CompletionStage<List<byte[]>> sendScan(byte[] key, byte[][] args) {
     var sent = transport instanceof KeyScanner scanner ? scanner.scan(key, args) : null;
     return sent != null
         ? sent
@@ -98,7 +101,7 @@ record KeyScan(
 
   private @Nullable String nextServerCursor(int done) {
     Set<Object> servers = new HashSet<>();
-    for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
+    for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > done) {
         return slot + " 0";
       }
@@ -106,7 +109,7 @@ record KeyScan(
     return null;
   }
 
-  private static byte[] valueKey(byte[] lease) {
+  private static byte[] valueKeyFromLeaseKey(byte[] lease) {
     return Arrays.copyOfRange(lease, new String(lease, ISO_8859_1).indexOf('}') + 2, lease.length);
   }
 }

@@ -13,20 +13,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * counter each. The bucket's hash tag puts both keys in the same cluster slot.
  */
 final class LeaseKeys {
-  static final int BUCKETS = 1024;
+  static final int TOKEN_COUNTER_BUCKETS = 1024;
 
   private LeaseKeys() {}
 
-  static byte[][] of(String name) {
+  static byte[][] leaseAndCounterKeys(String name) {
     byte[] bytes = name.getBytes(UTF_8);
     // Space the buckets evenly over the slots, so that they spread over a cluster's nodes.
-    int slot = SlotTags.hash(bytes) % BUCKETS * (SlotTags.SLOTS / BUCKETS);
+    int slot =
+        SlotTags.hash(bytes)
+            % TOKEN_COUNTER_BUCKETS
+            * (SlotTags.SLOT_COUNT / TOKEN_COUNTER_BUCKETS);
     String counter = "pdk:lease:{" + new String(SlotTags.tag(slot), US_ASCII) + "}";
     return new byte[][] {(counter + ":" + name).getBytes(UTF_8), counter.getBytes(US_ASCII)};
   }
 
   /** Returns only the lease key: single-key scripts keep working during slot migration. */
-  static byte[][] leaseOnly(String name) {
-    return new byte[][] {of(name)[0]};
+  static byte[][] leaseKeyOnly(String name) {
+    return new byte[][] {leaseAndCounterKeys(name)[0]};
   }
 }

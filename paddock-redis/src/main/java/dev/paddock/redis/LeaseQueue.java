@@ -47,8 +47,8 @@ final class LeaseQueue implements HintSubscription {
   private String queueToSend = "";
   private String queueAfterDelay = "";
   private boolean wakeUpPending;
-  private long wakeUpNanos;
-  private Environment.Timer timer = NO_TIMER;
+  private long wakeUpAtNanos;
+  private Environment.Timer wakeUpTimer = NO_TIMER;
   private boolean closed;
 
   /**
@@ -93,7 +93,7 @@ final class LeaseQueue implements HintSubscription {
         queueAfterDelay = at < 0 ? "" : queue.substring(at);
         if (at > 0 || !wakeUpPending) {
           int steps = (at < 0 ? queue.length() : at) / ENTRY_LENGTH;
-          wakeUpNanos =
+          wakeUpAtNanos =
               environment.nanoTime()
                   + DELAY_PER_POSITION_NANOS * Math.max(1, Math.min(steps, MAX_DELAY_POSITIONS));
           wakeUpPending = true;
@@ -120,9 +120,9 @@ final class LeaseQueue implements HintSubscription {
 
   /** Starts the timer unless it is running. If it fires too early, onTimer starts it again. */
   private void startTimer() {
-    if (timer == NO_TIMER) {
+    if (wakeUpTimer == NO_TIMER) {
       try {
-        timer = environment.schedule(this::onTimer, wakeUpNanos - environment.nanoTime());
+        wakeUpTimer = environment.schedule(this::onTimer, wakeUpAtNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {
         // Drop the wake-up. The scheduler has been shut down, so no waiters are left.
         wakeUpPending = false;
@@ -133,11 +133,11 @@ final class LeaseQueue implements HintSubscription {
   private void onTimer() {
     lock.lock();
     try {
-      timer = NO_TIMER;
+      wakeUpTimer = NO_TIMER;
       if (closed || !wakeUpPending) {
         return;
       }
-      if (wakeUpNanos - environment.nanoTime() > 0) {
+      if (wakeUpAtNanos - environment.nanoTime() > 0) {
         startTimer();
         return;
       }
@@ -154,7 +154,7 @@ final class LeaseQueue implements HintSubscription {
    * Removes and returns the list of waiting processes, which the next acquire passes back to Redis.
    * The list is empty unless a release has woken this process.
    */
-  String takeQueue() {
+  String takeQueueToSend() {
     lock.lock();
     try {
       String mine = queueToSend;
@@ -175,8 +175,8 @@ final class LeaseQueue implements HintSubscription {
     lock.lock();
     try {
       closed = true;
-      timer.cancel();
-      timer = NO_TIMER;
+      wakeUpTimer.cancel();
+      wakeUpTimer = NO_TIMER;
     } finally {
       lock.unlock();
     }

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes the replies of lock scripts: a status, usually the server's time, and further fields. */
 final class LeaseReplies {
-  private static final int MIN_FIELDS = 2;
-  private static final int EXPIRY_FIELDS = 3;
-  private static final int LEASE_FIELDS = 4;
-  private static final int INSPECTION_FIELDS = 6;
+  private static final int STATUS_AND_TIME_FIELDS = 2;
+  private static final int TTL_UPDATE_FIELD_COUNT = 3;
+  private static final int ACQUIRE_FIELD_COUNT = 4;
+  private static final int INSPECTION_FIELD_COUNT = 6;
   private static final int MAX_STATUS_LENGTH = 20;
 
   private LeaseReplies() {}
@@ -41,7 +41,7 @@ final class LeaseReplies {
         throw new MalformedReply("a part of it is missing");
       }
     }
-    if (reply.size() >= MIN_FIELDS) {
+    if (reply.size() >= STATUS_AND_TIME_FIELDS) {
       clock.recordMillis(nowMillis(reply));
     }
     return decoder.decode(reply);
@@ -54,8 +54,8 @@ final class LeaseReplies {
   /** Decodes the reply to an acquire, and passes the current holder's token to {@code seen}. */
   static LeaseReply decodeAcquire(List<byte[]> reply, long validMillis, LongConsumer seen)
       throws MalformedReply {
-    boolean handedOver = reply.size() > LEASE_FIELDS;
-    requireLength(reply, handedOver ? LEASE_FIELDS + 1 : LEASE_FIELDS);
+    boolean handedOver = reply.size() > ACQUIRE_FIELD_COUNT;
+    requireLength(reply, handedOver ? ACQUIRE_FIELD_COUNT + 1 : ACQUIRE_FIELD_COUNT);
     LeaseReply.Status status = status(reply, LeaseReply.Status.class);
     boolean granted = status == LeaseReply.Status.GRANTED;
     long token = token(reply, 2);
@@ -70,35 +70,36 @@ final class LeaseReplies {
 
   static LeaseExtension decodeExtension(List<byte[]> reply, long validMillis)
       throws MalformedReply {
-    requireLength(reply, MIN_FIELDS);
-    return status(reply, Extension.class) == Extension.EXTENDED
+    requireLength(reply, STATUS_AND_TIME_FIELDS);
+    return status(reply, ExtensionStatus.class) == ExtensionStatus.EXTENDED
         ? new LeaseExtension(true, validMillis)
         : LeaseExtension.LOST;
   }
 
   static Boolean decodeRelease(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, 1);
-    return status(reply, Release.class) == Release.RELEASED;
+    return status(reply, ReleaseStatus.class) == ReleaseStatus.RELEASED;
   }
 
   /** Whether a server still had the owner's lease, and if so its token. */
   record TtlUpdate(boolean leaseFound, long token) {}
 
   static TtlUpdate decodeTtlUpdate(List<byte[]> reply) throws MalformedReply {
-    requireLength(reply, EXPIRY_FIELDS);
-    return new TtlUpdate(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
+    requireLength(reply, TTL_UPDATE_FIELD_COUNT);
+    return new TtlUpdate(
+        status(reply, ReleaseStatus.class) == ReleaseStatus.RELEASED, token(reply, 2));
   }
 
   /** The state of a lock on one server. The owner is null if the lock is free. */
   record Inspection(
       @Nullable String owner,
       long token,
-      long leftMillis,
+      long remainingMillis,
       long nowMillis,
-      @Nullable String holder) {}
+      @Nullable String holderLabel) {}
 
   static Inspection decodeInspection(List<byte[]> reply) throws MalformedReply {
-    requireLength(reply, INSPECTION_FIELDS);
+    requireLength(reply, INSPECTION_FIELD_COUNT);
     boolean held = status(reply, LockState.class) == LockState.HELD;
     return new Inspection(
         held ? new String(reply.get(2), ISO_8859_1) : null,
@@ -108,12 +109,12 @@ final class LeaseReplies {
         reply.get(5).length == 0 ? null : new String(reply.get(5), UTF_8));
   }
 
-  private enum Extension {
+  private enum ExtensionStatus {
     EXTENDED,
     LOST
   }
 
-  private enum Release {
+  private enum ReleaseStatus {
     RELEASED,
     NOT_OWNER
   }
@@ -144,7 +145,7 @@ final class LeaseReplies {
 
   static long decimal(List<byte[]> reply, int index, int width) throws MalformedReply {
     byte[] digits = reply.get(index);
-    long value = digits.length == width ? Digits.decimal(digits, 0, width) : -1;
+    long value = digits.length == width ? Digits.parseDecimal(digits, 0, width) : -1;
     if (value < 0) {
       throw new MalformedReply("part " + index + " is not a number");
     }
@@ -152,7 +153,7 @@ final class LeaseReplies {
   }
 
   static long token(List<byte[]> reply, int index) throws MalformedReply {
-    long token = Digits.token(reply.get(index));
+    long token = Digits.parseToken(reply.get(index));
     if (token < 0) {
       throw new MalformedReply("part " + index + " is not a token");
     }

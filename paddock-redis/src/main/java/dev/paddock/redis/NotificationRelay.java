@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 final class NotificationRelay {
   private static final System.Logger log =
       System.getLogger(NotificationRelay.class.getPackageName());
-  private static final long BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long REJECTION_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The channel is passed as the key, which routes the script to the channel's slot. */
   private static final byte[] PUBLISH_SCRIPT =
@@ -41,7 +41,7 @@ final class NotificationRelay {
 
   void publish(byte[] channel, byte[] message) {
     Long refused = lastRejectionNanos.get(ByteBuffer.wrap(channel));
-    if (refused != null && environment.nanoTime() - refused < BACKOFF_NANOS) {
+    if (refused != null && environment.nanoTime() - refused < REJECTION_BACKOFF_NANOS) {
       return;
     }
     transport

@@ -42,8 +42,8 @@ final class PermitMessages {
     }
     return new byte[][] {
       report.toString().getBytes(US_ASCII),
-      ScriptArguments.unpaddedDecimal(request.knownProcesses()),
-      ScriptArguments.unpaddedDecimal(request.membershipMillis()),
+      ScriptArguments.unpaddedMillis(request.knownProcesses()),
+      ScriptArguments.unpaddedMillis(request.membershipMillis()),
       channels
     };
   }
@@ -72,7 +72,7 @@ final class PermitMessages {
    * Tells the listener how many processes share the load limit, and whether this process should
    * report its permits. It should if the message lists its ID, or has no process count.
    */
-  static void deliver(byte[] message, String process, PermitListener listener) {
+  static void notifyListener(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);
     Matcher count = PROCESS_COUNT.matcher(text);
     int processes = count.lookingAt() ? Integer.parseInt(count.group()) : 0;

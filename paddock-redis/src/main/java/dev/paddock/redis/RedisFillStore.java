@@ -72,12 +72,12 @@ public final class RedisFillStore implements FillStore {
   static final ScriptText PERMITS_SCRIPT =
       ScriptText.withRules(List.of("common"), List.of("rules"), "PERMITS");
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_BYTES = {};
   private static final byte[] CHANGE_CHANNEL_PREFIX = "pdk:changes:".getBytes(US_ASCII);
-  private static final byte[] YES = {'1'};
-  private static final byte[] NO = {'0'};
-  private static final byte[] ADOPTED = {'A'};
-  private static final byte[] DELETE = {'-'};
+  private static final byte[] TRUE_ARG = {'1'};
+  private static final byte[] FALSE_ARG = {'0'};
+  private static final byte[] ADOPTED_FORM_ARG = {'A'};
+  private static final byte[] DELETE_VALUE_ARG = {'-'};
   private static final byte[] HARD_INVALIDATION = "HARD".getBytes(US_ASCII);
   private static final byte[] SOFT_INVALIDATION = "SOFT".getBytes(US_ASCII);
 
@@ -89,7 +89,7 @@ public final class RedisFillStore implements FillStore {
   private final ValueForm form;
   private final @Nullable MarkerStore markers;
   private final AtomicBoolean closed;
-  private final RedisFillStore adopted;
+  private final RedisFillStore adoptedView;
 
   private RedisFillStore(
       RedisTransport transport,
@@ -105,7 +105,7 @@ public final class RedisFillStore implements FillStore {
     this.scripts = new ScriptCaller(transport, environment, clocks);
     this.markers = form == ValueForm.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
     this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
-    this.adopted =
+    this.adoptedView =
         form == ValueForm.ADOPTED
             ? this
             : new RedisFillStore(transport, environment, clocks, ValueForm.ADOPTED, closed);
@@ -136,8 +136,8 @@ public final class RedisFillStore implements FillStore {
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {
-    Script.load();
-    RedisMarkerStore.load();
+    Script.preloadScripts();
+    RedisMarkerStore.preloadScripts();
     return StoreOpening.openAsync(
         transport,
         environment,
@@ -153,7 +153,7 @@ public final class RedisFillStore implements FillStore {
    */
   @Override
   public RedisFillStore adopted() {
-    return adopted;
+    return adoptedView;
   }
 
   @Override
@@ -168,7 +168,7 @@ public final class RedisFillStore implements FillStore {
 
   private CompletionStage<ReadReply> read(StoreKey key, boolean mayBlock) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("GET", key));
+      return CompletableFuture.failedFuture(Failures.storeClosed("GET", key));
     }
     PendingRead reading = new PendingRead(key);
     readInto(reading, mayBlock);
@@ -262,26 +262,26 @@ public final class RedisFillStore implements FillStore {
     StoredEntry seen = request.seen();
     byte[][] args = {
       ScriptArguments.leaseIdentity(request.owner(), request.newEpoch(), 1),
-      ScriptArguments.millis(request.leaseMillis()),
-      ScriptArguments.unpaddedDecimal(request.graceMillis()),
+      ScriptArguments.paddedMillis(request.leaseMillis()),
+      ScriptArguments.unpaddedMillis(request.graceMillis()),
       serverDeadline(key, validForMillis),
       request.mode().name().getBytes(US_ASCII),
-      request.degraded() ? YES : NO,
-      seen == null ? NOTHING : form.identity(seen),
+      request.degraded() ? TRUE_ARG : FALSE_ARG,
+      seen == null ? EMPTY_BYTES : form.entryFingerprint(seen),
       publishMode
     };
     if (request.note() != 0) {
       args =
           ScriptArguments.append(
               args,
-              form == ValueForm.ADOPTED ? ADOPTED : NOTHING,
-              ScriptArguments.loadStatus(
+              form == ValueForm.ADOPTED ? ADOPTED_FORM_ARG : EMPTY_BYTES,
+              ScriptArguments.encodeLoadStatus(
                   request.note(), request.takeOverEpoch(), request.takeOverSeq()));
     } else if (form == ValueForm.ADOPTED) {
-      args = ScriptArguments.append(args, ADOPTED);
+      args = ScriptArguments.append(args, ADOPTED_FORM_ARG);
     }
     long asked = environment.nanoTime();
-    call(
+    callScript(
             Script.GET_OR_ACQUIRE,
             key,
             args,
@@ -308,14 +308,16 @@ public final class RedisFillStore implements FillStore {
     boolean delete = form == ValueForm.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
     byte[][] args = {
       ScriptArguments.leaseIdentity(request.owner(), entry.epoch(), entry.seq()),
-      delete ? NOTHING : form.encode(entry),
-      delete ? DELETE : ScriptArguments.unpaddedDecimal(form.ttlMillis(entry, request.ttlMillis())),
+      delete ? EMPTY_BYTES : form.encode(entry),
+      delete
+          ? DELETE_VALUE_ARG
+          : ScriptArguments.unpaddedMillis(form.ttlMillis(entry, request.ttlMillis())),
       publishMode
     };
     if (form == ValueForm.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
-      args = ScriptArguments.append(args, ScriptArguments.receipt(request));
+      args = ScriptArguments.append(args, ScriptArguments.encodeReceipt(request));
     }
-    return call(form.fillScript, "FILL", request.key(), args, Replies::decodeFill);
+    return callScript(form.fillScript, "FILL", request.key(), args, Replies::decodeFill);
   }
 
   @Override
@@ -340,13 +342,13 @@ public final class RedisFillStore implements FillStore {
       CompletableFuture<PutOutcome> result) {
     byte[][] args = {
       bytes,
-      ScriptArguments.unpaddedDecimal(ttlMillis),
+      ScriptArguments.unpaddedMillis(ttlMillis),
       serverDeadline(key, validForMillis),
       publishMode,
       changeChannel(key.space())
     };
     long asked = environment.nanoTime();
-    call(Script.PUT, key, args, Replies::decodePut)
+    callScript(Script.PUT, key, args, Replies::decodePut)
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -380,9 +382,9 @@ public final class RedisFillStore implements FillStore {
       String operation, StoreKey key, byte[] mode, long holdOffMillis) {
     ScriptArguments.requireAtLeast(0, holdOffMillis, "holdOffMillis");
     byte[][] args = {
-      mode, ScriptArguments.millis(holdOffMillis), publishMode, changeChannel(key.space())
+      mode, ScriptArguments.paddedMillis(holdOffMillis), publishMode, changeChannel(key.space())
     };
-    return discardResult(call(Script.INVALIDATE, operation, key, args, Replies::decodeDone));
+    return discardResult(callScript(Script.INVALIDATE, operation, key, args, Replies::decodeDone));
   }
 
   private static CompletionStage<Void> discardResult(CompletionStage<Boolean> reply) {
@@ -405,12 +407,12 @@ public final class RedisFillStore implements FillStore {
           new StoreException("adopted values do not support tags", null, false));
     }
     byte[][] args = {
-      ScriptArguments.millis(request.aheadMillis()),
-      ScriptArguments.millis(request.ttlMillis()),
+      ScriptArguments.paddedMillis(request.aheadMillis()),
+      ScriptArguments.paddedMillis(request.ttlMillis()),
       changeChannel(request.space()),
       request.label().getBytes(UTF_8)
     };
-    return call(Script.RAISE_BARRIER, request.key(), args, Replies::decodeInvalidationTime);
+    return callScript(Script.RAISE_BARRIER, request.key(), args, Replies::decodeInvalidationTime);
   }
 
   @Override
@@ -428,7 +430,9 @@ public final class RedisFillStore implements FillStore {
         new ChangeMessages(
             space,
             listener,
-            key -> call(Script.READ_BARRIER, key, new byte[0][], Replies::decodeInvalidationTime)));
+            key ->
+                callScript(
+                    Script.READ_BARRIER, key, new byte[0][], Replies::decodeInvalidationTime)));
   }
 
   @Override
@@ -437,7 +441,7 @@ public final class RedisFillStore implements FillStore {
       // Use the default probe, not the script, as the ACL may allow only the application's keys.
       return FillStore.super.probe(key);
     }
-    return discardResult(call(Script.PROBE, key, new byte[0][], Replies::decodeDone));
+    return discardResult(callScript(Script.PROBE, key, new byte[0][], Replies::decodeDone));
   }
 
   @Override
@@ -448,7 +452,7 @@ public final class RedisFillStore implements FillStore {
   /** Returns a cache's change channel, or an empty array if changes are not published. */
   private byte[] changeChannel(byte[] space) {
     if (space.length == 0 || form == ValueForm.ADOPTED) {
-      return NOTHING;
+      return EMPTY_BYTES;
     }
     byte[] channel =
         Arrays.copyOf(CHANGE_CHANNEL_PREFIX, CHANGE_CHANNEL_PREFIX.length + space.length);
@@ -470,19 +474,20 @@ public final class RedisFillStore implements FillStore {
     byte[][] args = {
       owner.getBytes(US_ASCII),
       Digits.hex(epoch),
-      ScriptArguments.millis(leaseMillis),
-      ScriptArguments.millis(graceMillis)
+      ScriptArguments.paddedMillis(leaseMillis),
+      ScriptArguments.paddedMillis(graceMillis)
     };
     if (note != 0) {
-      args = ScriptArguments.append(args, ScriptArguments.loadStatus(note, 0, 0), publishMode);
+      args =
+          ScriptArguments.append(args, ScriptArguments.encodeLoadStatus(note, 0, 0), publishMode);
     }
-    return call(Script.EXTEND, key, args, Replies::decodeExtend);
+    return callScript(Script.EXTEND, key, args, Replies::decodeExtend);
   }
 
   @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
-    return release(key, owner, coolDownMillis, graceMillis, NOTHING);
+    return release(key, owner, coolDownMillis, graceMillis, EMPTY_BYTES);
   }
 
   @Override
@@ -494,7 +499,7 @@ public final class RedisFillStore implements FillStore {
 
   @Override
   public CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
-    return release(key, owner, 0, graceMillis, YES);
+    return release(key, owner, 0, graceMillis, TRUE_ARG);
   }
 
   private CompletionStage<Boolean> release(
@@ -503,14 +508,14 @@ public final class RedisFillStore implements FillStore {
     ScriptArguments.requireAtLeast(1, graceMillis, "graceMillis");
     byte[][] args = {
       owner.getBytes(US_ASCII),
-      ScriptArguments.millis(coolDownMillis),
-      ScriptArguments.millis(graceMillis),
+      ScriptArguments.paddedMillis(coolDownMillis),
+      ScriptArguments.paddedMillis(graceMillis),
       publishMode
     };
     if (option.length > 0) {
       args = ScriptArguments.append(args, option);
     }
-    return call(Script.RELEASE, key, args, Replies::decodeRelease);
+    return callScript(Script.RELEASE, key, args, Replies::decodeRelease);
   }
 
   @Override
@@ -531,7 +536,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
     return closed.get()
-        ? CompletableFuture.failedFuture(Failures.closed("CHANGE_LOG", key))
+        ? CompletableFuture.failedFuture(Failures.storeClosed("CHANGE_LOG", key))
         : ChangeLogCalls.call(scripts, key, requests);
   }
 
@@ -546,7 +551,7 @@ public final class RedisFillStore implements FillStore {
   public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
     StoreKey key = request.key();
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("PERMITS", key));
+      return CompletableFuture.failedFuture(Failures.storeClosed("PERMITS", key));
     }
     return scripts.call(
         PERMITS_SCRIPT,
@@ -562,7 +567,7 @@ public final class RedisFillStore implements FillStore {
     return closed.get()
         ? NoOpSubscription.INSTANCE
         : transport.subscribe(
-            key.bytes(), message -> PermitMessages.deliver(message, process, listener));
+            key.bytes(), message -> PermitMessages.notifyListener(message, process, listener));
   }
 
   @Override
@@ -572,7 +577,7 @@ public final class RedisFillStore implements FillStore {
 
   @Override
   public long earliestMillis(StoreKey key) {
-    return clocks.earliestMillis(form.valueKey(key));
+    return clocks.nowLowerBoundMillis(form.valueKey(key));
   }
 
   @Override
@@ -589,24 +594,24 @@ public final class RedisFillStore implements FillStore {
   }
 
   private byte[] serverDeadline(StoreKey key, long validForMillis) {
-    return ScriptArguments.millis(
+    return ScriptArguments.paddedMillis(
         clocks.nowMillis(form.valueKey(key))
-            + Math.min(validForMillis, ScriptArguments.MILLIS_MAX));
+            + Math.min(validForMillis, ScriptArguments.MAX_DURATION_MILLIS));
   }
 
   private long millisSince(long nanos) {
     return TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - nanos);
   }
 
-  private <T> CompletionStage<T> call(
+  private <T> CompletionStage<T> callScript(
       Script script, StoreKey key, byte[][] args, Replies.Decoder<T> decoder) {
-    return call(script, script.name(), key, args, decoder);
+    return callScript(script, script.name(), key, args, decoder);
   }
 
-  private <T> CompletionStage<T> call(
+  private <T> CompletionStage<T> callScript(
       Script script, String operation, StoreKey key, byte[][] args, Replies.Decoder<T> decoder) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed(operation, key));
+      return CompletableFuture.failedFuture(Failures.storeClosed(operation, key));
     }
     byte[] valueKey = form.valueKey(key);
     byte[][] keys = {valueKey, form.leaseKey(valueKey)};

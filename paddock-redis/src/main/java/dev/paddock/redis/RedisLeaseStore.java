@@ -57,19 +57,19 @@ import java.util.function.Supplier;
  * depending on the transport.
  */
 public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
-  private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
-  private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
+  private static final Duration MIN_LEASE_TIME = Duration.ofMillis(10);
+  private static final Duration MAX_LEASE_TIME = Duration.ofDays(1);
 
-  private static final byte[] EMPTY_QUEUE = {};
+  private static final byte[] NO_QUEUED_WAITERS = {};
 
   private final RedisTransport transport;
   private final Environment environment;
   private final ServerClocks clocks;
   private final ScriptCaller scripts;
   private final byte[] publishMode;
-  private final String queueEntry;
-  private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
-  private final int requiredAcks;
+  private final String ownQueueEntry;
+  private final ConcurrentHashMap<String, LeaseQueue> queuesByLockName = new ConcurrentHashMap<>();
+  private final int requiredReplicaAcks;
   private final long ackTimeoutMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -85,15 +85,15 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       RedisTransport transport,
       Environment environment,
       ServerClocks clocks,
-      int requiredAcks,
+      int requiredReplicaAcks,
       long ackTimeoutMillis) {
-    this.requiredAcks = requiredAcks;
+    this.requiredReplicaAcks = requiredReplicaAcks;
     this.ackTimeoutMillis = ackTimeoutMillis;
     this.transport = transport;
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
-    this.queueEntry = LeaseQueue.newEntry(environment);
+    this.ownQueueEntry = LeaseQueue.newEntry(environment);
     this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
@@ -176,12 +176,12 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
 
   @Override
   public Duration leaseTimeMin() {
-    return LEASE_TIME_MIN;
+    return MIN_LEASE_TIME;
   }
 
   @Override
   public Duration leaseTimeMax() {
-    return LEASE_TIME_MAX;
+    return MAX_LEASE_TIME;
   }
 
   /** Returns true, because all commands for a lock use the same connection. */
@@ -196,24 +196,24 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
    */
   @Override
   public boolean handsOver() {
-    return requiredAcks == 0;
+    return requiredReplicaAcks == 0;
   }
 
   @Override
   public Duration patience(Duration commandTimeout) {
-    return requiredAcks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
+    return requiredReplicaAcks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
   }
 
   /** Waits for the required replicas, if any, after a write. Fails if too few acknowledge it. */
-  private <T> CompletionStage<T> awaitAcks(
+  private <T> CompletionStage<T> awaitReplicaAcks(
       String operation, String name, Object server, T reply, boolean written) {
-    if (!written || !(transport instanceof ReplicaAcks replicas) || requiredAcks == 0) {
+    if (!written || !(transport instanceof ReplicaAcks replicas) || requiredReplicaAcks == 0) {
       return CompletableFuture.completedFuture(reply);
     }
-    byte[] key = LeaseKeys.of(name)[0];
+    byte[] key = LeaseKeys.leaseAndCounterKeys(name)[0];
     CompletionStage<Long> acknowledging;
     try {
-      acknowledging = replicas.awaitReplicas(requiredAcks, ackTimeoutMillis);
+      acknowledging = replicas.awaitReplicas(requiredReplicaAcks, ackTimeoutMillis);
     } catch (RuntimeException e) {
       acknowledging = CompletableFuture.failedFuture(e);
     }
@@ -225,7 +225,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
             String message = Failures.of(operation, "the lease " + name, cause).getMessage();
             // The lease has been written even if Redis rejected WAIT, so it needs a release.
             result.completeExceptionally(new StoreException(String.valueOf(message), cause, true));
-          } else if (count >= requiredAcks && server.equals(transport.nodeOf(key))) {
+          } else if (count >= requiredReplicaAcks && server.equals(transport.nodeOf(key))) {
             result.complete(reply);
           } else {
             result.completeExceptionally(
@@ -234,8 +234,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                         + " of the lease "
                         + name
                         + ": "
-                        + (count < requiredAcks
-                            ? count + " of " + requiredAcks + " replicas acknowledged it"
+                        + (count < requiredReplicaAcks
+                            ? count + " of " + requiredReplicaAcks + " replicas acknowledged it"
                             : "the connection was lost before replicas could acknowledge it")
                         + " within "
                         + ackTimeoutMillis
@@ -247,7 +247,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return result;
   }
 
-  static long validMillis(long leaseMillis) {
+  static long minusDriftAllowance(long leaseMillis) {
     return leaseMillis - (leaseMillis + 99) / 100 - 2;
   }
 
@@ -255,13 +255,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     hasRequestedLease = true;
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
-    LeaseQueue queue = queues.get(request.name());
+    LeaseQueue queue = queuesByLockName.get(request.name());
     byte[] waiters =
         queue == null
                 || !request.predecessor().isEmpty()
                 || request.waiting() == LeaseRequest.Waiting.NOBODY
-            ? EMPTY_QUEUE
-            : queue.takeQueue().getBytes(ISO_8859_1);
+            ? NO_QUEUED_WAITERS
+            : queue.takeQueueToSend().getBytes(ISO_8859_1);
     acquire(request, waiters, request.validForMillis(), true, result);
     return result;
   }
@@ -272,14 +272,15 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       long validForMillis,
       boolean mayRetry,
       CompletableFuture<LeaseReply> result) {
-    byte[][] keys = LeaseKeys.of(request.name());
+    byte[][] keys = LeaseKeys.leaseAndCounterKeys(request.name());
     byte[][] args = {
       request.owner().getBytes(US_ASCII),
-      ScriptArguments.unpaddedDecimal(request.leaseMillis()),
-      ScriptArguments.millis(
-          clocks.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
+      ScriptArguments.unpaddedMillis(request.leaseMillis()),
+      ScriptArguments.paddedMillis(
+          clocks.nowMillis(keys[0])
+              + Math.min(validForMillis, ScriptArguments.MAX_DURATION_MILLIS)),
       request.waiting().name().getBytes(US_ASCII),
-      queueEntry.getBytes(US_ASCII),
+      ownQueueEntry.getBytes(US_ASCII),
       waiters,
       request.holder().getBytes(UTF_8),
       request.predecessor().getBytes(US_ASCII),
@@ -289,7 +290,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     Object server = transport.nodeOf(keys[0]);
     Supplier<CompletionStage<LeaseReply>> command =
         () ->
-            call(
+            callScript(
                 LeaseScript.LEASE_ACQUIRE,
                 "ACQUIRE",
                 request.name(),
@@ -297,7 +298,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 args,
                 reply ->
                     LeaseReplies.decodeAcquire(
-                        reply, validMillis(request.leaseMillis()), this::recordToken));
+                        reply, minusDriftAllowance(request.leaseMillis()), this::recordToken));
     CompletionStage<LeaseReply> sent =
         request.predecessor().isEmpty()
             ? command.get()
@@ -305,7 +306,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 transport, keys[0], request.name(), command, LeaseReply::handedOver);
     sent.thenCompose(
             reply ->
-                awaitAcks(
+                awaitReplicaAcks(
                     "ACQUIRE",
                     request.name(),
                     server,
@@ -336,21 +337,21 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
     ScriptArguments.requireAtLeast(1, leaseMillis, "leaseMillis");
-    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.millis(leaseMillis)};
-    byte[][] keys = LeaseKeys.leaseOnly(name);
+    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.paddedMillis(leaseMillis)};
+    byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     Object server = transport.nodeOf(keys[0]);
     CompletionStage<LeaseExtension> extending =
-        call(
+        callScript(
             LeaseScript.LEASE_EXTEND,
             "EXTEND",
             name,
             keys,
             args,
-            reply -> LeaseReplies.decodeExtension(reply, validMillis(leaseMillis)));
-    return requiredAcks == 0
+            reply -> LeaseReplies.decodeExtension(reply, minusDriftAllowance(leaseMillis)));
+    return requiredReplicaAcks == 0
         ? extending
         : extending.thenCompose(
-            reply -> awaitAcks("EXTEND", name, server, reply, reply.extended()));
+            reply -> awaitReplicaAcks("EXTEND", name, server, reply, reply.extended()));
   }
 
   @Override
@@ -362,9 +363,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.requireAtLeast(1, millis, "millis");
-    byte[][] args = {
-      owner.getBytes(US_ASCII), ScriptArguments.unpaddedDecimal(millis), publishMode
-    };
+    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.unpaddedMillis(millis), publishMode};
     return endLease(
         LeaseScript.LEASE_EXPIRE,
         name,
@@ -374,9 +373,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
 
   private CompletionStage<Boolean> endLease(
       LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
-    byte[][] keys = LeaseKeys.leaseOnly(name);
+    byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     Supplier<CompletionStage<Boolean>> command =
-        () -> call(script, "RELEASE", name, keys, args, found);
+        () -> callScript(script, "RELEASE", name, keys, args, found);
     // Skip the guard if this store has never requested a lease, as in a tool that only releases.
     // The guard would mistake the store's first connection to a cluster node for a reconnect.
     return hasRequestedLease
@@ -392,17 +391,17 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     LeaseQueue queue =
         new LeaseQueue(
             environment,
-            queueEntry,
+            ownQueueEntry,
             onHint,
-            ended -> queues.remove(name, ended),
-            onMessage -> transport.subscribe(LeaseKeys.of(name)[0], onMessage));
-    queues.put(name, queue);
+            ended -> queuesByLockName.remove(name, ended),
+            onMessage -> transport.subscribe(LeaseKeys.leaseAndCounterKeys(name)[0], onMessage));
+    queuesByLockName.put(name, queue);
     return queue;
   }
 
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
-    byte[][] keys = LeaseKeys.leaseOnly(name);
+    byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     String node = String.valueOf(transport.nodeOf(keys[0]));
     long sentNanos = environment.nanoTime();
     Function<LeaseReplies.Inspection, LeaseInspection> report =
@@ -419,13 +418,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                       node,
                       inspection.owner(),
                       inspection.token(),
-                      Duration.ofMillis(inspection.leftMillis()),
+                      Duration.ofMillis(inspection.remainingMillis()),
                       Duration.ofMillis(
                           inspection.nowMillis() + halfMillis - environment.wallMillis()),
                       null,
-                      inspection.holder())));
+                      inspection.holderLabel())));
         };
-    return this.<LeaseReplies.Inspection>call(
+    return this.<LeaseReplies.Inspection>callScript(
             LeaseScript.LEASE_INSPECT,
             "INSPECT",
             name,
@@ -443,7 +442,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     }
   }
 
-  private <T> CompletionStage<T> call(
+  private <T> CompletionStage<T> callScript(
       LeaseScript script,
       String operation,
       String name,
@@ -452,7 +451,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       LeaseReplies.Decoder<T> decoder) {
     String subject = "the lease " + name;
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed(operation, subject));
+      return CompletableFuture.failedFuture(Failures.storeClosed(operation, subject));
     }
     return scripts.call(
         script.text(),

@@ -22,10 +22,10 @@ import java.util.function.BooleanSupplier;
  * operation is one script call.
  */
 final class RedisMarkerStore implements MarkerStore {
-  static final ScriptText KEEP_SCRIPT = script("KEEP_MARKER");
-  static final ScriptText READ_SCRIPT = script("READ_MARKER");
+  static final ScriptText CREATE_OR_EXTEND_SCRIPT = loadScript("KEEP_MARKER");
+  static final ScriptText READ_SCRIPT = loadScript("READ_MARKER");
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_ARGUMENT = {};
   private static final int LOG_ENTRY_LENGTH = 8;
 
   private final ScriptCaller scripts;
@@ -37,43 +37,44 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   /** Initializes this class, so that the script files are not read later on an I/O thread. */
-  static void load() {}
+  static void preloadScripts() {}
 
-  private static ScriptText script(String name) {
+  private static ScriptText loadScript(String name) {
     return ScriptText.withRules(List.of("common"), List.of("rules", "marker_rules"), name);
   }
 
   @Override
   public CompletionStage<Marker> read(StoreKey key) {
-    return call(READ_SCRIPT, "READ_MARKER", key, Replies::decodeMarker, NOTHING);
+    return callScript(READ_SCRIPT, "READ_MARKER", key, Replies::decodeMarker, EMPTY_ARGUMENT);
   }
 
   @Override
   public CompletionStage<Marker> keep(BarrierRequest request) {
-    return keep(request.key(), request, NOTHING);
+    return createOrExtend(request.key(), request, EMPTY_ARGUMENT);
   }
 
-  private CompletionStage<Marker> keep(StoreKey key, BarrierRequest request, byte[] logEntry) {
-    return call(
-        KEEP_SCRIPT,
+  private CompletionStage<Marker> createOrExtend(
+      StoreKey key, BarrierRequest request, byte[] logEntry) {
+    return callScript(
+        CREATE_OR_EXTEND_SCRIPT,
         "KEEP_MARKER",
         key,
         Replies::decodeMarker,
-        ScriptArguments.millis(request.aheadMillis()),
-        ScriptArguments.millis(request.ttlMillis()),
+        ScriptArguments.paddedMillis(request.aheadMillis()),
+        ScriptArguments.paddedMillis(request.ttlMillis()),
         logEntry);
   }
 
   @Override
   public CompletionStage<Marker> append(BarrierRequest request) {
     byte[] entry = HexFormat.of().toHexDigits(TagLog.hash(request.label())).getBytes(ISO_8859_1);
-    return keep(BarrierRequest.keyOf(request.space(), null), request, entry);
+    return createOrExtend(BarrierRequest.keyOf(request.space(), null), request, entry);
   }
 
   @Override
   public CompletionStage<TagLog> readLog(byte[] space, long from) {
     ScriptArguments.requireAtLeast(0, from, "from");
-    return call(
+    return callScript(
         READ_SCRIPT,
         "READ_MARKER",
         BarrierRequest.keyOf(space, null),
@@ -100,7 +101,7 @@ final class RedisMarkerStore implements MarkerStore {
    * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. It
    * appends a hash tag to the marker's key, or prepends the tag if appending gives the wrong slot.
    */
-  private static byte[] logKey(byte[] marker) {
+  private static byte[] tagLogKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);
     String name = new String(inFront, ISO_8859_1);
     String hashTag = name.substring(name.indexOf('{'), name.indexOf('}') + 1);
@@ -108,16 +109,16 @@ final class RedisMarkerStore implements MarkerStore {
     return SlotTags.slot(behind) == SlotTags.slot(marker) ? behind : inFront;
   }
 
-  private <T> CompletionStage<T> call(
+  private <T> CompletionStage<T> callScript(
       ScriptText script,
       String operation,
       StoreKey key,
       Replies.Decoder<T> decoder,
       byte[]... args) {
     if (closed.getAsBoolean()) {
-      return CompletableFuture.failedFuture(Failures.closed(operation, key));
+      return CompletableFuture.failedFuture(Failures.storeClosed(operation, key));
     }
-    byte[][] keys = {key.bytes(), logKey(key.bytes())};
+    byte[][] keys = {key.bytes(), tagLogKey(key.bytes())};
     return scripts.call(
         script,
         operation,

@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
-import dev.paddock.redis.RedlockReplies.Commit;
+import dev.paddock.redis.RedlockReplies.CommitReply;
 import dev.paddock.redis.RedlockReplies.CommitStatus;
 import dev.paddock.redis.RedlockReplies.Vote;
 import dev.paddock.redis.RedlockReplies.VoteStatus;
@@ -51,7 +51,7 @@ final class RedlockAcquire {
    *
    * The engine measures the lease's validity from before the first request.
    */
-  private static final LeaseReply CONTESTED =
+  private static final LeaseReply CONTESTED_REPLY =
       new LeaseReply(LeaseReply.Status.HELD, 0, 0, false, true);
 
   private final RedlockGroup group;
@@ -68,11 +68,11 @@ final class RedlockAcquire {
   private final @Nullable Vote[] votes;
   private final @Nullable StoreException[] voteFailures;
   private final boolean[] voteAnswered;
-  private final @Nullable Commit[] commits;
+  private final @Nullable CommitReply[] commitReplies;
   private final boolean[] commitAnswered;
   private final @Nullable StoreException[] commitFailures;
   private @Nullable RedlockRound<Vote> voteRound;
-  private @Nullable RedlockRound<Commit> commitRound;
+  private @Nullable RedlockRound<CommitReply> commitRound;
   private long commitDeadlineNanos;
   private long commitToken;
   private long lastVoteNanos;
@@ -85,14 +85,14 @@ final class RedlockAcquire {
     this.monitor = monitor;
     this.cleanup = cleanup;
     this.request = request;
-    this.keys = RedlockKeys.of(request.name());
-    this.counterBucket = RedlockKeys.bucket(request.name());
+    this.keys = RedlockKeys.forLock(request.name());
+    this.counterBucket = RedlockKeys.counterBucket(request.name());
     this.leaseDescription = "the lease " + request.name();
     this.startNanos = group.environment().nanoTime();
     this.votes = new Vote[group.size()];
     this.voteFailures = new StoreException[group.size()];
     this.voteAnswered = new boolean[group.size()];
-    this.commits = new Commit[group.size()];
+    this.commitReplies = new CommitReply[group.size()];
     this.commitAnswered = new boolean[group.size()];
     this.commitFailures = new StoreException[group.size()];
   }
@@ -111,7 +111,7 @@ final class RedlockAcquire {
             group.environment(),
             group.servers(),
             group.size(),
-            group.timeoutNanos(),
+            group.commandTimeoutNanos(),
             this::requestVote,
             new RedlockRound.Listener<>() {
               @Override
@@ -135,7 +135,7 @@ final class RedlockAcquire {
     long validForMillis =
         Math.min(
             request.validForMillis(),
-            Math.max(1, TimeUnit.NANOSECONDS.toMillis(group.timeoutNanos())));
+            Math.max(1, TimeUnit.NANOSECONDS.toMillis(group.commandTimeoutNanos())));
     requestVote(server, validForMillis, true, vote);
     return vote;
   }
@@ -144,16 +144,17 @@ final class RedlockAcquire {
       RedlockServer server, long validForMillis, boolean mayRetry, CompletableFuture<Vote> result) {
     byte[][] args = {
       RedlockGroup.ascii(request.owner()),
-      ScriptArguments.unpaddedDecimal(request.leaseMillis()),
-      ScriptArguments.millis(
-          server.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
+      ScriptArguments.unpaddedMillis(request.leaseMillis()),
+      ScriptArguments.paddedMillis(
+          server.nowMillis(keys[0])
+              + Math.min(validForMillis, ScriptArguments.MAX_DURATION_MILLIS)),
       RedlockGroup.ascii(request.waiting().name()),
       counterBucket,
       group.configFingerprint(),
       request.holder().getBytes(UTF_8)
     };
     server
-        .callIfEligible(
+        .callUnlessMisconfigured(
             RedlockScript.REDLOCK_ACQUIRE.text(),
             "ACQUIRE",
             leaseDescription,
@@ -241,13 +242,13 @@ final class RedlockAcquire {
         same += isGranted(i) && requireNonNull(votes[i]).token() == greatest ? 1 : 0;
       }
       if (same >= group.majority()) {
-        grant(greatest);
+        completeAsGranted(greatest);
       } else {
-        commitDeadlineNanos = group.environment().nanoTime() + group.timeoutNanos();
-        commit(greatest);
+        commitDeadlineNanos = group.environment().nanoTime() + group.commandTimeoutNanos();
+        startCommitRound(greatest);
       }
     } else if (grants + open < group.majority()) {
-      if (anotherHasMajority()) {
+      if (otherOwnerHasMajority()) {
         completeAsHeld();
       } else if (grants + held + open < group.majority()) {
         fail("too few servers voted");
@@ -257,7 +258,7 @@ final class RedlockAcquire {
     }
   }
 
-  private boolean anotherHasMajority() {
+  private boolean otherOwnerHasMajority() {
     Map<String, Integer> owners = new HashMap<>();
     for (int i = 0; i < group.size(); i++) {
       if (isHeldByOther(i)
@@ -268,8 +269,8 @@ final class RedlockAcquire {
     return false;
   }
 
-  private void commit(long token) {
-    Arrays.fill(commits, null);
+  private void startCommitRound(long token) {
+    Arrays.fill(commitReplies, null);
     Arrays.fill(commitAnswered, false);
     List<RedlockServer> asked = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
@@ -288,7 +289,7 @@ final class RedlockAcquire {
     if (commitRound != null) {
       commitRound.stopWaiting();
     }
-    RedlockRound<Commit> round =
+    RedlockRound<CommitReply> round =
         new RedlockRound<>(
             serial,
             group.environment(),
@@ -296,7 +297,7 @@ final class RedlockAcquire {
             group.size(),
             commitDeadlineNanos - group.environment().nanoTime(),
             server ->
-                server.callIfEligible(
+                server.callUnlessMisconfigured(
                     RedlockScript.REDLOCK_COMMIT.text(),
                     "COMMIT",
                     leaseDescription,
@@ -305,7 +306,7 @@ final class RedlockAcquire {
                     RedlockReplies::decodeCommit),
             (server, commit, error) -> {
               commitAnswered[server.index()] = true;
-              commits[server.index()] = commit;
+              commitReplies[server.index()] = commit;
               commitFailures[server.index()] = error;
               if (commit != null && commit.status() == CommitStatus.AMNESIA) {
                 monitor.checkSoon(server);
@@ -324,7 +325,7 @@ final class RedlockAcquire {
     int awaited = 0;
     long greatest = commitToken;
     for (int i = 0; i < group.size(); i++) {
-      Commit commit = commits[i];
+      CommitReply commit = commitReplies[i];
       if (commit == null) {
         // Wait for a commit reply only from servers that have granted the lease.
         awaited += isGranted(i) && !commitAnswered[i] ? 1 : 0;
@@ -341,17 +342,17 @@ final class RedlockAcquire {
       }
     }
     if (ok >= group.majority()) {
-      grant(commitToken);
+      completeAsGranted(commitToken);
     } else if (ok + awaited < group.majority()) {
       if (behind > 0
           && ok + awaited + behind >= group.majority()
           && commitDeadlineNanos - group.environment().nanoTime() > 0) {
-        commit(greatest);
+        startCommitRound(greatest);
       } else if (ok + behind + lost >= group.majority()) {
         // Too few servers still hold this lease. Release it and let the caller retry, because the
         // lock may be free.
         releaseVotes();
-        result.complete(CONTESTED);
+        result.complete(CONTESTED_REPLY);
       } else {
         fail("too few servers committed the token " + commitToken);
       }
@@ -368,12 +369,14 @@ final class RedlockAcquire {
     }
   }
 
-  private void grant(long token) {
+  private void completeAsGranted(long token) {
     granted = true;
     endRounds();
     result.complete(
         new LeaseReply(
-            LeaseReply.Status.GRANTED, token, RedisLeaseStore.validMillis(request.leaseMillis())));
+            LeaseReply.Status.GRANTED,
+            token,
+            RedisLeaseStore.minusDriftAllowance(request.leaseMillis())));
   }
 
   private void completeAsHeld() {
@@ -387,9 +390,9 @@ final class RedlockAcquire {
     unsure.removeIf(server -> isGranted(server.index()));
     cleanup.release(unsure, request.name(), request.owner(), request.leaseMillis());
     LeaseReply held = heldReply();
-    new RedlockSplit(group, cleanup, request, votes, startNanos + 2 * group.timeoutNanos())
+    new RedlockSplit(group, cleanup, request, votes, startNanos + 2 * group.commandTimeoutNanos())
         .releaseAndCheckHeld(lastVoteNanos - startNanos)
-        .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED));
+        .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED_REPLY));
   }
 
   /** Builds a HELD reply with the time until the lock expires on a majority of the servers. */
@@ -397,7 +400,7 @@ final class RedlockAcquire {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
       if (isHeldByOther(i) || isGranted(i)) {
-        ends.add(requireNonNull(votes[i]).leftMillis());
+        ends.add(requireNonNull(votes[i]).remainingMillis());
       }
     }
     ends.sort(null);
@@ -411,7 +414,7 @@ final class RedlockAcquire {
     for (RedlockServer server : group.servers()) {
       int i = server.index();
       Vote vote = votes[i];
-      Commit commit = commits[i];
+      CommitReply commit = commitReplies[i];
       StoreException failure = commitFailures[i] == null ? voteFailures[i] : commitFailures[i];
       boolean amnesia =
           (vote != null && vote.status() == VoteStatus.AMNESIA)

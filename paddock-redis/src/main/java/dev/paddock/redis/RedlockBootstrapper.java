@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.async.Completions;
-import dev.paddock.redis.RedlockReplies.Counters;
+import dev.paddock.redis.RedlockReplies.CountersReply;
 import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
@@ -35,25 +35,25 @@ final class RedlockBootstrapper {
    *
    * If a majority already votes, nothing is done, because the others are readmitted automatically.
    */
-  private static final long MAX_POLL_MILLIS = 5_000;
+  private static final long MAX_POLL_INTERVAL_MILLIS = 5_000;
 
   private final RedlockGroup group;
   private final RedlockBootstrap reason;
-  private final Duration timeout;
-  private final CompletableFuture<Integer> result = new CompletableFuture<>();
+  private final Duration connectTimeout;
+  private final CompletableFuture<Integer> votingServerCount = new CompletableFuture<>();
 
-  RedlockBootstrapper(RedlockGroup group, RedlockBootstrap reason, Duration timeout) {
+  RedlockBootstrapper(RedlockGroup group, RedlockBootstrap reason, Duration connectTimeout) {
     this.group = group;
     this.reason = reason;
-    this.timeout = timeout;
+    this.connectTimeout = connectTimeout;
   }
 
   CompletionStage<Integer> start() {
     boolean strict = reason == RedlockBootstrap.NEW_SERVERS;
     onSuccess(
-        new RedlockStartup(group, timeout, strict, true).start(),
+        new RedlockStartup(group, connectTimeout, strict, true).start(),
         servers -> collectCounters(servers, this::bootstrapIfNeeded));
-    return result;
+    return votingServerCount;
   }
 
   private <T> void onSuccess(CompletionStage<T> stage, Consumer<T> then) {
@@ -61,12 +61,12 @@ final class RedlockBootstrapper {
         (value, error) -> {
           try {
             if (error != null) {
-              result.completeExceptionally(Completions.unwrapAll(error));
+              votingServerCount.completeExceptionally(Completions.unwrapAll(error));
             } else {
               then.accept(value);
             }
           } catch (RuntimeException e) {
-            result.completeExceptionally(e);
+            votingServerCount.completeExceptionally(e);
           }
         });
   }
@@ -85,7 +85,7 @@ final class RedlockBootstrapper {
             group.environment(),
             servers,
             group.size(),
-            group.timeoutNanos(),
+            group.commandTimeoutNanos(),
             question,
             (server, reply, error) -> {
               if (reply != null) {
@@ -102,28 +102,29 @@ final class RedlockBootstrapper {
   }
 
   private void collectCounters(
-      List<RedlockServer> servers, Consumer<Map<RedlockServer, Counters>> then) {
+      List<RedlockServer> servers, Consumer<Map<RedlockServer, CountersReply>> then) {
     onSuccess(
-        sendToAll(servers, group::readCounters),
+        sendToAll(servers, group::readTokenCounters),
         all -> {
           if (all.size() < group.majority()) {
-            throw failure("only " + all.size() + " of " + group.size() + " servers answered");
+            throw bootstrapFailure(
+                "only " + all.size() + " of " + group.size() + " servers answered");
           }
           then.accept(all);
         });
   }
 
-  private static StoreException failure(String why) {
+  private static StoreException bootstrapFailure(String why) {
     return new StoreException(
         "the group can't be bootstrapped: " + why + "; it grants no leases until it is",
         null,
         true);
   }
 
-  private void bootstrapIfNeeded(Map<RedlockServer, Counters> all) {
-    long voting = count(all, VotingStatus.VOTING);
+  private void bootstrapIfNeeded(Map<RedlockServer, CountersReply> all) {
+    long voting = countWithStatus(all, VotingStatus.VOTING);
     if (voting >= group.majority()) {
-      result.complete((int) voting);
+      votingServerCount.complete((int) voting);
       return;
     }
     List<RedlockServer> servers = List.copyOf(all.keySet());
@@ -132,7 +133,7 @@ final class RedlockBootstrapper {
       return;
     }
     if (all.size() < group.size()) {
-      throw failure(
+      throw bootstrapFailure(
           "all servers of a new group must answer, but "
               + all.size()
               + " of "
@@ -141,8 +142,9 @@ final class RedlockBootstrapper {
     }
     all.forEach(
         (server, counters) -> {
-          if (counters.votingStatus() != VotingStatus.AMNESIA || !counters.all().isEmpty()) {
-            throw failure(
+          if (counters.votingStatus() != VotingStatus.AMNESIA
+              || !counters.tokenCounters().isEmpty()) {
+            throw bootstrapFailure(
                 server
                     + " is not new, it has granted leases: use MEMORY_LOST, which waits for them");
           }
@@ -150,7 +152,8 @@ final class RedlockBootstrapper {
     enableVoting(servers, all, "NEW");
   }
 
-  private static long count(Map<RedlockServer, Counters> all, VotingStatus votingStatus) {
+  private static long countWithStatus(
+      Map<RedlockServer, CountersReply> all, VotingStatus votingStatus) {
     return all.values().stream().filter(each -> each.votingStatus() == votingStatus).count();
   }
 
@@ -162,7 +165,8 @@ final class RedlockBootstrapper {
                 group.callReadmitScript(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
         asked -> {
           if (asked.size() < group.majority()) {
-            throw failure("only " + asked.size() + " of " + group.size() + " servers answered");
+            throw bootstrapFailure(
+                "only " + asked.size() + " of " + group.size() + " servers answered");
           }
           long wait = 0;
           for (ReadmitReply each : asked.values()) {
@@ -175,7 +179,8 @@ final class RedlockBootstrapper {
           }
           List<RedlockServer> left = List.copyOf(asked.keySet());
           if (wait > 0) {
-            schedule(() -> waitForLeasesToExpire(left), Math.min(wait + 1, MAX_POLL_MILLIS));
+            schedule(
+                () -> waitForLeasesToExpire(left), Math.min(wait + 1, MAX_POLL_INTERVAL_MILLIS));
           } else {
             collectCounters(left, all -> enableVoting(left, all, "FOUND"));
           }
@@ -184,26 +189,26 @@ final class RedlockBootstrapper {
 
   private void schedule(Runnable task, long millis) {
     if (group.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)) == null) {
-      throw failure("the environment was closed meanwhile");
+      throw bootstrapFailure("the environment was closed meanwhile");
     }
   }
 
   private void enableVoting(
-      List<RedlockServer> servers, Map<RedlockServer, Counters> all, String what) {
+      List<RedlockServer> servers, Map<RedlockServer, CountersReply> all, String what) {
     Map<String, Long> counters = new TreeMap<>();
     long latest = 0;
-    for (Counters each : all.values()) {
+    for (CountersReply each : all.values()) {
       latest = Math.max(latest, each.nowMillis());
-      RedlockMonitor.mergeGreatest(counters, each.all());
+      RedlockMonitor.mergeGreatestTokens(counters, each.tokenCounters());
     }
-    for (int bucket = 0; bucket < RedlockKeys.BUCKETS; bucket++) {
+    for (int bucket = 0; bucket < RedlockKeys.COUNTER_BUCKETS; bucket++) {
       counters.merge(Integer.toString(bucket), (latest + 1) * 1000, Math::max);
     }
     onSuccess(
         sendToAll(
             servers,
             server -> {
-              Counters own = all.get(server);
+              CountersReply own = all.get(server);
               return group.callReadmitScript(
                   server,
                   RedlockMonitor.readmitArguments(what, own == null ? "" : own.runId(), counters));
@@ -220,9 +225,9 @@ final class RedlockBootstrapper {
             }
           }
           if (voting < group.majority()) {
-            throw failure(String.join("; ", others));
+            throw bootstrapFailure(String.join("; ", others));
           }
-          result.complete(voting);
+          votingServerCount.complete(voting);
         });
   }
 }

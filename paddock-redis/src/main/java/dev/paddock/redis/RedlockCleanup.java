@@ -13,13 +13,14 @@ import java.util.concurrent.TimeUnit;
  * server answers or the lease has expired, but tries only once if too many releases are pending.
  */
 final class RedlockCleanup {
-  private static final int PENDING_MAX = 256;
+  private static final int MAX_PENDING_RELEASES = 256;
   private static final long MIN_BACKOFF_MILLIS = 50;
   private static final long MAX_BACKOFF_MILLIS = 1_000;
 
   private final RedlockGroup group;
   // Repeated requests for the same release share one entry, and so one retry loop.
-  private final ConcurrentHashMap<PendingRelease, Long> pending = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<PendingRelease, Long> deadlineNanosByRelease =
+      new ConcurrentHashMap<>();
 
   private record PendingRelease(RedlockServer server, String name, String owner) {}
 
@@ -37,14 +38,14 @@ final class RedlockCleanup {
     for (RedlockServer server : servers) {
       PendingRelease leftover = new PendingRelease(server, name, owner);
       Long before =
-          pending.computeIfPresent(
+          deadlineNanosByRelease.computeIfPresent(
               leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
       if (before == null) {
-        if (pending.size() >= PENDING_MAX) {
+        if (deadlineNanosByRelease.size() >= MAX_PENDING_RELEASES) {
           // Too many releases are pending, so send this one only once. The lease expires anyway.
           RedlockRelease.send(server, name, owner);
         } else {
-          pending.put(leftover, untilNanos);
+          deadlineNanosByRelease.put(leftover, untilNanos);
           release(leftover, 0);
         }
       }
@@ -54,24 +55,24 @@ final class RedlockCleanup {
   private void release(PendingRelease leftover, long pauseMillis) {
     group
         .withTimeout(
-            group.timeoutNanos(),
+            group.commandTimeoutNanos(),
             leftover.server,
             RedlockRelease.send(leftover.server, leftover.name, leftover.owner))
         .whenComplete(
             (released, error) -> {
-              Long untilNanos = pending.get(leftover);
+              Long untilNanos = deadlineNanosByRelease.get(leftover);
               if (error == null
                   || group.isClosed()
                   || untilNanos == null
                   || untilNanos - group.environment().nanoTime() <= 0) {
-                pending.remove(leftover);
+                deadlineNanosByRelease.remove(leftover);
                 return;
               }
               long base = Math.max(MIN_BACKOFF_MILLIS, pauseMillis);
               long next = Math.min(MAX_BACKOFF_MILLIS, base + (long) (base * group.randomUnit()));
               if (group.schedule(() -> release(leftover, next), TimeUnit.MILLISECONDS.toNanos(next))
                   == null) {
-                pending.remove(leftover);
+                deadlineNanosByRelease.remove(leftover);
               }
             });
   }

@@ -30,26 +30,28 @@ final class RedlockExtensions {
   /** Each owner's extension in progress. A release removes it, so the lease is not restored. */
   private final Map<String, Extension> extensionsByOwner = new ConcurrentHashMap<>();
 
-  private volatile String holder = "";
+  private volatile String holderName = "";
 
   RedlockExtensions(RedlockGroup group) {
     this.group = group;
   }
 
   /** Sets the holder name to write into restored leases. It is the same for the whole store. */
-  void setHolder(String label) {
-    holder = label;
+  void setHolderName(String label) {
+    holderName = label;
   }
 
   CompletionStage<LeaseExtension> extend(String name, String owner, long token, long leaseMillis) {
-    byte[][] keys = RedlockKeys.of(name);
+    byte[][] keys = RedlockKeys.forLock(name);
     byte[][] args = {
-      RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.configFingerprint()
+      RedlockGroup.ascii(owner),
+      ScriptArguments.paddedMillis(leaseMillis),
+      group.configFingerprint()
     };
     return new Extension("EXTEND", name, owner, leaseMillis)
         .start(
             server ->
-                server.callIfEligible(
+                server.callUnlessMisconfigured(
                     RedlockScript.REDLOCK_EXTEND.text(),
                     "EXTEND",
                     "the lease " + name + " on " + server,
@@ -61,7 +63,7 @@ final class RedlockExtensions {
         .thenApply(
             kept ->
                 kept
-                    ? new LeaseExtension(true, RedisLeaseStore.validMillis(leaseMillis))
+                    ? new LeaseExtension(true, RedisLeaseStore.minusDriftAllowance(leaseMillis))
                     : LeaseExtension.LOST);
   }
 
@@ -70,7 +72,7 @@ final class RedlockExtensions {
    * TTL may exceed the group's longest lease, because the holder no longer relies on the lease.
    */
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
-    byte[][] keys = RedlockKeys.of(name);
+    byte[][] keys = RedlockKeys.forLock(name);
     return new Extension("RELEASE", name, owner, millis)
         .start(
             server ->
@@ -79,14 +81,14 @@ final class RedlockExtensions {
                     keys[0],
                     name,
                     () ->
-                        server.callIfEligible(
+                        server.callUnlessMisconfigured(
                             RedlockScript.REDLOCK_EXPIRE.text(),
                             "RELEASE",
                             "the lease " + name + " on " + server,
                             keys,
                             new byte[][] {
                               RedlockGroup.ascii(owner),
-                              ScriptArguments.unpaddedDecimal(millis),
+                              ScriptArguments.unpaddedMillis(millis),
                               server.publishMode(),
                               group.configFingerprint()
                             },
@@ -94,7 +96,7 @@ final class RedlockExtensions {
                     TtlUpdate::leaseFound));
   }
 
-  void stopRestoring(String owner) {
+  void stopRestoringLease(String owner) {
     extensionsByOwner.remove(owner);
   }
 
@@ -110,7 +112,7 @@ final class RedlockExtensions {
     private final List<RedlockServer> serversToRestore = new ArrayList<>();
     private final CompletableFuture<Boolean> allAnswered = new CompletableFuture<>();
     private long token;
-    private int answers;
+    private int answerCount;
     private int serversExtended;
     private int serversWithoutLease;
 
@@ -129,7 +131,7 @@ final class RedlockExtensions {
               group.environment(),
               group.servers(),
               group.size(),
-              group.timeoutNanos(),
+              group.commandTimeoutNanos(),
               request,
               this);
       CompletionStage<Boolean> done = allAnswered;
@@ -139,16 +141,17 @@ final class RedlockExtensions {
     }
 
     /** Recreates the lease on a server that lacks it. If this fails, the next extension retries. */
-    private void restore(RedlockServer server) {
-      byte[] key = RedlockKeys.of(name)[0];
+    private void restoreLease(RedlockServer server) {
+      byte[] key = RedlockKeys.forLock(name)[0];
       byte[][] args = {
         RedlockGroup.ascii(owner),
-        ScriptArguments.unpaddedDecimal(leaseMillis),
+        ScriptArguments.unpaddedMillis(leaseMillis),
         RedlockGroup.ascii(Long.toString(token)),
-        ScriptArguments.millis(server.nowMillis(key) + group.timeoutNanos() / 1_000_000L),
-        holder.getBytes(UTF_8)
+        ScriptArguments.paddedMillis(
+            server.nowMillis(key) + group.commandTimeoutNanos() / 1_000_000L),
+        holderName.getBytes(UTF_8)
       };
-      server.callIfEligible(
+      server.callUnlessMisconfigured(
           LeaseScript.REDLOCK_RESTORE.text(),
           "RESTORE",
           "the lease " + name + " on " + server,
@@ -160,7 +163,7 @@ final class RedlockExtensions {
     @Override
     public void onResult(
         RedlockServer server, @Nullable TtlUpdate reply, @Nullable StoreException error) {
-      answers++;
+      answerCount++;
       if (reply == null) {
         failures.add(server + ": " + (error == null ? "" : error.getMessage()));
       } else if (reply.leaseFound()) {
@@ -177,10 +180,10 @@ final class RedlockExtensions {
         }
       }
       if (serversExtended >= group.majority() && extensionsByOwner.containsKey(owner)) {
-        serversToRestore.forEach(this::restore);
+        serversToRestore.forEach(this::restoreLease);
         serversToRestore.clear();
       }
-      if (answers == group.size()) {
+      if (answerCount == group.size()) {
         extensionsByOwner.remove(owner, this);
         allAnswered.complete(true);
         result.completeExceptionally(

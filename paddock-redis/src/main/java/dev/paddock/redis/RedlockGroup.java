@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
-import dev.paddock.redis.RedlockReplies.Status;
+import dev.paddock.redis.RedlockReplies.ServerStatus;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The servers of a Redlock, with the settings and requests that its operations share. */
 final class RedlockGroup {
-  static final int SERVERS_MIN = 3;
-  static final int SERVERS_MAX = 31;
+  static final int MIN_SERVERS = 3;
+  static final int MAX_SERVERS = 31;
 
   private static final String SERVER_DESCRIPTION = "the server";
 
   private final List<RedlockServer> servers = new ArrayList<>();
   private final Environment environment;
-  private final long timeoutNanos;
-  private final long leaseMillisMax;
+  private final long commandTimeoutNanos;
+  private final long maxLeaseMillis;
   private final byte[] configFingerprint;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -44,12 +44,12 @@ final class RedlockGroup {
       StoreOptions options) {
     List<String> addresses = nodes.stream().map(RedlockNode::address).toList();
     Set<String> different = new HashSet<>(addresses);
-    if (nodes.size() < SERVERS_MIN || nodes.size() > SERVERS_MAX) {
+    if (nodes.size() < MIN_SERVERS || nodes.size() > MAX_SERVERS) {
       throw new IllegalArgumentException(
           "Redlock needs "
-              + SERVERS_MIN
+              + MIN_SERVERS
               + " to "
-              + SERVERS_MAX
+              + MAX_SERVERS
               + " independent servers, preferably an odd number, not "
               + nodes.size());
     }
@@ -63,9 +63,9 @@ final class RedlockGroup {
       servers.add(new RedlockServer(servers.size(), node, environment));
     }
     this.environment = environment;
-    this.timeoutNanos = options.commandTimeout().toNanos();
-    this.leaseMillisMax = leaseTimeMax.toMillis();
-    this.configFingerprint = RedlockKeys.fingerprint(addresses, leaseMillisMax);
+    this.commandTimeoutNanos = options.commandTimeout().toNanos();
+    this.maxLeaseMillis = leaseTimeMax.toMillis();
+    this.configFingerprint = RedlockKeys.configFingerprint(addresses, maxLeaseMillis);
   }
 
   List<RedlockServer> servers() {
@@ -84,12 +84,12 @@ final class RedlockGroup {
     return environment;
   }
 
-  long timeoutNanos() {
-    return timeoutNanos;
+  long commandTimeoutNanos() {
+    return commandTimeoutNanos;
   }
 
-  long leaseMillisMax() {
-    return leaseMillisMax;
+  long maxLeaseMillis() {
+    return maxLeaseMillis;
   }
 
   byte[] configFingerprint() {
@@ -118,22 +118,22 @@ final class RedlockGroup {
   }
 
   /** Reads a server's status, and records its run ID and any misconfiguration. */
-  CompletionStage<Status> checkStatus(RedlockServer server) {
+  CompletionStage<ServerStatus> refreshStatus(RedlockServer server) {
     return server
         .syncClock()
         .thenCompose(
             nothing ->
-                server.call(
+                server.callScript(
                     RedlockScript.REDLOCK_STATUS.text(),
                     "STATUS",
                     SERVER_DESCRIPTION,
-                    RedlockKeys.ofServer(),
+                    RedlockKeys.forServerState(),
                     new byte[][] {configFingerprint},
                     RedlockReplies::decodeStatus))
         .thenApply(
             status -> {
               server.setRunId(status.runId());
-              String misconfiguration = misconfiguration(server, status);
+              String misconfiguration = findMisconfiguration(server, status);
               boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
               server.setMisconfiguration(
                   misconfiguration == null && foreign
@@ -144,11 +144,11 @@ final class RedlockGroup {
             });
   }
 
-  private @Nullable String misconfiguration(RedlockServer server, Status status) {
-    if (!status.mode().isEmpty() && !status.mode().equals("standalone")) {
+  private @Nullable String findMisconfiguration(RedlockServer server, ServerStatus status) {
+    if (!status.serverMode().isEmpty() && !status.serverMode().equals("standalone")) {
       return server
           + " runs in the mode "
-          + status.mode()
+          + status.serverMode()
           + ": Redlock needs independent standalone primaries";
     }
     if (!status.evictionPolicy().isEmpty() && !status.evictionPolicy().equals("noeviction")) {
@@ -180,36 +180,36 @@ final class RedlockGroup {
   CompletionStage<RedlockReplies.ReadmitReply> callReadmitScript(
       RedlockServer server, byte[]... more) {
     // Add 1% and 2 ms for clock drift.
-    long waitMillis = leaseMillisMax + leaseMillisMax / 100 + 2;
+    long waitMillis = maxLeaseMillis + maxLeaseMillis / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
     args[0] = configFingerprint;
-    args[1] = ScriptArguments.millis(waitMillis);
+    args[1] = ScriptArguments.paddedMillis(waitMillis);
     System.arraycopy(more, 0, args, 2, more.length);
-    return server.call(
+    return server.callScript(
         RedlockScript.REDLOCK_READMIT.text(),
         "READMIT",
         SERVER_DESCRIPTION,
-        RedlockKeys.ofServer(),
+        RedlockKeys.forServerState(),
         args,
         RedlockReplies::decodeReadmit);
   }
 
-  CompletionStage<RedlockReplies.Counters> readCounters(RedlockServer server) {
-    return server.call(
+  CompletionStage<RedlockReplies.CountersReply> readTokenCounters(RedlockServer server) {
+    return server.callScript(
         RedlockScript.REDLOCK_COUNTERS.text(),
         "COUNTERS",
         SERVER_DESCRIPTION,
-        RedlockKeys.ofServer(),
+        RedlockKeys.forServerState(),
         new byte[][] {configFingerprint},
         RedlockReplies::decodeCounters);
   }
 
-  CompletionStage<RedlockReplies.Inspection> inspect(RedlockServer server, String name) {
-    return server.call(
+  CompletionStage<RedlockReplies.Inspection> inspectLease(RedlockServer server, String name) {
+    return server.callScript(
         RedlockScript.REDLOCK_INSPECT.text(),
         "INSPECT",
         "the lease " + name,
-        RedlockKeys.of(name),
+        RedlockKeys.forLock(name),
         new byte[][] {configFingerprint()},
         RedlockReplies::decodeInspection);
   }
@@ -243,7 +243,7 @@ final class RedlockGroup {
   }
 
   static StoreException closedException(String operation, String name) {
-    return Failures.closed(operation, "the lease " + name);
+    return Failures.storeClosed(operation, "the lease " + name);
   }
 
   /** Closes all connections. Returns false if they were already closed. */

@@ -19,36 +19,36 @@ import java.util.List;
  * server can hold both kinds.
  */
 final class RedlockKeys {
-  static final int BUCKETS = 1024;
+  static final int COUNTER_BUCKETS = 1024;
 
   private static final String LEASE_KEY_PREFIX = "pdk:{redlock}:l:";
-  private static final byte[] COUNTERS_KEY = "pdk:{redlock}:c".getBytes(US_ASCII);
+  private static final byte[] TOKEN_COUNTERS_KEY = "pdk:{redlock}:c".getBytes(US_ASCII);
   private static final byte[] EPOCH_KEY = "pdk:{redlock}:e".getBytes(US_ASCII);
 
   private RedlockKeys() {}
 
   /** Returns the keys of the lease, the token counters and the record that lets the server vote. */
-  static byte[][] of(String name) {
+  static byte[][] forLock(String name) {
     return new byte[][] {
-      (LEASE_KEY_PREFIX + name).getBytes(UTF_8), COUNTERS_KEY.clone(), EPOCH_KEY.clone()
+      (LEASE_KEY_PREFIX + name).getBytes(UTF_8), TOKEN_COUNTERS_KEY.clone(), EPOCH_KEY.clone()
     };
   }
 
-  static byte[][] ofServer() {
-    return new byte[][] {EPOCH_KEY.clone(), COUNTERS_KEY.clone(), EPOCH_KEY.clone()};
+  static byte[][] forServerState() {
+    return new byte[][] {EPOCH_KEY.clone(), TOKEN_COUNTERS_KEY.clone(), EPOCH_KEY.clone()};
   }
 
   /** Returns the field of the counter hash that a lock name maps to. */
-  static byte[] bucket(String name) {
-    return bucket(SlotTags.hash(name.getBytes(UTF_8)) % BUCKETS);
+  static byte[] counterBucket(String name) {
+    return counterBucket(SlotTags.hash(name.getBytes(UTF_8)) % COUNTER_BUCKETS);
   }
 
-  static byte[] bucket(int number) {
+  static byte[] counterBucket(int number) {
     return Integer.toString(number).getBytes(US_ASCII);
   }
 
   /** Hashes the settings on which all clients must agree. The order of addresses is irrelevant. */
-  static byte[] fingerprint(List<String> addresses, long leaseMillisMax) {
+  static byte[] configFingerprint(List<String> addresses, long leaseMillisMax) {
     String text = String.join("\n", addresses.stream().sorted().toList()) + "\n" + leaseMillisMax;
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));

@@ -72,8 +72,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /** The default maximum lease time, which is one minute. */
   public static final Duration LEASE_TIME_MAX_DEFAULT = Duration.ofMinutes(1);
 
-  private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
-  private static final Duration LEASE_TIME_LIMIT = Duration.ofDays(1);
+  private static final Duration MIN_LEASE_TIME = Duration.ofMillis(10);
+  private static final Duration MAX_CONFIGURABLE_LEASE_TIME = Duration.ofDays(1);
 
   /** Extra time, so that callers get the store's detailed error instead of the engine's timeout. */
   private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(50);
@@ -169,7 +169,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     for (RedlockServer server : group.servers()) {
       checks[server.index()] =
           group
-              .withTimeout(nanos, server, group.checkStatus(server))
+              .withTimeout(nanos, server, group.refreshStatus(server))
               .toCompletableFuture()
               // Ignore an unreachable server here. Later operations report it.
               .exceptionally(unreached -> null);
@@ -246,13 +246,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       StoreOptions options) {
     requireNonNull(environment, "environment");
     try {
-      if (leaseTimeMax.compareTo(LEASE_TIME_MIN) < 0
-          || leaseTimeMax.compareTo(LEASE_TIME_LIMIT) > 0) {
+      if (leaseTimeMax.compareTo(MIN_LEASE_TIME) < 0
+          || leaseTimeMax.compareTo(MAX_CONFIGURABLE_LEASE_TIME) > 0) {
         throw new IllegalArgumentException(
             "the longest lease must be between "
-                + LEASE_TIME_MIN
+                + MIN_LEASE_TIME
                 + " and "
-                + LEASE_TIME_LIMIT
+                + MAX_CONFIGURABLE_LEASE_TIME
                 + ", is "
                 + leaseTimeMax);
       }
@@ -296,12 +296,12 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
   @Override
   public Duration leaseTimeMin() {
-    return LEASE_TIME_MIN;
+    return MIN_LEASE_TIME;
   }
 
   @Override
   public Duration leaseTimeMax() {
-    return Duration.ofMillis(group.leaseMillisMax());
+    return Duration.ofMillis(group.maxLeaseMillis());
   }
 
   /**
@@ -316,7 +316,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     checkLeaseTime(request.leaseMillis());
-    extensions.setHolder(request.holder());
+    extensions.setHolderName(request.holder());
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("ACQUIRE", request.name()))
         : RedlockAcquire.start(group, monitor, cleanup, request);
@@ -327,10 +327,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * maximum has passed, when a longer lease that it has forgotten could still be valid.
    */
   private void checkLeaseTime(long leaseMillis) {
-    if (leaseMillis < 1 || leaseMillis > group.leaseMillisMax()) {
+    if (leaseMillis < 1 || leaseMillis > group.maxLeaseMillis()) {
       throw new IllegalArgumentException(
           "leaseMillis must be between 1 and "
-              + group.leaseMillisMax()
+              + group.maxLeaseMillis()
               + ", the longest lease of this group, is "
               + leaseMillis);
     }
@@ -353,7 +353,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    */
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
-    extensions.stopRestoring(owner);
+    extensions.stopRestoringLease(owner);
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("RELEASE", name))
         : RedlockRelease.start(group, cleanup, name, owner);
@@ -389,7 +389,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     private final CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     private final LeaseInspection.@Nullable Node[] nodes = new LeaseInspection.Node[group.size()];
     private final long sentNanos = group.environment().nanoTime();
-    private int answers;
+    private int answerCount;
 
     Inspector(String name) {
       this.name = name;
@@ -402,8 +402,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
               group.environment(),
               group.servers(),
               group.size(),
-              group.timeoutNanos(),
-              server -> group.inspect(server, name),
+              group.commandTimeoutNanos(),
+              server -> group.inspectLease(server, name),
               this);
       CompletionStage<LeaseInspection> done = result;
       done.whenComplete((report, error) -> serial.execute(round::stopWaiting));
@@ -414,9 +414,9 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     @Override
     public void onResult(
         RedlockServer server, @Nullable Inspection reply, @Nullable StoreException error) {
-      answers++;
-      nodes[server.index()] = node(server, reply, error);
-      if (answers == group.size()) {
+      answerCount++;
+      nodes[server.index()] = describeNode(server, reply, error);
+      if (answerCount == group.size()) {
         List<LeaseInspection.Node> all = new ArrayList<>();
         for (LeaseInspection.Node node : nodes) {
           all.add(requireNonNull(node));
@@ -425,7 +425,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       }
     }
 
-    private LeaseInspection.Node node(
+    private LeaseInspection.Node describeNode(
         RedlockServer server, @Nullable Inspection reply, @Nullable StoreException error) {
       if (reply == null) {
         return new LeaseInspection.Node(
@@ -443,14 +443,14 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
           server.toString(),
           lease.owner(),
           lease.token(),
-          Duration.ofMillis(lease.leftMillis()),
+          Duration.ofMillis(lease.remainingMillis()),
           Duration.ofMillis(lease.nowMillis() + half - environment.wallMillis()),
           server.misconfiguration() != null
               ? server.misconfiguration()
               : reply.votingStatus() == VotingStatus.VOTING
                   ? null
                   : "may not vote: it lost its data, or was never in this group",
-          lease.holder());
+          lease.holderLabel());
     }
 
     private LeaseInspection.Verdict verdict(List<LeaseInspection.Node> all) {

@@ -5,11 +5,11 @@
 package dev.paddock.redis;
 
 import dev.paddock.internal.Serial;
-import dev.paddock.redis.RedlockReplies.Counter;
-import dev.paddock.redis.RedlockReplies.Counters;
+import dev.paddock.redis.RedlockReplies.CountersReply;
 import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
-import dev.paddock.redis.RedlockReplies.Status;
+import dev.paddock.redis.RedlockReplies.ServerStatus;
+import dev.paddock.redis.RedlockReplies.TokenCounter;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
@@ -44,12 +44,12 @@ final class RedlockMonitor {
    */
   private static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
   private static final long MIN_CHECK_INTERVAL_MILLIS = 500;
-  private static final long RETRY_MILLIS = 1_000;
-  private static final long EARLY_CHECK_INTERVAL_MILLIS = 100;
+  private static final long RETRY_DELAY_MILLIS = 1_000;
+  private static final long UNSCHEDULED_CHECK_GAP_MILLIS = 100;
 
   // The minimum delay between checks of a restarted server. The server computes its remaining wait
   // from an uptime in whole seconds, so it may report "a few ms left" for a whole second.
-  private static final long MIN_WAIT_MILLIS = 250;
+  private static final long MIN_READMIT_POLL_MILLIS = 250;
 
   private final RedlockGroup group;
   private final long checkIntervalMillis;
@@ -60,7 +60,7 @@ final class RedlockMonitor {
     this.checkIntervalMillis =
         Math.max(
             MIN_CHECK_INTERVAL_MILLIS,
-            Math.min(MAX_CHECK_INTERVAL_MILLIS, group.leaseMillisMax() / 3));
+            Math.min(MAX_CHECK_INTERVAL_MILLIS, group.maxLeaseMillis() / 3));
     for (RedlockServer server : group.servers()) {
       serverMonitors.add(new ServerMonitor(server));
     }
@@ -68,7 +68,7 @@ final class RedlockMonitor {
 
   /** Starts the periodic checks, after the store has tried to contact every server. */
   void start() {
-    serverMonitors.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
+    serverMonitors.forEach(watch -> watch.serial.execute(() -> watch.scheduleCheck(0)));
   }
 
   /** Checks a server now, unless it was just checked or is waiting for old leases to expire. */
@@ -77,7 +77,7 @@ final class RedlockMonitor {
   }
 
   void close() {
-    serverMonitors.forEach(watch -> watch.serial.execute(watch::cancel));
+    serverMonitors.forEach(watch -> watch.serial.execute(watch::cancelScheduledCheck));
   }
 
   /** Monitors one server. Only tasks that run on {@code serial} change its fields. */
@@ -85,7 +85,7 @@ final class RedlockMonitor {
     final Serial serial = new Serial(RedlockGroup::logTaskFailure);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
-    private boolean checking;
+    private boolean checkInProgress;
     // Whether the server is waiting for old leases to expire, so that an early check is useless.
     private boolean awaitsLeaseExpiry;
     private long lastCheckNanos = group.environment().nanoTime();
@@ -94,16 +94,16 @@ final class RedlockMonitor {
       this.server = server;
     }
 
-    void schedule(long millis) {
-      cancel();
+    void scheduleCheck(long millis) {
+      cancelScheduledCheck();
       if (!group.isClosed()) {
         timer =
             group.schedule(
-                () -> serial.execute(this::check), TimeUnit.MILLISECONDS.toNanos(millis));
+                () -> serial.execute(this::checkAndReadmit), TimeUnit.MILLISECONDS.toNanos(millis));
       }
     }
 
-    void cancel() {
+    void cancelScheduledCheck() {
       if (timer != null) {
         timer.cancel();
         timer = null;
@@ -113,38 +113,38 @@ final class RedlockMonitor {
     void checkSoon() {
       serial.execute(
           () -> {
-            if (checking || awaitsLeaseExpiry) {
+            if (checkInProgress || awaitsLeaseExpiry) {
               return;
             }
             long since =
                 TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lastCheckNanos);
-            if (since >= EARLY_CHECK_INTERVAL_MILLIS) {
-              check();
+            if (since >= UNSCHEDULED_CHECK_GAP_MILLIS) {
+              checkAndReadmit();
             }
           });
     }
 
-    private void check() {
-      if (checking || group.isClosed()) {
+    private void checkAndReadmit() {
+      if (checkInProgress || group.isClosed()) {
         return;
       }
-      cancel();
-      checking = true;
+      cancelScheduledCheck();
+      checkInProgress = true;
       awaitsLeaseExpiry = false;
       lastCheckNanos = group.environment().nanoTime();
       // Allow a timeout for each of four requests: read the server's status, ask how long it must
       // wait to vote, read the other servers' token counters, and write them to it.
       group
           .withTimeout(
-              4 * group.timeoutNanos(),
+              4 * group.commandTimeoutNanos(),
               server,
-              group.checkStatus(server).thenCompose(this::onStatus))
+              group.refreshStatus(server).thenCompose(this::onStatus))
           .whenComplete(
               (nextMillis, error) ->
                   serial.execute(
                       () -> {
-                        checking = false;
-                        schedule(jittered(error == null ? nextMillis : RETRY_MILLIS));
+                        checkInProgress = false;
+                        scheduleCheck(jittered(error == null ? nextMillis : RETRY_DELAY_MILLIS));
                       }));
     }
 
@@ -153,7 +153,7 @@ final class RedlockMonitor {
     }
 
     /** Readmits the server if necessary and safe. Returns the delay in ms until the next check. */
-    private CompletionStage<Long> onStatus(Status status) {
+    private CompletionStage<Long> onStatus(ServerStatus status) {
       if (status.votingStatus() != VotingStatus.AMNESIA || server.misconfiguration() != null) {
         return CompletableFuture.completedFuture(checkIntervalMillis);
       }
@@ -165,10 +165,11 @@ final class RedlockMonitor {
     private CompletionStage<Long> onReadmitReply(ReadmitReply asked) {
       return switch (asked.status()) {
         case VOTING, FOREIGN -> CompletableFuture.completedFuture(checkIntervalMillis);
-        case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_MILLIS);
+        case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_DELAY_MILLIS);
         case WAITING -> {
           serial.execute(() -> awaitsLeaseExpiry = true);
-          yield CompletableFuture.completedFuture(Math.max(MIN_WAIT_MILLIS, asked.waitMillis()));
+          yield CompletableFuture.completedFuture(
+              Math.max(MIN_READMIT_POLL_MILLIS, asked.waitMillis()));
         }
         case READY -> restoreCounters(asked.runId());
       };
@@ -183,7 +184,9 @@ final class RedlockMonitor {
                   group.callReadmitScript(server, readmitArguments("REPAIR", run, counters)))
           .thenApply(
               repaired ->
-                  repaired.status() == ReadmitStatus.VOTING ? checkIntervalMillis : RETRY_MILLIS);
+                  repaired.status() == ReadmitStatus.VOTING
+                      ? checkIntervalMillis
+                      : RETRY_DELAY_MILLIS);
     }
   }
 
@@ -201,41 +204,41 @@ final class RedlockMonitor {
 
   /** Collects each counter's greatest value from voting servers that form a group majority. */
   private final class CounterCollector {
-    private final RedlockServer excluded;
+    private final RedlockServer serverToReadmit;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
-    private final Map<String, Long> greatestByBucket = new TreeMap<>();
+    private final Map<String, Long> greatestTokenByBucket = new TreeMap<>();
     private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
-    private int answers;
+    private int answerCount;
     private int votingServers;
 
-    CounterCollector(RedlockServer excluded) {
-      this.excluded = excluded;
+    CounterCollector(RedlockServer serverToReadmit) {
+      this.serverToReadmit = serverToReadmit;
     }
 
     CompletionStage<Map<String, Long>> start() {
       List<RedlockServer> others = new ArrayList<>(group.servers());
-      others.remove(excluded);
-      RedlockRound<Counters> round =
+      others.remove(serverToReadmit);
+      RedlockRound<CountersReply> round =
           new RedlockRound<>(
               serial,
               group.environment(),
               others,
               group.size(),
-              group.timeoutNanos(),
+              group.commandTimeoutNanos(),
               server ->
                   server.misconfiguration() == null
-                      ? group.readCounters(server)
+                      ? group.readTokenCounters(server)
                       : CompletableFuture.failedFuture(new IllegalStateException("unfit")),
               (server, counters, error) -> {
-                answers++;
+                answerCount++;
                 if (counters != null && counters.votingStatus() == VotingStatus.VOTING) {
                   votingServers++;
-                  mergeGreatest(greatestByBucket, counters.all());
+                  mergeGreatestTokens(greatestTokenByBucket, counters.tokenCounters());
                 }
                 if (votingServers >= group.majority()) {
                   // Copy into a TreeMap, so that the counters are sent in a deterministic order.
-                  result.complete(new TreeMap<>(greatestByBucket));
-                } else if (answers == others.size()) {
+                  result.complete(new TreeMap<>(greatestTokenByBucket));
+                } else if (answerCount == others.size()) {
                   result.completeExceptionally(
                       new IllegalStateException("only " + votingServers + " servers vote"));
                 }
@@ -247,8 +250,8 @@ final class RedlockMonitor {
     }
   }
 
-  static void mergeGreatest(Map<String, Long> greatest, List<Counter> counters) {
-    for (Counter each : counters) {
+  static void mergeGreatestTokens(Map<String, Long> greatest, List<TokenCounter> counters) {
+    for (TokenCounter each : counters) {
       greatest.merge(each.bucket(), each.token(), Math::max);
     }
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedlockNotifications implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
-  private static final long MINORITY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long WAIT_FOR_MAJORITY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final RedlockGroup group;
   private final Runnable onRelease;
@@ -33,7 +33,7 @@ final class RedlockNotifications implements HintSubscription {
 
   // How many notifications each server has sent, and how many releases were reported to the waiter.
   // Only tasks on `serial` access these fields.
-  private final long[] countsByServer;
+  private final long[] notificationsByServer;
   private long reportedReleases;
   private Environment.@Nullable Timer timer;
   private boolean timerAwaitsMajority;
@@ -44,17 +44,17 @@ final class RedlockNotifications implements HintSubscription {
   private RedlockNotifications(RedlockGroup group, Runnable onRelease) {
     this.group = group;
     this.onRelease = onRelease;
-    this.countsByServer = new long[group.size()];
+    this.notificationsByServer = new long[group.size()];
   }
 
   static HintSubscription subscribe(RedlockGroup group, String name, Runnable onRelease) {
     RedlockNotifications notifications = new RedlockNotifications(group, onRelease);
-    byte[] channel = RedlockKeys.of(name)[0];
-    notifications.serial.execute(() -> notifications.start(channel));
+    byte[] channel = RedlockKeys.forLock(name)[0];
+    notifications.serial.execute(() -> notifications.subscribeOnAllServers(channel));
     return notifications;
   }
 
-  private void start(byte[] channel) {
+  private void subscribeOnAllServers(byte[] channel) {
     for (RedlockServer server : group.servers()) {
       HintSubscription subscription =
           server
@@ -86,19 +86,20 @@ final class RedlockNotifications implements HintSubscription {
     if (closed) {
       return;
     }
-    countsByServer[server]++;
-    if (countsByServer[server] <= reportedReleases) {
+    notificationsByServer[server]++;
+    if (notificationsByServer[server] <= reportedReleases) {
       // Ignore this notification, because the waiter has already been told of this release.
       return;
     }
-    long[] sorted = countsByServer.clone();
+    long[] sorted = notificationsByServer.clone();
     Arrays.sort(sorted);
     boolean majority = sorted[sorted.length - group.majority()] > reportedReleases;
     if (majority && (timer == null || timerAwaitsMajority)) {
       notifyWaiterAfter((long) (MAX_JITTER_NANOS * group.randomUnit()), false);
     } else if (timer == null) {
       notifyWaiterAfter(
-          MINORITY_DELAY_NANOS / 2 + (long) (MINORITY_DELAY_NANOS * group.randomUnit()), true);
+          WAIT_FOR_MAJORITY_NANOS / 2 + (long) (WAIT_FOR_MAJORITY_NANOS * group.randomUnit()),
+          true);
     }
   }
 
@@ -115,11 +116,11 @@ final class RedlockNotifications implements HintSubscription {
     if (closed) {
       return;
     }
-    reportedReleases = Arrays.stream(countsByServer).max().orElse(0);
+    reportedReleases = Arrays.stream(notificationsByServer).max().orElse(0);
     // Catch up the counts of servers that missed a release. Otherwise, their future notifications
     // would all be ignored as duplicates.
-    for (int i = 0; i < countsByServer.length; i++) {
-      countsByServer[i] = Math.max(countsByServer[i], reportedReleases - 1);
+    for (int i = 0; i < notificationsByServer.length; i++) {
+      notificationsByServer[i] = Math.max(notificationsByServer[i], reportedReleases - 1);
     }
     onRelease.run();
   }

@@ -19,10 +19,10 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   private final String name;
   private final String owner;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
-  private final List<RedlockServer> unanswered = new ArrayList<>();
+  private final List<RedlockServer> serversToRetry = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
   private @Nullable RedlockRound<Boolean> round;
-  private int answers;
+  private int answerCount;
   private int releasedCount;
   private int notOwnerCount;
 
@@ -43,7 +43,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
             group.environment(),
             group.servers(),
             group.size(),
-            group.timeoutNanos(),
+            group.commandTimeoutNanos(),
             server -> send(server, name, owner),
             release);
     release.round = round;
@@ -53,13 +53,13 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
 
   /** Releases the lease on one server, even if that server is misconfigured or may not vote. */
   static CompletionStage<Boolean> send(RedlockServer server, String name, String owner) {
-    byte[][] keys = RedlockKeys.of(name);
+    byte[][] keys = RedlockKeys.forLock(name);
     return ResentReleaseGuard.send(
         server.transport(),
         keys[0],
         name,
         () ->
-            server.call(
+            server.callScript(
                 LeaseScript.LEASE_RELEASE.text(),
                 "RELEASE",
                 "the lease " + name + " on " + server,
@@ -72,9 +72,9 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   @Override
   public void onResult(
       RedlockServer server, @Nullable Boolean reply, @Nullable StoreException error) {
-    answers++;
+    answerCount++;
     if (reply == null) {
-      unanswered.add(server);
+      serversToRetry.add(server);
       failures.add(server + ": " + (error == null ? "" : error.getMessage()));
     } else if (reply) {
       releasedCount++;
@@ -85,7 +85,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
       result.complete(true);
     } else if (notOwnerCount >= group.majority()) {
       result.complete(false);
-    } else if (answers == group.size()) {
+    } else if (answerCount == group.size()) {
       result.completeExceptionally(
           new StoreException(
               "RELEASE of the lease "
@@ -99,11 +99,11 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
               null,
               true));
     }
-    if (answers == group.size()) {
+    if (answerCount == group.size()) {
       if (round != null) {
         round.stopWaiting();
       }
-      cleanup.release(unanswered, name, owner, group.leaseMillisMax());
+      cleanup.release(serversToRetry, name, owner, group.maxLeaseMillis());
     }
   }
 }

@@ -29,7 +29,7 @@ final class RedlockReplies {
   }
 
   /** A server's vote. GRANTED has a token, and HELD has the remaining time and the owner. */
-  record Vote(VoteStatus status, long token, long leftMillis, String owner) {}
+  record Vote(VoteStatus status, long token, long remainingMillis, String owner) {}
 
   static Vote decodeVote(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 5);
@@ -38,7 +38,7 @@ final class RedlockReplies {
     if ((status == VoteStatus.GRANTED) != (token > 0)) {
       throw new MalformedReply("its token does not fit its status");
     }
-    return new Vote(status, token, LeaseReplies.decimal(reply, 3, 16), text(reply, 4));
+    return new Vote(status, token, LeaseReplies.decimal(reply, 3, 16), textAt(reply, 4));
   }
 
   enum CommitStatus {
@@ -50,11 +50,12 @@ final class RedlockReplies {
   }
 
   /** A server's reply to COMMIT. OK and BEHIND carry the lease's fencing token on that server. */
-  record Commit(CommitStatus status, long token) {}
+  record CommitReply(CommitStatus status, long token) {}
 
-  static Commit decodeCommit(List<byte[]> reply) throws MalformedReply {
+  static CommitReply decodeCommit(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 3);
-    return new Commit(LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
+    return new CommitReply(
+        LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
   }
 
   record Inspection(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
@@ -67,37 +68,39 @@ final class RedlockReplies {
   }
 
   /** A server's voting status and settings. A string is empty if Redis did not report it. */
-  record Status(VotingStatus votingStatus, String runId, String mode, String evictionPolicy) {}
+  record ServerStatus(
+      VotingStatus votingStatus, String runId, String serverMode, String evictionPolicy) {}
 
-  static Status decodeStatus(List<byte[]> reply) throws MalformedReply {
+  static ServerStatus decodeStatus(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 5);
-    return new Status(
+    return new ServerStatus(
         LeaseReplies.status(reply, VotingStatus.class),
-        text(reply, 2),
-        text(reply, 3),
-        text(reply, 4));
+        textAt(reply, 2),
+        textAt(reply, 3),
+        textAt(reply, 4));
   }
 
-  record Counter(String bucket, long token) {}
+  record TokenCounter(String bucket, long token) {}
 
-  record Counters(VotingStatus votingStatus, long nowMillis, String runId, List<Counter> all) {}
+  record CountersReply(
+      VotingStatus votingStatus, long nowMillis, String runId, List<TokenCounter> tokenCounters) {}
 
-  static Counters decodeCounters(List<byte[]> reply) throws MalformedReply {
+  static CountersReply decodeCounters(List<byte[]> reply) throws MalformedReply {
     if (reply.size() < 3 || reply.size() % 2 == 0) {
       throw new MalformedReply("a bucket has no counter");
     }
-    List<Counter> all = new ArrayList<>();
+    List<TokenCounter> all = new ArrayList<>();
     for (int i = 3; i < reply.size(); i += 2) {
-      String digits = text(reply, i + 1);
+      String digits = textAt(reply, i + 1);
       // Ignore a malformed counter, as the scripts do.
       if (isToken(digits)) {
-        all.add(new Counter(text(reply, i), Long.parseLong(digits)));
+        all.add(new TokenCounter(textAt(reply, i), Long.parseLong(digits)));
       }
     }
-    return new Counters(
+    return new CountersReply(
         LeaseReplies.status(reply, VotingStatus.class),
         LeaseReplies.nowMillis(reply),
-        text(reply, 2),
+        textAt(reply, 2),
         all);
   }
 
@@ -130,11 +133,11 @@ final class RedlockReplies {
     LeaseReplies.requireLength(reply, 4);
     return new ReadmitReply(
         LeaseReplies.status(reply, ReadmitStatus.class),
-        text(reply, 2),
+        textAt(reply, 2),
         LeaseReplies.decimal(reply, 3, 16));
   }
 
-  private static String text(List<byte[]> reply, int index) {
+  private static String textAt(List<byte[]> reply, int index) {
     return new String(reply.get(index), ISO_8859_1);
   }
 }

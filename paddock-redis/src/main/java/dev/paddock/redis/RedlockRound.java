@@ -33,9 +33,9 @@ final class RedlockRound<T> {
   private final Environment environment;
   private final Collection<RedlockServer> servers;
   private final long timeoutNanos;
-  private final Function<RedlockServer, CompletionStage<T>> send;
+  private final Function<RedlockServer, CompletionStage<T>> sendRequest;
   private final Listener<T> listener;
-  private final boolean[] pending;
+  private final boolean[] awaitsReply;
   private Environment.@Nullable Timer timer;
   private boolean ended;
 
@@ -45,21 +45,21 @@ final class RedlockRound<T> {
       Collection<RedlockServer> servers,
       int serversMax,
       long timeoutNanos,
-      Function<RedlockServer, CompletionStage<T>> send,
+      Function<RedlockServer, CompletionStage<T>> sendRequest,
       Listener<T> listener) {
     this.serial = serial;
     this.environment = environment;
     this.servers = servers;
     this.timeoutNanos = timeoutNanos;
-    this.send = send;
+    this.sendRequest = sendRequest;
     this.listener = listener;
-    this.pending = new boolean[serversMax];
+    this.awaitsReply = new boolean[serversMax];
   }
 
   /** Sends the requests. Must run on {@code serial}, so that no reply is handled meanwhile. */
   void start() {
     for (RedlockServer server : servers) {
-      pending[server.index()] = true;
+      awaitsReply[server.index()] = true;
     }
     try {
       timer =
@@ -71,7 +71,7 @@ final class RedlockRound<T> {
     for (RedlockServer server : servers) {
       CompletionStage<T> stage;
       try {
-        stage = send.apply(server);
+        stage = sendRequest.apply(server);
       } catch (RuntimeException e) {
         stage = CompletableFuture.failedFuture(e);
       }
@@ -80,13 +80,13 @@ final class RedlockRound<T> {
   }
 
   private void onResponse(RedlockServer server, @Nullable T reply, @Nullable Throwable error) {
-    if (ended || !pending[server.index()]) {
+    if (ended || !awaitsReply[server.index()]) {
       if (reply != null) {
         listener.onLateReply(server, reply);
       }
       return;
     }
-    pending[server.index()] = false;
+    awaitsReply[server.index()] = false;
     listener.onResult(
         server,
         reply,
@@ -95,8 +95,8 @@ final class RedlockRound<T> {
 
   private void onTimeout() {
     for (RedlockServer server : servers) {
-      if (!ended && pending[server.index()]) {
-        pending[server.index()] = false;
+      if (!ended && awaitsReply[server.index()]) {
+        awaitsReply[server.index()] = false;
         listener.onResult(
             server,
             null,
@@ -110,7 +110,7 @@ final class RedlockRound<T> {
 
   void stopWaiting() {
     ended = true;
-    Arrays.fill(pending, false);
+    Arrays.fill(awaitsReply, false);
     if (timer != null) {
       timer.cancel();
     }

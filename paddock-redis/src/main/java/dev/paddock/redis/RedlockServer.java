@@ -106,7 +106,7 @@ final class RedlockServer {
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
   }
 
-  <T> CompletionStage<T> callIfEligible(
+  <T> CompletionStage<T> callUnlessMisconfigured(
       ScriptText script,
       String operation,
       Object subject,
@@ -115,12 +115,12 @@ final class RedlockServer {
       LeaseReplies.Decoder<T> decoder) {
     String why = misconfiguration;
     return why == null
-        ? call(script, operation, subject, keys, args, decoder)
+        ? callScript(script, operation, subject, keys, args, decoder)
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
   }
 
   /** Calls a script, even on a misconfigured server. Fails until {@link #syncClock} succeeds. */
-  <T> CompletionStage<T> call(
+  <T> CompletionStage<T> callScript(
       ScriptText script,
       String operation,
       Object subject,

@@ -80,7 +80,7 @@ final class RedlockSplit {
    */
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
-    return countMatching(ownVotes, this::release)
+    return countMatching(ownVotes, this::releaseVote)
         .thenCompose(
             released -> released == ownVotes.size() ? checkForOtherHolder() : completed(false))
         .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
@@ -99,7 +99,7 @@ final class RedlockSplit {
         ((MIN_RETRY_DELAY_NANOS + 2 * roundTripNanos) * (1 + ahead + group.randomUnit() / 2));
   }
 
-  private CompletionStage<Boolean> release(RedlockServer server) {
+  private CompletionStage<Boolean> releaseVote(RedlockServer server) {
     return withDeadline(server, RedlockRelease.send(server, request.name(), request.owner()))
         .handle(
             (wasMine, error) -> {
@@ -129,7 +129,7 @@ final class RedlockSplit {
   }
 
   private CompletionStage<Boolean> stillVotesFor(RedlockServer server, String owner) {
-    return withDeadline(server, group.inspect(server, request.name()))
+    return withDeadline(server, group.inspectLease(server, request.name()))
         .handle((reply, error) -> error == null && owner.equals(reply.lease().owner()));
   }
 

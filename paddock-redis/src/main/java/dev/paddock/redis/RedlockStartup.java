@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
-import dev.paddock.redis.RedlockReplies.Status;
+import dev.paddock.redis.RedlockReplies.ServerStatus;
 import dev.paddock.spi.Environment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Checks the servers of a Redlock at startup. If a majority has answered, it gives up on the others
  * one command timeout after the start. With {@code waitForAll}, it waits for the full timeout.
  */
-final class RedlockStartup implements RedlockRound.Listener<Status> {
+final class RedlockStartup implements RedlockRound.Listener<ServerStatus> {
   private final RedlockGroup group;
-  private final Duration timeout;
+  private final Duration connectTimeout;
   private final boolean rejectOtherGroups;
   private final boolean waitForAll;
   private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
@@ -30,16 +30,16 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
   private final List<String> failures = new ArrayList<>();
   private Environment.@Nullable Timer slowServerTimer;
   private boolean slowServerWaitOver;
-  private int answers;
+  private int answerCount;
 
-  RedlockStartup(RedlockGroup group, Duration timeout) {
-    this(group, timeout, true, false);
+  RedlockStartup(RedlockGroup group, Duration connectTimeout) {
+    this(group, connectTimeout, true, false);
   }
 
   RedlockStartup(
-      RedlockGroup group, Duration timeout, boolean rejectOtherGroups, boolean waitForAll) {
+      RedlockGroup group, Duration connectTimeout, boolean rejectOtherGroups, boolean waitForAll) {
     this.group = group;
-    this.timeout = timeout;
+    this.connectTimeout = connectTimeout;
     this.rejectOtherGroups = rejectOtherGroups;
     this.waitForAll = waitForAll;
   }
@@ -49,14 +49,14 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
    * one is misconfigured.
    */
   CompletionStage<List<RedlockServer>> start() {
-    RedlockRound<Status> round =
+    RedlockRound<ServerStatus> round =
         new RedlockRound<>(
             serial,
             group.environment(),
             group.servers(),
             group.size(),
-            timeout.toNanos(),
-            group::checkStatus,
+            connectTimeout.toNanos(),
+            group::refreshStatus,
             this);
     serial.execute(
         () -> {
@@ -69,8 +69,8 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
                             completeIfDecided();
                           }),
                   waitForAll
-                      ? timeout.toNanos()
-                      : Math.min(timeout.toNanos(), group.timeoutNanos()));
+                      ? connectTimeout.toNanos()
+                      : Math.min(connectTimeout.toNanos(), group.commandTimeoutNanos()));
           round.start();
         });
     CompletionStage<List<RedlockServer>> done = result;
@@ -92,8 +92,8 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
 
   @Override
   public void onResult(
-      RedlockServer server, @Nullable Status status, @Nullable StoreException error) {
-    answers++;
+      RedlockServer server, @Nullable ServerStatus status, @Nullable StoreException error) {
+    answerCount++;
     if (status != null) {
       responders.add(server);
     } else {
@@ -114,7 +114,7 @@ final class RedlockStartup implements RedlockRound.Listener<Status> {
     if (responders.size() == group.size()
         || (responders.size() >= group.majority() && slowServerWaitOver)) {
       result.complete(List.copyOf(responders));
-    } else if (answers == group.size()) {
+    } else if (answerCount == group.size()) {
       if (responders.size() >= group.majority()) {
         result.complete(List.copyOf(responders));
       } else {

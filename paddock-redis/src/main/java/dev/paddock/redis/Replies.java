@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replies {
   private static final int MAX_STATUS_LENGTH = 20;
-  private static final int SECONDS_DIGITS = 12;
-  private static final int MICROS_DIGITS = 6;
+  private static final int MAX_SECONDS_DIGITS = 12;
+  private static final int MAX_MICROS_DIGITS = 6;
 
   /**
    * Matches the details field of a GET_OR_ACQUIRE reply. It starts with U if the stored value is
@@ -39,7 +39,7 @@ final class Replies {
 
   private final byte[] bytes;
   private int position;
-  private long nowMillis;
+  private long serverTimeMillis;
 
   private Replies(byte[] bytes) {
     this.bytes = bytes;
@@ -72,16 +72,16 @@ final class Replies {
     }
     Replies parts = new Replies(reply.get(0));
     byte[] status = parts.nextField(MAX_STATUS_LENGTH, "its status is unknown");
-    long seconds = parts.nextNumber(1, SECONDS_DIGITS, "its time is invalid");
-    long micros = parts.nextNumber(1, MICROS_DIGITS, "its time is invalid");
-    parts.nowMillis = seconds * 1000 + micros / 1000;
-    clock.recordMillis(parts.nowMillis);
+    long seconds = parts.nextNumber(1, MAX_SECONDS_DIGITS, "its time is invalid");
+    long micros = parts.nextNumber(1, MAX_MICROS_DIGITS, "its time is invalid");
+    parts.serverTimeMillis = seconds * 1000 + micros / 1000;
+    clock.recordMillis(parts.serverTimeMillis);
     return decoder.decode(status, parts);
   }
 
   static AcquireReply decodeAcquire(byte[] name, Replies rest, ValueForm form)
       throws MalformedReply {
-    AcquireReply.Status status = status(name, AcquireReply.Status.class);
+    AcquireReply.Status status = parseStatus(name, AcquireReply.Status.class);
     byte[] epoch = rest.nextField(16, "its epoch is invalid");
     if (epoch.length != 16 || !Digits.isHex(epoch, 0)) {
       throw new MalformedReply("its epoch is invalid");
@@ -96,10 +96,10 @@ final class Replies {
     }
     return new AcquireReply(
         status,
-        Digits.hex(epoch, 0),
+        Digits.parseHex(epoch, 0),
         seq,
         leftMillis,
-        entry(status, rest.remainder(), form),
+        decodeEntry(status, rest.remainder(), form),
         marker.group().charAt(0) == 'U',
         parseOrZero(marker.group(1)),
         parseOrZero(marker.group(2)),
@@ -116,7 +116,7 @@ final class Replies {
     return digits == null ? 0 : Long.parseLong(digits);
   }
 
-  private static @Nullable StoredEntry entry(
+  private static @Nullable StoredEntry decodeEntry(
       AcquireReply.Status status, byte[] value, ValueForm form) throws MalformedReply {
     if (value.length == 0) {
       if (status == AcquireReply.Status.HIT) {
@@ -132,44 +132,44 @@ final class Replies {
 
   static FillOutcome decodeFill(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, FillOutcome.class);
+    return parseStatus(status, FillOutcome.class);
   }
 
   static PutOutcome decodePut(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, PutOutcome.class);
+    return parseStatus(status, PutOutcome.class);
   }
 
   static ExtendOutcome decodeExtend(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, ExtendOutcome.class);
+    return parseStatus(status, ExtendOutcome.class);
   }
 
   static Boolean decodeRelease(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, ReleaseStatus.class) == ReleaseStatus.RELEASED;
+    return parseStatus(status, ReleaseStatus.class) == ReleaseStatus.RELEASED;
   }
 
   static Boolean decodeDone(byte[] status, Replies rest) throws MalformedReply {
     rest.requireEnd();
-    return status(status, DoneStatus.class) == DoneStatus.DONE;
+    return parseStatus(status, DoneStatus.class) == DoneStatus.DONE;
   }
 
   static Long decodeInvalidationTime(byte[] status, Replies rest) throws MalformedReply {
-    status(status, RaiseStatus.class);
+    parseStatus(status, InvalidationStatus.class);
     long millis = rest.nextNumber(16, 16, "its invalidation timestamp is invalid");
     rest.requireEnd();
     return millis;
   }
 
   static MarkerStore.Marker decodeMarker(byte[] status, Replies rest) throws MalformedReply {
-    status(status, DoneStatus.class);
+    parseStatus(status, DoneStatus.class);
     long epoch = rest.nextHex();
     long barrier = rest.nextNumber(16, 16, "its timestamp is malformed");
     long logLength = rest.nextNumber(10, 10, "its log length is malformed");
     long ttlMillis = rest.nextNumber(16, 16, "its TTL is malformed");
     long version = epoch == StoredEntry.NO_EPOCH ? barrier : epoch;
-    return new MarkerStore.Marker(version, barrier, logLength, ttlMillis, rest.nowMillis);
+    return new MarkerStore.Marker(version, barrier, logLength, ttlMillis, rest.serverTimeMillis);
   }
 
   private long nextHex() throws MalformedReply {
@@ -177,10 +177,10 @@ final class Replies {
     if (digits.length != 16 || !Digits.isHex(digits, 0)) {
       throw new MalformedReply("its version is malformed");
     }
-    return Digits.hex(digits, 0);
+    return Digits.parseHex(digits, 0);
   }
 
-  private enum RaiseStatus {
+  private enum InvalidationStatus {
     RAISED
   }
 
@@ -193,7 +193,8 @@ final class Replies {
     DONE
   }
 
-  private static <E extends Enum<E>> E status(byte[] status, Class<E> type) throws MalformedReply {
+  private static <E extends Enum<E>> E parseStatus(byte[] status, Class<E> type)
+      throws MalformedReply {
     String name = new String(status, ISO_8859_1);
     for (E constant : type.getEnumConstants()) {
       if (constant.name().equals(name)) {
@@ -223,7 +224,7 @@ final class Replies {
 
   private long nextNumber(int least, int most, String otherwise) throws MalformedReply {
     byte[] digits = nextField(most, otherwise);
-    long value = digits.length < least ? -1 : Digits.decimal(digits, 0, digits.length);
+    long value = digits.length < least ? -1 : Digits.parseDecimal(digits, 0, digits.length);
     if (value < 0) {
       throw new MalformedReply(otherwise);
     }

@@ -24,7 +24,7 @@ enum Script {
   private final ScriptText text = ScriptText.withRules(List.of("common"), List.of("rules"), name());
 
   /** Initializes this class, so that the script files are not read later on an I/O thread. */
-  static void load() {}
+  static void preloadScripts() {}
 
   ScriptText text() {
     return text;

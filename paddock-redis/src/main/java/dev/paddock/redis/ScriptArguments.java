@@ -14,18 +14,18 @@ final class ScriptArguments {
    * The longest supported duration, over 30,000 years. It keeps timestamps below 2<sup>53</sup>,
    * above which Lua loses precision.
    */
-  static final long MILLIS_MAX = 1_000_000_000_000_000L;
+  static final long MAX_DURATION_MILLIS = 1_000_000_000_000_000L;
 
   private ScriptArguments() {}
 
   /** Encodes a duration or timestamp in 16 digits, clamped to the supported range. */
-  static byte[] millis(long millis) {
-    return Digits.decimal(Math.max(0, Math.min(millis, 2 * MILLIS_MAX)), 16);
+  static byte[] paddedMillis(long millis) {
+    return Digits.decimal(Math.max(0, Math.min(millis, 2 * MAX_DURATION_MILLIS)), 16);
   }
 
-  /** Encodes like {@link #millis}, but without leading zeros, as Redis commands require. */
-  static byte[] unpaddedDecimal(long millis) {
-    return Long.toString(Math.max(0, Math.min(millis, 2 * MILLIS_MAX))).getBytes(US_ASCII);
+  /** Encodes like {@link #paddedMillis}, but without leading zeros, as Redis commands require. */
+  static byte[] unpaddedMillis(long millis) {
+    return Long.toString(Math.max(0, Math.min(millis, 2 * MAX_DURATION_MILLIS))).getBytes(US_ASCII);
   }
 
   /** Encodes owner, epoch and sequence number, which are the first fields of a lease record. */
@@ -47,7 +47,7 @@ final class ScriptArguments {
    * Encodes the load status to store with a lease ({@link dev.paddock.spi.AcquireRequest#note}). A
    * nonzero {@code epoch} and its {@code seq} identify a lease that the request takes over.
    */
-  static byte[] loadStatus(long note, long epoch, long seq) {
+  static byte[] encodeLoadStatus(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];
     text[0] = 'N';
     Digits.putDecimal(text, 1, 16, note);
@@ -59,14 +59,15 @@ final class ScriptArguments {
   }
 
   /** Encodes the kind and TTL of the {@link FillRequest.Receipt} that a fill leaves behind. */
-  static byte[] receipt(FillRequest request) {
+  static byte[] encodeReceipt(FillRequest request) {
     char kind =
         switch (request.receipt()) {
           case ALWAYS -> 'R';
           case UNCONFIRMED -> 'U';
           default -> 'W';
         };
-    return (kind + Long.toString(Math.min(request.receiptMillis(), MILLIS_MAX))).getBytes(US_ASCII);
+    return (kind + Long.toString(Math.min(request.receiptMillis(), MAX_DURATION_MILLIS)))
+        .getBytes(US_ASCII);
   }
 
   static byte[][] append(byte[][] args, byte[]... optional) {

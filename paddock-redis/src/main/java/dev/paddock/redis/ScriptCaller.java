@@ -84,7 +84,7 @@ final class ScriptCaller {
             try {
               value =
                   decoder.decode(
-                      reply, millis -> clocks.recordMillis(server, keys[0], sent, millis));
+                      reply, millis -> clocks.recordServerTime(server, keys[0], sent, millis));
             } catch (Replies.MalformedReply e) {
               result.completeExceptionally(
                   Failures.malformedReply(operation, subject, String.valueOf(e.getMessage())));

@@ -23,9 +23,9 @@ final class ScriptText {
   private ScriptText(List<String> preludes, @Nullable List<String> rules, String script) {
     text =
         assemble(
-                resources(preludes),
-                rules == null ? null : resources(rules),
-                resource(script.toLowerCase(Locale.ROOT)))
+                readLuaFiles(preludes),
+                rules == null ? null : readLuaFiles(rules),
+                readLuaFile(script.toLowerCase(Locale.ROOT)))
             .getBytes(US_ASCII);
     sha1 = sha1(text);
   }
@@ -69,11 +69,11 @@ final class ScriptText {
     return sha1;
   }
 
-  private static String resources(List<String> names) {
-    return names.stream().map(ScriptText::resource).collect(Collectors.joining());
+  private static String readLuaFiles(List<String> names) {
+    return names.stream().map(ScriptText::readLuaFile).collect(Collectors.joining());
   }
 
-  private static String resource(String name) {
+  private static String readLuaFile(String name) {
     return ScriptFiles.read(name + ".lua");
   }
 

@@ -37,11 +37,11 @@ final class ServerClocks {
    * in use always has a timer.
    */
   static final long SYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
-  static final long SYNC_ON_USE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
+  static final long RESYNC_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
   static final long MAX_SAMPLE_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
-  static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-  static final int SERVERS_MAX = 1024;
-  private static final long DRIFT_PER_MILLION = 500;
+  static final long MIN_SYNC_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+  static final int MAX_SERVERS = 1024;
+  private static final long MAX_DRIFT_PPM = 500;
 
   private final RedisTransport transport;
   private final Environment environment;
@@ -57,21 +57,21 @@ final class ServerClocks {
     this.transport = transport;
     this.environment = environment;
     this.latestSample = first;
-    clockOf(server, key).merge(first);
+    clockOf(server, key).offerSample(first);
   }
 
   /** Returns the estimated time of the key's server, and marks that server as in use. */
   long nowMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
-    Sample sample = markInUse(server, key, now).sample.get();
+    Sample sample = markInUse(server, key, now).bestSample.get();
     return Math.floorDiv((sample == null ? latestSample : sample).microsAt(now), 1000);
   }
 
-  long earliestMillis(byte[] key) {
+  long nowLowerBoundMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
-    Sample sample = markInUse(server, key, now).sample.get();
+    Sample sample = markInUse(server, key, now).bestSample.get();
     return Math.floorDiv((sample == null ? latestSample : sample).earliestMicrosAt(now), 1000);
   }
 
@@ -82,7 +82,7 @@ final class ServerClocks {
     return server;
   }
 
-  void recordMillis(Object server, byte[] key, long sentNanos, long millis) {
+  void recordServerTime(Object server, byte[] key, long sentNanos, long millis) {
     long now = environment.nanoTime();
     addSample(server, key, Sample.of(sentNanos, now, millis * 1000, 1000));
   }
@@ -92,18 +92,18 @@ final class ServerClocks {
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }
-    clockOf(server, key).merge(sample);
+    clockOf(server, key).offerSample(sample);
     latestSample = sample;
   }
 
   private ServerClock markInUse(Object server, byte[] key, long now) {
     ServerClock clock = clockOf(server, key);
-    if (!clock.used) {
+    if (!clock.recentlyUsed) {
       clock.routingKey = key;
-      clock.used = true;
+      clock.recentlyUsed = true;
       startTimerIfStopped();
     }
-    if (clock.nanosSinceLastSample(now) >= SYNC_ON_USE_AFTER_NANOS) {
+    if (clock.nanosSinceLastSample(now) >= RESYNC_AGE_NANOS) {
       requestServerTime(clock, now);
     }
     return clock;
@@ -114,18 +114,18 @@ final class ServerClocks {
     if (clock != null) {
       return clock;
     }
-    if (clocks.size() >= SERVERS_MAX) {
-      evictOne();
+    if (clocks.size() >= MAX_SERVERS) {
+      evictOneClock();
     }
     return clocks.computeIfAbsent(
-        server, s -> new ServerClock(s, key, environment.nanoTime() - RETRY_NANOS));
+        server, s -> new ServerClock(s, key, environment.nanoTime() - MIN_SYNC_INTERVAL_NANOS));
   }
 
-  private void evictOne() {
+  private void evictOneClock() {
     Object victim = null;
     for (ServerClock clock : clocks.values()) {
       victim = clock.server;
-      if (!clock.used) {
+      if (!clock.recentlyUsed) {
         break;
       }
     }
@@ -136,11 +136,11 @@ final class ServerClocks {
 
   private void startTimerIfStopped() {
     if (!closed && timerRunning.compareAndSet(false, true)) {
-      schedule();
+      scheduleSync();
     }
   }
 
-  private void schedule() {
+  private void scheduleSync() {
     Environment.Timer next;
     try {
       next = environment.schedule(this::syncClocksInUse, SYNC_PERIOD_NANOS);
@@ -162,22 +162,22 @@ final class ServerClocks {
     long now = environment.nanoTime();
     boolean any = false;
     for (ServerClock clock : clocks.values()) {
-      if (clock.used) {
+      if (clock.recentlyUsed) {
         any = true;
-        clock.used = false;
+        clock.recentlyUsed = false;
         if (clock.nanosSinceLastSample(now) >= SYNC_PERIOD_NANOS) {
           requestServerTime(clock, now);
         }
       }
     }
     if (any) {
-      schedule();
+      scheduleSync();
       return;
     }
     timer = null;
     timerRunning.set(false);
     for (ServerClock clock : clocks.values()) {
-      if (clock.used) {
+      if (clock.recentlyUsed) {
         startTimerIfStopped();
         return;
       }
@@ -186,7 +186,9 @@ final class ServerClocks {
 
   private void requestServerTime(ServerClock clock, long now) {
     long last = clock.lastRequestNanos.get();
-    if (closed || now - last < RETRY_NANOS || !clock.lastRequestNanos.compareAndSet(last, now)) {
+    if (closed
+        || now - last < MIN_SYNC_INTERVAL_NANOS
+        || !clock.lastRequestNanos.compareAndSet(last, now)) {
       return;
     }
     byte[] key = clock.routingKey;
@@ -219,39 +221,40 @@ final class ServerClocks {
   }
 
   /** The server's time at {@code receivedNanos}, as a lower bound and an uncertainty above it. */
-  record Sample(long micros, long widthMicros, long receivedNanos) {
+  record Sample(long serverMicros, long uncertaintyMicros, long receivedNanos) {
     static Sample of(long sentNanos, long receivedNanos, long serverMicros, long resolutionMicros) {
       long roundTrip = Math.max(0, receivedNanos - sentNanos) / 1000;
       return new Sample(serverMicros, roundTrip + resolutionMicros, receivedNanos);
     }
 
     long microsAt(long nanos) {
-      return micros + widthMicros / 2 + (nanos - receivedNanos) / 1000;
+      return serverMicros + uncertaintyMicros / 2 + (nanos - receivedNanos) / 1000;
     }
 
     long earliestMicrosAt(long nanos) {
       long elapsed = (nanos - receivedNanos) / 1000;
-      return micros + elapsed - Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
+      return serverMicros + elapsed - Math.abs(elapsed) * MAX_DRIFT_PPM / 1_000_000;
     }
 
     Sample chooseBetter(Sample newer) {
       long elapsed = (newer.receivedNanos - receivedNanos) / 1000;
-      long drift = Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
-      long earliest = micros + elapsed - drift;
-      long latest = micros + widthMicros + elapsed + drift;
-      boolean contradicted = newer.micros > latest || newer.micros + newer.widthMicros < earliest;
+      long drift = Math.abs(elapsed) * MAX_DRIFT_PPM / 1_000_000;
+      long earliest = serverMicros + elapsed - drift;
+      long latest = serverMicros + uncertaintyMicros + elapsed + drift;
+      boolean contradicted =
+          newer.serverMicros > latest || newer.serverMicros + newer.uncertaintyMicros < earliest;
       boolean old = newer.receivedNanos - receivedNanos >= MAX_SAMPLE_AGE_NANOS;
-      return contradicted || old || newer.widthMicros <= latest - earliest ? newer : this;
+      return contradicted || old || newer.uncertaintyMicros <= latest - earliest ? newer : this;
     }
   }
 
   private static final class ServerClock {
     final Object server;
-    final AtomicReference<@Nullable Sample> sample = new AtomicReference<>();
+    final AtomicReference<@Nullable Sample> bestSample = new AtomicReference<>();
     final AtomicLong lastRequestNanos;
     volatile byte[] routingKey;
-    volatile boolean used;
-    private volatile long receivedNanos;
+    volatile boolean recentlyUsed;
+    private volatile long lastSampleNanos;
 
     ServerClock(Object server, byte[] routingKey, long lastRequestNanos) {
       this.server = server;
@@ -259,13 +262,13 @@ final class ServerClocks {
       this.lastRequestNanos = new AtomicLong(lastRequestNanos);
     }
 
-    void merge(Sample newer) {
-      sample.accumulateAndGet(newer, (known, n) -> known == null ? n : known.chooseBetter(n));
-      receivedNanos = newer.receivedNanos;
+    void offerSample(Sample newer) {
+      bestSample.accumulateAndGet(newer, (known, n) -> known == null ? n : known.chooseBetter(n));
+      lastSampleNanos = newer.receivedNanos;
     }
 
     long nanosSinceLastSample(long now) {
-      return sample.get() == null ? Long.MAX_VALUE : now - receivedNanos;
+      return bestSample.get() == null ? Long.MAX_VALUE : now - lastSampleNanos;
     }
   }
 }

@@ -33,23 +33,24 @@ final class ServerGenerations {
   private static final Pattern CLUSTER_MODE = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
 
   /** Captures the first slot of a node from its line in CLUSTER NODES. */
-  private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
+  private static final Pattern FIRST_SLOT_OF_NODE =
+      Pattern.compile(" (?:dis)?connected (\\d{1,5})");
 
   /** How many evenly spaced slots to query if INFO is forbidden and the shards are unknown. */
-  private static final int PROBED_SLOTS = 16;
+  private static final int PROBED_SLOT_COUNT = 16;
 
   private final RedisTransport transport;
   private final ScriptCaller scripts;
-  private final ValueForm form;
+  private final ValueForm valueForm;
 
-  ServerGenerations(RedisTransport transport, ScriptCaller scripts, ValueForm form) {
+  ServerGenerations(RedisTransport transport, ScriptCaller scripts, ValueForm valueForm) {
     this.transport = transport;
     this.scripts = scripts;
-    this.form = form;
+    this.valueForm = valueForm;
   }
 
   CompletionStage<Generation> read(StoreKey key, boolean allShards) {
-    byte[] valueKey = form.valueKey(key);
+    byte[] valueKey = valueForm.valueKey(key);
     boolean nodesKnown = knowsNodeOf(valueKey);
     return readInfo(valueKey, allShards && !nodesKnown)
         .thenCompose(
@@ -63,8 +64,8 @@ final class ServerGenerations {
               List<Integer> slots = nodesKnown ? oneSlotPerPrimary() : parseFirstSlots(info);
               if (denied && slots.size() < 2) {
                 slots =
-                    IntStream.range(0, PROBED_SLOTS)
-                        .mapToObj(i -> i * SlotTags.SLOTS / PROBED_SLOTS)
+                    IntStream.range(0, PROBED_SLOT_COUNT)
+                        .mapToObj(i -> i * SlotTags.SLOT_COUNT / PROBED_SLOT_COUNT)
                         .toList();
               }
               return combinedGeneration(valueKey, slots);
@@ -90,7 +91,7 @@ final class ServerGenerations {
   private List<Integer> oneSlotPerPrimary() {
     Set<Object> nodes = new HashSet<>();
     List<Integer> slots = new ArrayList<>();
-    for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
+    for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       if (nodes.add(transport.nodeOf(SlotTags.tag(slot)))) {
         slots.add(slot);
       }
@@ -99,7 +100,11 @@ final class ServerGenerations {
   }
 
   private static List<Integer> parseFirstSlots(String nodes) {
-    return FIRST_SLOT.matcher(nodes).results().map(slot -> Integer.valueOf(slot.group(1))).toList();
+    return FIRST_SLOT_OF_NODE
+        .matcher(nodes)
+        .results()
+        .map(slot -> Integer.valueOf(slot.group(1)))
+        .toList();
   }
 
   /**
@@ -111,7 +116,7 @@ final class ServerGenerations {
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int slot : slots) {
       byte[] tag = SlotTags.tag(slot);
-      byte[] lease = form.leaseKey(tag);
+      byte[] lease = valueForm.leaseKey(tag);
       byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
       replies.add(
           readInfo(StoreKey.of(prefix, valueKey).bytes(), false)

@@ -16,14 +16,15 @@ final class SlotTags {
    * The table is part of the protocol, so all versions must agree on it. Each slot's tag is the
    * first string that hashes to it, ordered by length and then alphabetically.
    */
-  static final int SLOTS = 16384;
+  static final int SLOT_COUNT = 16384;
 
-  private static final byte[] ALPHABET = "0123456789abcdefghijklmnopqrstuvwxyz".getBytes(US_ASCII);
+  private static final byte[] TAG_ALPHABET =
+      "0123456789abcdefghijklmnopqrstuvwxyz".getBytes(US_ASCII);
   private static final byte[] LEASE_KEY_PREFIX = "pdk:{".getBytes(US_ASCII);
   private static final byte[] FENCE_KEY_PREFIX = "pdk:fence:{".getBytes(US_ASCII);
-  private static final byte[] AFTER_TAG = "}:".getBytes(US_ASCII);
+  private static final byte[] TAG_TERMINATOR = "}:".getBytes(US_ASCII);
   private static final int[] CRC_TABLE = crcTable();
-  private static final byte[][] TAGS = tagTable();
+  private static final byte[][] TAG_BY_SLOT = tagTable();
 
   private SlotTags() {}
 
@@ -38,11 +39,11 @@ final class SlotTags {
   }
 
   static byte[] keyInSameSlot(byte[] before, byte[] valueKey) {
-    byte[] tag = TAGS[slot(valueKey)];
-    byte[] key = new byte[before.length + tag.length + AFTER_TAG.length + valueKey.length];
+    byte[] tag = TAG_BY_SLOT[slot(valueKey)];
+    byte[] key = new byte[before.length + tag.length + TAG_TERMINATOR.length + valueKey.length];
     int at = append(key, 0, before);
     at = append(key, at, tag);
-    at = append(key, at, AFTER_TAG);
+    at = append(key, at, TAG_TERMINATOR);
     append(key, at, valueKey);
     return key;
   }
@@ -54,7 +55,7 @@ final class SlotTags {
 
   /** Returns the hash tag that maps to a slot. The array is shared, so do not modify it. */
   static byte[] tag(int slot) {
-    return TAGS[slot];
+    return TAG_BY_SLOT[slot];
   }
 
   /** Returns the CRC16 of all the bytes, ignoring hash tags. */
@@ -67,10 +68,10 @@ final class SlotTags {
     if (open >= 0) {
       int close = indexOf(key, '}', open + 1);
       if (close > open + 1) {
-        return crc16(key, open + 1, close) % SLOTS;
+        return crc16(key, open + 1, close) % SLOT_COUNT;
       }
     }
-    return crc16(key, 0, key.length) % SLOTS;
+    return crc16(key, 0, key.length) % SLOT_COUNT;
   }
 
   private static int indexOf(byte[] bytes, char wanted, int from) {
@@ -103,17 +104,17 @@ final class SlotTags {
   }
 
   private static byte[][] tagTable() {
-    byte[][] tags = new byte[SLOTS][];
-    int missing = SLOTS;
+    byte[][] tags = new byte[SLOT_COUNT][];
+    int missing = SLOT_COUNT;
     for (int length = 1; missing > 0; length++) {
       int[] digits = new int[length];
       byte[] candidate = new byte[length];
       boolean more = true;
       while (more && missing > 0) {
         for (int i = 0; i < length; i++) {
-          candidate[i] = ALPHABET[digits[i]];
+          candidate[i] = TAG_ALPHABET[digits[i]];
         }
-        int slot = crc16(candidate, 0, length) % SLOTS;
+        int slot = crc16(candidate, 0, length) % SLOT_COUNT;
         if (tags[slot] == null) {
           tags[slot] = candidate.clone();
           missing--;
@@ -126,7 +127,7 @@ final class SlotTags {
 
   private static boolean increment(int[] digits) {
     for (int i = digits.length - 1; i >= 0; i--) {
-      if (++digits[i] < ALPHABET.length) {
+      if (++digits[i] < TAG_ALPHABET.length) {
         return true;
       }
       digits[i] = 0;

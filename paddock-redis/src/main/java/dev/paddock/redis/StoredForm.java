@@ -142,12 +142,12 @@ public final class StoredForm {
 
   /** Returns the Redis key of the named lock on a single primary. */
   public static byte[] leaseKey(String name) {
-    return LeaseKeys.of(name)[0];
+    return LeaseKeys.leaseAndCounterKeys(name)[0];
   }
 
   /** Returns the Redis key of the named lock on each server of a Redlock. */
   public static byte[] redlockLeaseKey(String name) {
-    return RedlockKeys.of(name)[0];
+    return RedlockKeys.forLock(name)[0];
   }
 
   /**
@@ -216,17 +216,17 @@ public final class StoredForm {
       return null;
     }
     return new FillLease(
-        owner(matcher.group(1)),
+        ownerOrNull(matcher.group(1)),
         matcher.group(2).equals(NO_EPOCH) ? null : matcher.group(2),
         Long.parseLong(matcher.group(3)),
         Long.parseLong(matcher.group(4)),
         Duration.ofMillis(Long.parseLong(matcher.group(5))),
         Long.parseLong(matcher.group(6)),
         matcher.group(7).equals("1"),
-        owner(matcher.group(8)));
+        ownerOrNull(matcher.group(8)));
   }
 
-  private static @Nullable String owner(String text) {
+  private static @Nullable String ownerOrNull(String text) {
     return text.equals(NO_OWNER) ? null : text;
   }
 
@@ -261,7 +261,7 @@ public final class StoredForm {
     for (Script script : Script.values()) {
       all.put(script.name(), script.text().sha1());
     }
-    all.put("KEEP_MARKER", RedisMarkerStore.KEEP_SCRIPT.sha1());
+    all.put("KEEP_MARKER", RedisMarkerStore.CREATE_OR_EXTEND_SCRIPT.sha1());
     all.put("READ_MARKER", RedisMarkerStore.READ_SCRIPT.sha1());
     for (LeaseScript script : LeaseScript.values()) {
       all.put(script.name(), script.text().sha1());

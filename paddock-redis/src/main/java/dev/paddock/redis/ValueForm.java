@@ -39,8 +39,8 @@ enum ValueForm {
     }
 
     @Override
-    byte[] identity(StoredEntry entry) {
-      return EntryFormat.identity(entry);
+    byte[] entryFingerprint(StoredEntry entry) {
+      return EntryFormat.encodeIdentifyingFields(entry);
     }
 
     @Override
@@ -92,8 +92,9 @@ enum ValueForm {
     }
 
     @Override
-    byte[] identity(StoredEntry entry) {
-      // An entry from RawValues.withTimeLeft stands for any value whose remaining TTL is in a
+    byte[] entryFingerprint(StoredEntry entry) {
+      // An entry from RawValues.placeholderWithTtlRange stands for any value whose remaining TTL is
+      // in a
       // range, so encode that range. Any other entry is identified by the hash of its bytes.
       long longest = RawValues.ttlMillis(entry.payload());
       return (longest > 0
@@ -116,7 +117,7 @@ enum ValueForm {
     @Override
     @Nullable StoredEntry decodeNotification(byte[] message) {
       return message.length >= EPOCH_DIGITS && Digits.isHex(message, 0)
-          ? entry(message, EPOCH_DIGITS, Digits.hex(message, 0))
+          ? entry(message, EPOCH_DIGITS, Digits.parseHex(message, 0))
           : null;
     }
 
@@ -145,7 +146,7 @@ enum ValueForm {
   abstract long ttlMillis(StoredEntry entry, long requested);
 
   /** Returns the bytes by which GET_OR_ACQUIRE recognizes an entry that the caller has seen. */
-  abstract byte[] identity(StoredEntry entry);
+  abstract byte[] entryFingerprint(StoredEntry entry);
 
   abstract ReadReply decode(byte[] stored);
 

@@ -113,7 +113,8 @@ final class EntryFormatTest {
     for (String name : new String[] {"filled", "put", "negative", "tagged-with-extension"}) {
       byte[] stored = golden(name);
 
-      byte[] identity = EntryFormat.identity(Entries.found(EntryFormat.decode(stored)));
+      byte[] identity =
+          EntryFormat.encodeIdentifyingFields(Entries.found(EntryFormat.decode(stored)));
 
       assertThat(identity).as(name).isEqualTo(Arrays.copyOfRange(stored, 15, 98));
     }
@@ -246,7 +247,8 @@ final class EntryFormatTest {
 
     assertThat(read.tags()).isEqualTo(tags);
     assertThat(read.payload()).isEqualTo(tagged.payload());
-    assertThat(EntryFormat.identity(read)).isEqualTo(Arrays.copyOfRange(bytes, 15, 98));
+    assertThat(EntryFormat.encodeIdentifyingFields(read))
+        .isEqualTo(Arrays.copyOfRange(bytes, 15, 98));
   }
 
   @Test

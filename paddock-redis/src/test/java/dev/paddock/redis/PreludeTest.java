@@ -71,7 +71,7 @@ final class PreludeTest {
                   Digits.decimal(bounded.softExpiryMillis(), 16),
                   Digits.hex(bounded.epoch()),
                   Digits.decimal(bounded.seq(), 10),
-                  EntryFormat.identity(bounded)));
+                  EntryFormat.encodeIdentifyingFields(bounded)));
     }
   }
 

@@ -41,7 +41,7 @@ final class ScriptLintTest {
                 .map(
                     script -> new Sample(script.name(), COMMON, RULES, own(script), script.text())),
             Stream.of(
-                ofMarkers("KEEP_MARKER", RedisMarkerStore.KEEP_SCRIPT),
+                ofMarkers("KEEP_MARKER", RedisMarkerStore.CREATE_OR_EXTEND_SCRIPT),
                 ofMarkers("READ_MARKER", RedisMarkerStore.READ_SCRIPT)),
             Arrays.stream(LeaseScript.values())
                 .filter(script -> script != LeaseScript.LEASE_RELEASE)

@@ -139,7 +139,7 @@ final class ServerClocksTest {
     ServerClocks clocks = open();
     stepMicros = TimeUnit.HOURS.toMicros(1);
 
-    clocks.recordMillis(
+    clocks.recordServerTime(
         "only", KEY, environment.nanoTime(), transport.serverMicros.getAsLong() / 1_000);
 
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000 + TimeUnit.HOURS.toMillis(1));
@@ -179,7 +179,7 @@ final class ServerClocksTest {
     int before = transport.times;
     for (int second = 0; second < 600; second++) {
       clocks.markInUse(KEY);
-      clocks.recordMillis(
+      clocks.recordServerTime(
           "only", KEY, environment.nanoTime(), transport.serverMicros.getAsLong() / 1_000);
       environment.advanceMillis(1_000);
     }
@@ -314,7 +314,7 @@ final class ServerClocksTest {
     transport.nodes = key -> "b";
     transport.timeAnswer = key -> new CompletableFuture<>();
 
-    clocks.recordMillis("a", KEY, environment.nanoTime(), 1);
+    clocks.recordServerTime("a", KEY, environment.nanoTime(), 1);
 
     transport.nodes = key -> "a";
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000);
@@ -325,10 +325,10 @@ final class ServerClocksTest {
     int[] current = {0};
     transport.nodes = key -> current[0];
     ServerClocks clocks = open(0);
-    for (int i = 0; i < 3 * ServerClocks.SERVERS_MAX; i++) {
+    for (int i = 0; i < 3 * ServerClocks.MAX_SERVERS; i++) {
       current[0] = i;
       clocks.nowMillis(KEY);
-      assertThat(clocks.serverCount()).isLessThanOrEqualTo(ServerClocks.SERVERS_MAX);
+      assertThat(clocks.serverCount()).isLessThanOrEqualTo(ServerClocks.MAX_SERVERS);
     }
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000);
   }

@@ -46,7 +46,7 @@ final class SlotTagsTest {
   @Test
   void tags_eachSlot_hasItsOwnShortPlainOne() {
     Set<String> seen = new HashSet<>();
-    for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
+    for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       String tag = new String(SlotTags.tag(slot), US_ASCII);
       assertThat(tag).matches("[0-9a-z]{1,4}");
       assertThat(seen.add(tag)).isTrue();
@@ -57,7 +57,7 @@ final class SlotTagsTest {
   @Test
   void tags_neverChange_processesOfAllVersionsAgreeOnLeaseKeys() throws NoSuchAlgorithmException {
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
-    for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
+    for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       digest.update(SlotTags.tag(slot));
       digest.update((byte) '\n');
     }

@@ -36,14 +36,14 @@ final class StoredFormTest {
     assertThat(StoredForm.key(StoredForm.leaseKey("")))
         .as("a lease has a name, even an empty one, a counter has none")
         .isEqualTo(new StoredKey(Role.LEASE, ""));
-    assertThat(StoredForm.key(LeaseKeys.of("nightly")[1]))
+    assertThat(StoredForm.key(LeaseKeys.leaseAndCounterKeys("nightly")[1]))
         .isEqualTo(new StoredKey(Role.LEASE_COUNTER, ""));
     assertThat(StoredForm.key(SlotTags.fenceKey("board".getBytes(UTF_8))))
         .isEqualTo(new StoredKey(Role.FENCE, "board"));
     assertThat(StoredForm.key(StoredForm.redlockLeaseKey("nightly")))
         .isEqualTo(new StoredKey(Role.REDLOCK_LEASE, "nightly"));
-    assertThat(StoredForm.key(RedlockKeys.of("x")[1]).role()).isEqualTo(Role.REDLOCK_COUNTERS);
-    assertThat(StoredForm.key(RedlockKeys.of("x")[2]).role()).isEqualTo(Role.REDLOCK_EPOCH);
+    assertThat(StoredForm.key(RedlockKeys.forLock("x")[1]).role()).isEqualTo(Role.REDLOCK_COUNTERS);
+    assertThat(StoredForm.key(RedlockKeys.forLock("x")[2]).role()).isEqualTo(Role.REDLOCK_EPOCH);
     assertThat(key("pdk:tag:posts:news")).isEqualTo(new StoredKey(Role.BARRIER, "posts:news"));
     assertThat(key("pdk:all:posts:")).isEqualTo(new StoredKey(Role.BARRIER, "posts:"));
     assertThat(key("posts:42")).isEqualTo(new StoredKey(Role.OTHER, "posts:42"));

@@ -23,11 +23,11 @@ import org.luaj.vm2.Varargs;
  * those functions, and LuaJ's own conversions give different results.
  */
 final class CNumbers {
-  private static final Pattern DECIMAL =
+  private static final Pattern DECIMAL_NUMBER =
       Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
-  private static final Pattern HEX =
+  private static final Pattern HEX_NUMBER =
       Pattern.compile("([+-]?)0[xX]([0-9a-fA-F]*\\.?[0-9a-fA-F]*)([pP][+-]?\\d+)?");
-  private static final Pattern DIRECTIVE =
+  private static final Pattern FORMAT_SPECIFIER =
       Pattern.compile("([-+ #0]*)(\\d{0,2})(?:\\.(\\d{0,2}))?([a-zA-Z])");
   private static final int DEFAULT_PRECISION = 6;
   private static final String WHITESPACE = " \t\n\u000b\f\r";
@@ -36,20 +36,20 @@ final class CNumbers {
 
   /** Implements Lua 5.1's {@code tostring} for a number. */
   static String tostring(double number) {
-    return formatG(number, 14);
+    return formatSignificantDigits(number, 14);
   }
 
-  static String formatArgument(double number) {
-    return formatG(number, 17);
+  static String formatRedisArgument(double number) {
+    return formatSignificantDigits(number, 17);
   }
 
-  private static String formatG(double number, int precision) {
+  private static String formatSignificantDigits(double number, int precision) {
     return formatFloat(number, 'g', precision, "");
   }
 
   /** Implements Lua 5.1's {@code tonumber} without a base. Returns nil for an invalid number. */
   static LuaValue tonumber(LuaString string) {
-    String text = cutAtNulAndTrim(latin1(string));
+    String text = cutAtNulAndTrim(decodeLatin1(string));
     String lower = text.toLowerCase(Locale.ROOT);
     String unsigned = lower.startsWith("-") || lower.startsWith("+") ? lower.substring(1) : lower;
     boolean negative = lower.startsWith("-");
@@ -59,10 +59,10 @@ final class CNumbers {
     if (unsigned.equals("inf") || unsigned.equals("infinity")) {
       return LuaValue.valueOf(negative ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY);
     }
-    if (DECIMAL.matcher(text).matches()) {
+    if (DECIMAL_NUMBER.matcher(text).matches()) {
       return LuaValue.valueOf(Double.parseDouble(text));
     }
-    Matcher hex = HEX.matcher(text);
+    Matcher hex = HEX_NUMBER.matcher(text);
     if (hex.matches() && !hex.group(2).isEmpty() && !hex.group(2).equals(".")) {
       String exponent = hex.group(3) == null ? "p0" : hex.group(3);
       return LuaValue.valueOf(Double.parseDouble(hex.group(1) + "0x" + hex.group(2) + exponent));
@@ -77,7 +77,7 @@ final class CNumbers {
     if (base < 2 || base > 36) {
       throw new LuaError("bad argument #2 to 'tonumber' (base out of range)");
     }
-    String text = cutAtNulAndTrim(latin1(string));
+    String text = cutAtNulAndTrim(decodeLatin1(string));
     if (base == 16 && text.regionMatches(true, 0, "0x", 0, 2)) {
       text = text.substring(2);
     }
@@ -104,8 +104,8 @@ final class CNumbers {
   static LuaString format(Varargs args) {
     LuaString format = args.checkstring(1);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    String text = latin1(format);
-    Matcher directive = DIRECTIVE.matcher(text);
+    String text = decodeLatin1(format);
+    Matcher directive = FORMAT_SPECIFIER.matcher(text);
     int argument = 1;
     int at = 0;
     while (at < text.length()) {
@@ -121,14 +121,14 @@ final class CNumbers {
           throw new LuaError("invalid option to 'format'");
         }
         at = directive.end();
-        byte[] piece = applyDirective(directive, args, ++argument);
+        byte[] piece = formatWithSpecifier(directive, args, ++argument);
         out.write(piece, 0, piece.length);
       }
     }
     return LuaString.valueUsing(out.toByteArray());
   }
 
-  private static byte[] applyDirective(Matcher directive, Varargs args, int argument) {
+  private static byte[] formatWithSpecifier(Matcher directive, Varargs args, int argument) {
     String flags = directive.group(1);
     int width = directive.group(2).isEmpty() ? 0 : Integer.parseInt(directive.group(2));
     String dot = directive.group(3);
@@ -162,7 +162,7 @@ final class CNumbers {
                       + value.typename()
                       + ")");
             }
-            String string = latin1(toLuaString(value));
+            String string = decodeLatin1(toLuaString(value));
             yield pad(
                 precision >= 0 && precision < string.length()
                     ? string.substring(0, precision)
@@ -298,7 +298,7 @@ final class CNumbers {
         + text.substring(sign);
   }
 
-  static String latin1(LuaString string) {
+  static String decodeLatin1(LuaString string) {
     return new String(string.m_bytes, string.m_offset, string.m_length, ISO_8859_1);
   }
 }

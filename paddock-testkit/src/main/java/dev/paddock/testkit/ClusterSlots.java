@@ -9,7 +9,7 @@ import java.util.Arrays;
 /** Computes Redis Cluster slots: the CRC16 (XMODEM) of a key's hash tag, or of the whole key. */
 final class ClusterSlots {
   private static final int SLOTS = 16384;
-  private static final int POLYNOMIAL = 0x1021;
+  private static final int CRC16_POLYNOMIAL = 0x1021;
 
   private ClusterSlots() {}
 
@@ -45,7 +45,7 @@ final class ClusterSlots {
     for (int i = from; i < to; i++) {
       crc ^= (bytes[i] & 0xff) << 8;
       for (int bit = 0; bit < 8; bit++) {
-        crc = (crc & 0x8000) == 0 ? crc << 1 : (crc << 1) ^ POLYNOMIAL;
+        crc = (crc & 0x8000) == 0 ? crc << 1 : (crc << 1) ^ CRC16_POLYNOMIAL;
       }
     }
     return crc & 0xffff;

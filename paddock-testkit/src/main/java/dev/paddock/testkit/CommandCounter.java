@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
 public final class CommandCounter implements AutoCloseable {
   private static final Pattern MONITOR_LINE =
       Pattern.compile("[0-9.]+ \\[\\d+ (lua|[^\\]]+)\\] \"([^\"]*)\"(?: \"([^\"]*)\")?.*");
-  private static final long SYNC_TIMEOUT_SECONDS = 30;
+  private static final long CATCH_UP_TIMEOUT_SECONDS = 30;
 
-  private final RedisCommands monitor;
+  private final RedisCommands monitorConnection;
   private final RedisCommands syncConnection;
   private final Set<String> ignoredClients;
-  private final Thread reader;
+  private final Thread monitorThread;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final Condition echoSeenOrFailed = lock.newCondition();
 
   // The following fields are guarded by the lock.
   private final Map<String, Long> counts = new TreeMap<>();
@@ -49,12 +49,12 @@ public final class CommandCounter implements AutoCloseable {
   private @Nullable IOException failure;
 
   private CommandCounter(
-      RedisCommands monitor, RedisCommands syncConnection, Set<String> ignoredClients) {
-    this.monitor = monitor;
+      RedisCommands monitorConnection, RedisCommands syncConnection, Set<String> ignoredClients) {
+    this.monitorConnection = monitorConnection;
     this.syncConnection = syncConnection;
     this.ignoredClients = ignoredClients;
-    this.reader = new Thread(this::read, "paddock-command-counter");
-    this.reader.setDaemon(true);
+    this.monitorThread = new Thread(this::readMonitorLines, "paddock-command-counter");
+    this.monitorThread.setDaemon(true);
   }
 
   /**
@@ -71,7 +71,7 @@ public final class CommandCounter implements AutoCloseable {
     ignoredClients.add(marker.clientAddress());
     monitor.text("MONITOR");
     CommandCounter counter = new CommandCounter(monitor, marker, ignoredClients);
-    counter.reader.start();
+    counter.monitorThread.start();
     return counter;
   }
 
@@ -118,7 +118,7 @@ public final class CommandCounter implements AutoCloseable {
     syncConnection.text("ECHO", "mark-" + mine);
     lock.lock();
     try {
-      long left = TimeUnit.SECONDS.toNanos(SYNC_TIMEOUT_SECONDS);
+      long left = TimeUnit.SECONDS.toNanos(CATCH_UP_TIMEOUT_SECONDS);
       while (syncEchoesSeen < mine) {
         if (failure != null) {
           throw new IllegalStateException("the MONITOR connection was lost", failure);
@@ -126,7 +126,7 @@ public final class CommandCounter implements AutoCloseable {
         if (left <= 0) {
           throw new IllegalStateException("timed out waiting for MONITOR to catch up");
         }
-        left = changed.awaitNanos(left);
+        left = echoSeenOrFailed.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -136,17 +136,17 @@ public final class CommandCounter implements AutoCloseable {
     }
   }
 
-  private void read() {
+  private void readMonitorLines() {
     try {
       while (true) {
-        record(String.valueOf(monitor.readPushed()));
+        countMonitorLine(String.valueOf(monitorConnection.readPushed()));
       }
     } catch (IOException e) {
       lock.lock();
       try {
         if (!closed) {
           failure = e;
-          changed.signalAll();
+          echoSeenOrFailed.signalAll();
         }
       } finally {
         lock.unlock();
@@ -154,7 +154,7 @@ public final class CommandCounter implements AutoCloseable {
     }
   }
 
-  private void record(String line) {
+  private void countMonitorLine(String line) {
     Matcher matcher = MONITOR_LINE.matcher(line);
     if (!matcher.matches()) {
       return;
@@ -167,7 +167,7 @@ public final class CommandCounter implements AutoCloseable {
         String mark = String.valueOf(matcher.group(3));
         if (mark.startsWith("mark-")) {
           syncEchoesSeen = Math.max(syncEchoesSeen, Long.parseLong(mark.substring(5)));
-          changed.signalAll();
+          echoSeenOrFailed.signalAll();
         }
       } else if (!client.equals("lua") && !ignoredClients.contains(client)) {
         counts.merge(name, 1L, Long::sum);
@@ -186,7 +186,7 @@ public final class CommandCounter implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    monitor.close();
+    monitorConnection.close();
     syncConnection.close();
   }
 }

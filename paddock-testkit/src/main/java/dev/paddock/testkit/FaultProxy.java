@@ -50,20 +50,20 @@ public final class FaultProxy implements AutoCloseable {
 
   private final ServerSocket listener;
   private final InetSocketAddress target;
-  private final Set<Link> links = ConcurrentHashMap.newKeySet();
-  private volatile Faults faults = new Faults();
-  private volatile boolean refusing;
+  private final Set<ProxiedConnection> openConnections = ConcurrentHashMap.newKeySet();
+  private volatile TwoWayFaults faults = new TwoWayFaults();
+  private volatile boolean refusingConnections;
   private volatile boolean closed;
 
-  private static final class Direction {
+  private static final class OneWayFaults {
     volatile long delayNanos;
-    volatile boolean blackHole;
+    volatile boolean dropsTraffic;
   }
 
   /** The faults for both directions. A connection uses one instance for its whole life. */
-  private static final class Faults {
-    final Direction up = new Direction();
-    final Direction down = new Direction();
+  private static final class TwoWayFaults {
+    final OneWayFaults toServer = new OneWayFaults();
+    final OneWayFaults toClient = new OneWayFaults();
     volatile boolean retired;
   }
 
@@ -94,7 +94,7 @@ public final class FaultProxy implements AutoCloseable {
     try {
       ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
       FaultProxy proxy = new FaultProxy(listener, targetPort);
-      startDaemon("accept", proxy::accept);
+      startDaemon("accept", proxy::acceptConnections);
       return proxy;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -117,7 +117,7 @@ public final class FaultProxy implements AutoCloseable {
    * @param delay how long; zero for no delay
    */
   public void delayUp(Duration delay) {
-    faults.up.delayNanos = delay.toNanos();
+    faults.toServer.delayNanos = delay.toNanos();
   }
 
   /**
@@ -126,45 +126,45 @@ public final class FaultProxy implements AutoCloseable {
    * @param delay how long; zero for no delay
    */
   public void delayDown(Duration delay) {
-    faults.down.delayNanos = delay.toNanos();
+    faults.toClient.delayNanos = delay.toNanos();
   }
 
   /** Sets whether everything that clients send is silently dropped. */
   public void blackHoleUp(boolean on) {
-    faults.up.blackHole = on;
+    faults.toServer.dropsTraffic = on;
   }
 
   /** Sets whether everything that the server sends is silently dropped. */
   public void blackHoleDown(boolean on) {
-    faults.down.blackHole = on;
+    faults.toClient.dropsTraffic = on;
   }
 
   /** Sets whether new connections are reset immediately. Open connections are not affected. */
   public void refuse(boolean on) {
-    refusing = on;
+    refusingConnections = on;
   }
 
   /** Resets all open connections (RST). */
   public void reset() {
-    openLinks().forEach(link -> link.closeSockets(true));
+    copyOpenConnections().forEach(link -> link.closeSockets(true));
   }
 
   /** Closes all open connections gracefully (FIN). Bytes still in the proxy are lost. */
   public void cut() {
-    openLinks().forEach(link -> link.closeSockets(false));
+    copyOpenConnections().forEach(link -> link.closeSockets(false));
   }
 
   /** Returns a snapshot, so that a client that reconnects meanwhile is not disconnected again. */
-  private List<Link> openLinks() {
-    return List.copyOf(links);
+  private List<ProxiedConnection> copyOpenConnections() {
+    return List.copyOf(openConnections);
   }
 
   /** Removes all faults and keeps open connections. */
   public void heal() {
-    refusing = false;
-    for (Direction direction : Arrays.asList(faults.up, faults.down)) {
+    refusingConnections = false;
+    for (OneWayFaults direction : Arrays.asList(faults.toServer, faults.toClient)) {
       direction.delayNanos = 0;
-      direction.blackHole = false;
+      direction.dropsTraffic = false;
     }
   }
 
@@ -173,27 +173,27 @@ public final class FaultProxy implements AutoCloseable {
    * followed by {@link #reset()}, it lets no traffic through on the old connections in between.
    */
   public void healByReset() {
-    replaceFaults(true);
+    healAndDisconnect(true);
   }
 
   /** Like {@link #healByReset()}, but closes the connections gracefully (FIN). */
   public void healByCut() {
-    replaceFaults(false);
+    healAndDisconnect(false);
   }
 
-  private void replaceFaults(boolean abruptly) {
-    Faults old = faults;
-    faults = new Faults();
-    refusing = false;
+  private void healAndDisconnect(boolean abruptly) {
+    TwoWayFaults old = faults;
+    faults = new TwoWayFaults();
+    refusingConnections = false;
     old.retired = true;
-    links.stream()
-        .filter(link -> link.settings.retired)
+    openConnections.stream()
+        .filter(link -> link.ownFaults.retired)
         .forEach(link -> link.closeSockets(abruptly));
   }
 
   /** Returns the number of open client connections. */
   public int connections() {
-    return links.size();
+    return openConnections.size();
   }
 
   /** Closes all connections and stops listening. Calling it again has no effect. */
@@ -204,7 +204,7 @@ public final class FaultProxy implements AutoCloseable {
     cut();
   }
 
-  private void accept() {
+  private void acceptConnections() {
     while (!closed) {
       Socket client;
       try {
@@ -215,15 +215,15 @@ public final class FaultProxy implements AutoCloseable {
         }
         throw new UncheckedIOException(e);
       }
-      if (refusing) {
+      if (refusingConnections) {
         resetSocket(client);
       } else {
-        startDaemon("connect", () -> connect(client));
+        startDaemon("connect", () -> connectToTarget(client));
       }
     }
   }
 
-  private void connect(Socket client) {
+  private void connectToTarget(Socket client) {
     Socket server = new Socket();
     try {
       server.connect(target, CONNECT_TIMEOUT_MILLIS);
@@ -234,34 +234,34 @@ public final class FaultProxy implements AutoCloseable {
       closeQuietly(server::close);
       return;
     }
-    Link link = new Link(client, server);
-    links.add(link);
+    ProxiedConnection link = new ProxiedConnection(client, server);
+    openConnections.add(link);
     // Check after adding the link, so that a concurrent close cannot miss it.
-    if (closed || link.settings.retired) {
+    if (closed || link.ownFaults.retired) {
       link.closeSockets(false);
       return;
     }
-    link.startForwarding("up", client, server, link.settings.up);
-    link.startForwarding("down", server, client, link.settings.down);
+    link.startForwarding("up", client, server, link.ownFaults.toServer);
+    link.startForwarding("down", server, client, link.ownFaults.toClient);
   }
 
-  private final class Link {
+  private final class ProxiedConnection {
     private final Socket client;
     private final Socket server;
-    private final Faults settings = faults;
+    private final TwoWayFaults ownFaults = faults;
 
-    Link(Socket client, Socket server) {
+    ProxiedConnection(Socket client, Socket server) {
       this.client = client;
       this.server = server;
     }
 
-    void startForwarding(String name, Socket from, Socket to, Direction direction) {
+    void startForwarding(String name, Socket from, Socket to, OneWayFaults direction) {
       BlockingQueue<Chunk> queue = new LinkedBlockingQueue<>();
-      startDaemon(name + "-read", () -> read(from, direction, queue));
-      startDaemon(name + "-write", () -> write(to, queue));
+      startDaemon(name + "-read", () -> readIntoQueue(from, direction, queue));
+      startDaemon(name + "-write", () -> writeFromQueue(to, queue));
     }
 
-    private void read(Socket from, Direction direction, BlockingQueue<Chunk> queue) {
+    private void readIntoQueue(Socket from, OneWayFaults direction, BlockingQueue<Chunk> queue) {
       byte[] buffer = new byte[BUFFER_BYTES];
       try {
         while (true) {
@@ -269,7 +269,7 @@ public final class FaultProxy implements AutoCloseable {
           if (count < 0) {
             break;
           }
-          if (!direction.blackHole) {
+          if (!direction.dropsTraffic) {
             queue.add(
                 new Chunk(System.nanoTime() + direction.delayNanos, Arrays.copyOf(buffer, count)));
           }
@@ -282,7 +282,7 @@ public final class FaultProxy implements AutoCloseable {
       queue.add(new Chunk(System.nanoTime() + direction.delayNanos, new byte[0]));
     }
 
-    private void write(Socket to, BlockingQueue<Chunk> queue) {
+    private void writeFromQueue(Socket to, BlockingQueue<Chunk> queue) {
       try {
         while (true) {
           Chunk chunk = queue.take();
@@ -302,7 +302,7 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     void closeSockets(boolean abruptly) {
-      links.remove(this);
+      openConnections.remove(this);
       for (Socket each : Arrays.asList(client, server)) {
         if (abruptly) {
           resetSocket(each);

@@ -72,9 +72,9 @@ public abstract class FillStoreTck {
   private static final long SHORT_MILLIS = 40;
 
   private static final Duration PAST_SHORT_EXPIRY = Duration.ofMillis(SHORT_MILLIS + 20);
-  private static final long PAUSE_MILLIS = 2_000;
+  private static final long CLIENT_PAUSE_MILLIS = 2_000;
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
-  private static final int RANDOM_HEADER_COUNT = 250;
+  private static final int HEADER_MUTATION_COUNT = 250;
 
   private static final int LEASE_DEADLINE_OFFSET = 61;
 
@@ -157,7 +157,7 @@ public abstract class FillStoreTck {
     put(freshEntry(new byte[0]));
     assertThat(readEntry().negative()).isFalse();
     assertThat(readEntry().payload()).isEmpty();
-    put(new StoredEntry(true, false, farFuture(), 1, 1, 0, 0, 1, new byte[0]));
+    put(new StoredEntry(true, false, farFutureMillis(), 1, 1, 0, 0, 1, new byte[0]));
     assertThat(readEntry().negative()).isTrue();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -358,7 +358,7 @@ public abstract class FillStoreTck {
     StoredEntry seen = readEntry();
     put(
         new StoredEntry(
-            false, false, farFuture() + 1, 2, 2, StoredEntry.NO_EPOCH, 0, 1, randomBytes(5)));
+            false, false, farFutureMillis() + 1, 2, 2, StoredEntry.NO_EPOCH, 0, 1, randomBytes(5)));
     assertThat(acquire(requestBy("a").mode(Mode.REPLACE_STALE, seen)).status())
         .isEqualTo(Status.HIT);
     assertThat(acquire(requestBy("a").mode(Mode.REPLACE_BROKEN, seen)).status())
@@ -523,7 +523,7 @@ public abstract class FillStoreTck {
   public final void acquire_afterItsTime_doesNothing() {
     acquireGranted("warm-up");
     await(store.invalidate(key, 0));
-    harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
+    harness.console().command("CLIENT", "PAUSE", CLIENT_PAUSE_MILLIS);
     AcquireReply reply = acquire(requestBy("a").validFor(20));
     assertThat(reply.status()).isEqualTo(Status.TOO_LATE);
     assertThat(reply.granted()).isFalse();
@@ -758,7 +758,7 @@ public abstract class FillStoreTck {
   public final void put_afterItsTime_doesNothing() {
     StoredEntry entry = freshEntry();
     put(entry);
-    harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
+    harness.console().command("CLIENT", "PAUSE", CLIENT_PAUSE_MILLIS);
     assertThat(await(store.put(key, freshEntry(randomBytes(30)), LONG_MILLIS, 20)))
         .isEqualTo(PutOutcome.TOO_LATE);
     assertEqualEntries(readEntry(), entry);
@@ -819,7 +819,7 @@ public abstract class FillStoreTck {
   public final void expire_value_isStaleWithItsPayloadAndItsTtl() {
     StoredEntry before =
         new StoredEntry(
-            false, true, farFuture(), 123, 45, StoredEntry.NO_EPOCH, 0, 7, randomBytes(900));
+            false, true, farFutureMillis(), 123, 45, StoredEntry.NO_EPOCH, 0, 7, randomBytes(900));
     put(before);
     long ttl = ttl(key);
     await(store.expire(key, 0));
@@ -845,7 +845,7 @@ public abstract class FillStoreTck {
     assertThat(readEntry().epoch()).isEqualTo(StoredEntry.NO_EPOCH);
     assertThat(readEntry().seq()).isZero();
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.INVALIDATED);
-    assertThat(readEntry().softExpiryMillis()).isLessThan(farFuture());
+    assertThat(readEntry().softExpiryMillis()).isLessThan(farFutureMillis());
   }
 
   @Test
@@ -1123,7 +1123,7 @@ public abstract class FillStoreTck {
     assertThat(await(store.acquire(requestBy("b").forKey(other).build())).status())
         .isEqualTo(Status.HOLDOFF);
     assertThat(((ReadReply.Found) await(store.read(other))).entry().softExpiryMillis())
-        .isLessThan(farFuture());
+        .isLessThan(farFutureMillis());
     setOutOfMemory(false);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
   }
@@ -1138,17 +1138,18 @@ public abstract class FillStoreTck {
     try {
       assertEqualEntries(readEntry(), entry);
       assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HIT);
-      assertRejected(
+      assertRejectedAsReadOnly(
           () ->
               store.fill(
                   new FillRequest(key, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS)));
-      assertRejected(() -> store.put(key, freshEntry(), LONG_MILLIS, LONG_MILLIS));
-      assertRejected(() -> store.invalidate(key, 0));
-      assertRejected(() -> store.expire(key, 0));
-      assertRejected(
+      assertRejectedAsReadOnly(() -> store.put(key, freshEntry(), LONG_MILLIS, LONG_MILLIS));
+      assertRejectedAsReadOnly(() -> store.invalidate(key, 0));
+      assertRejectedAsReadOnly(() -> store.expire(key, 0));
+      assertRejectedAsReadOnly(
           () -> store.extend(key, ownerId("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS));
-      assertRejected(() -> store.release(key, ownerId("a"), 0, GRACE_MILLIS));
-      assertRejected(() -> store.acquire(requestBy("c").forKey(StoreKey.of("tck:none")).build()));
+      assertRejectedAsReadOnly(() -> store.release(key, ownerId("a"), 0, GRACE_MILLIS));
+      assertRejectedAsReadOnly(
+          () -> store.acquire(requestBy("c").forKey(StoreKey.of("tck:none")).build()));
       assertEqualEntries(readEntry(), entry);
     } finally {
       harness.console().command("REPLICAOF", "NO", "ONE");
@@ -1156,7 +1157,7 @@ public abstract class FillStoreTck {
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED);
   }
 
-  private void assertRejected(Supplier<CompletionStage<?>> operation) {
+  private void assertRejectedAsReadOnly(Supplier<CompletionStage<?>> operation) {
     assertThatThrownBy(() -> await(operation.get()))
         .isInstanceOf(CompletionException.class)
         .cause()
@@ -1173,10 +1174,10 @@ public abstract class FillStoreTck {
     foreign.add("{\"json\": true}".getBytes(UTF_8));
     foreign.add(new byte[99]);
     foreign.add(randomBytes(500));
-    byte[] otherVersion = storedBytes(freshEntry());
+    byte[] otherVersion = encodeThroughStore(freshEntry());
     otherVersion[3] = '2';
     foreign.add(otherVersion);
-    foreign.add(Arrays.copyOf(storedBytes(freshEntry()), 98));
+    foreign.add(Arrays.copyOf(encodeThroughStore(freshEntry()), 98));
     for (byte[] each : foreign) {
       harness.console().command("SET", key.bytes(), each, "PX", LONG_MILLIS);
       assertUnreadableAndReplaceable();
@@ -1274,25 +1275,25 @@ public abstract class FillStoreTck {
 
   @Test
   public final void headerMutations_anyBytes_areJudgedAlikeByScriptsAndReader() {
-    byte[] valid = storedBytes(freshEntry());
-    for (int i = 0; i < RANDOM_HEADER_COUNT; i++) {
-      assertParsedAlike(mutate(valid));
+    byte[] valid = encodeThroughStore(freshEntry());
+    for (int i = 0; i < HEADER_MUTATION_COUNT; i++) {
+      assertParsersAgree(mutateHeader(valid));
     }
   }
 
   @Test
   public final void headerMutations_eachByte_isJudgedAlikeByScriptsAndReader() {
-    byte[] valid = storedBytes(freshEntry());
+    byte[] valid = encodeThroughStore(freshEntry());
     for (int at = 0; at < 99; at++) {
       for (byte each : "09aFgNC-T .".getBytes(UTF_8)) {
         byte[] mutated = valid.clone();
         mutated[at] = each;
-        assertParsedAlike(mutated);
+        assertParsersAgree(mutated);
       }
     }
   }
 
-  private void assertParsedAlike(byte[] bytes) {
+  private void assertParsersAgree(byte[] bytes) {
     String described = "seed " + SEED + ", bytes " + new String(bytes, ISO_8859_1);
     harness.console().command("SET", key.bytes(), bytes, "PX", LONG_MILLIS);
 
@@ -1318,7 +1319,7 @@ public abstract class FillStoreTck {
     }
   }
 
-  private byte[] mutate(byte[] valid) {
+  private byte[] mutateHeader(byte[] valid) {
     String alphabet = "0123456789abcdefghVNCT- PDK\n\0.+x";
     byte[] mutated = valid.clone();
     int kind = random.nextInt(10);
@@ -1589,7 +1590,7 @@ public abstract class FillStoreTck {
     }
   }
 
-  private MarkerStore markers() {
+  private MarkerStore markerStoreOrSkip() {
     Assumptions.assumeTrue(store.markers() != null, "the store has no marker versions");
     return requireNonNull(store.markers());
   }
@@ -1597,7 +1598,7 @@ public abstract class FillStoreTck {
   /** Tests that a tag's Redis key changes its version only when recreated or invalidated. */
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
-    MarkerStore markers = markers();
+    MarkerStore markers = markerStoreOrSkip();
     BarrierRequest request =
         new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
     assertThat(await(markers.read(TAG_MARKER_KEY)).version()).isEqualTo(MarkerStore.NO_VERSION);
@@ -1627,7 +1628,7 @@ public abstract class FillStoreTck {
   /** Tests the log of tag invalidations where it wraps around, with braces in the key prefix. */
   @Test
   public final void tagLog_returnsItsEndOrReportsAGap() {
-    MarkerStore markers = markers();
+    MarkerStore markers = markerStoreOrSkip();
     for (String prefix : List.of("log:", "{log}:", "{log:", "{}log:")) {
       byte[] space = prefix.getBytes(StandardCharsets.UTF_8);
       StoreKey all = BarrierRequest.keyOf(space, null);
@@ -1713,7 +1714,7 @@ public abstract class FillStoreTck {
     assertThat(put(freshEntry())).isEqualTo(PutOutcome.STORED);
     flush.run();
     await(store.expire(key, 0));
-    assertThat(readEntry().softExpiryMillis()).isLessThan(farFuture());
+    assertThat(readEntry().softExpiryMillis()).isLessThan(farFutureMillis());
     flush.run();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -1889,7 +1890,8 @@ public abstract class FillStoreTck {
   }
 
   private StoredEntry freshEntry(byte[] payload) {
-    return new StoredEntry(false, false, farFuture(), 1, 1, StoredEntry.NO_EPOCH, 0, 1, payload);
+    return new StoredEntry(
+        false, false, farFutureMillis(), 1, 1, StoredEntry.NO_EPOCH, 0, 1, payload);
   }
 
   private StoredEntry staleEntry() {
@@ -1898,10 +1900,11 @@ public abstract class FillStoreTck {
   }
 
   private StoredEntry entry(AcquireReply lease, byte[] payload) {
-    return new StoredEntry(false, false, farFuture(), 1, 1, lease.epoch(), lease.seq(), 1, payload);
+    return new StoredEntry(
+        false, false, farFutureMillis(), 1, 1, lease.epoch(), lease.seq(), 1, payload);
   }
 
-  private static long farFuture() {
+  private static long farFutureMillis() {
     return 4_000_000_000_000L;
   }
 
@@ -1916,7 +1919,7 @@ public abstract class FillStoreTck {
     return ("0".repeat(width - text.length()) + text).getBytes(UTF_8);
   }
 
-  private byte[] storedBytes(StoredEntry entry) {
+  private byte[] encodeThroughStore(StoredEntry entry) {
     put(entry);
     Object bytes = harness.console().command("GET", key.bytes());
     await(store.invalidate(key, 0));
@@ -1949,10 +1952,10 @@ public abstract class FillStoreTck {
 
   /** Finds the lease record of a key by its name: {@code pdk:{TAG}:<key>}. */
   private @Nullable StoreKey leaseKey(StoreKey of) {
-    String suffix = "}:" + latin1(of);
+    String suffix = "}:" + decodeLatin1(of);
     List<StoreKey> all = new ArrayList<>();
     for (StoreKey each : harness.console().snapshot().keySet()) {
-      String name = latin1(each);
+      String name = decodeLatin1(each);
       if (name.startsWith("pdk:{")
           && name.endsWith(suffix)
           && name.indexOf('}') == name.length() - suffix.length()) {
@@ -1963,7 +1966,7 @@ public abstract class FillStoreTck {
     return all.isEmpty() ? null : all.get(0);
   }
 
-  private static String latin1(StoreKey name) {
+  private static String decodeLatin1(StoreKey name) {
     return new String(name.bytes(), ISO_8859_1);
   }
 

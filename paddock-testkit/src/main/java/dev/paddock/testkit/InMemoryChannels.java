@@ -31,7 +31,7 @@ final class InMemoryChannels {
   private final ReentrantLock lock;
   private final Map<StoreKey, Set<Subscriber>> subscribers =
       new LinkedHashMap<>(); // guarded by lock
-  private volatile boolean denied;
+  private volatile boolean accessDenied;
   private volatile boolean sharded;
 
   /** Shares the server's lock, so that subscribers don't change while a script runs. */
@@ -39,12 +39,12 @@ final class InMemoryChannels {
     this.lock = lock;
   }
 
-  boolean isDenied() {
-    return denied;
+  boolean isAccessDenied() {
+    return accessDenied;
   }
 
-  void setDenied(boolean denied) {
-    this.denied = denied;
+  void setAccessDenied(boolean denied) {
+    this.accessDenied = denied;
   }
 
   boolean isSharded() {
@@ -58,7 +58,7 @@ final class InMemoryChannels {
   boolean add(Subscriber subscriber) {
     lock.lock();
     try {
-      if (denied || subscriber.isClosed()) {
+      if (accessDenied || subscriber.isClosed()) {
         return false;
       }
       subscribers.computeIfAbsent(subscriber.channel(), c -> new LinkedHashSet<>()).add(subscriber);
@@ -104,13 +104,13 @@ final class InMemoryChannels {
   }
 
   /** Delivers published messages to their subscribers. Call it without the server's lock. */
-  void publish(List<RedisKeyspace.Message> messages) {
-    for (RedisKeyspace.Message message : messages) {
-      receivers(message).forEach(each -> each.send(message.text()));
+  void publish(List<RedisKeyspace.PubSubMessage> messages) {
+    for (RedisKeyspace.PubSubMessage message : messages) {
+      subscribersOf(message).forEach(each -> each.send(message.text()));
     }
   }
 
-  List<Subscriber> receivers(RedisKeyspace.Message message) {
+  List<Subscriber> subscribersOf(RedisKeyspace.PubSubMessage message) {
     lock.lock();
     try {
       return subscribers.getOrDefault(message.channel(), Set.of()).stream()

@@ -36,17 +36,18 @@ import org.jspecify.annotations.Nullable;
 final class InMemoryConnection implements RedisTransport {
   private final InMemoryRedis server;
   private final InMemoryChannels channels;
-  private final String client;
+  private final String clientName;
   private final Environment env;
   // Sorted by request number, so that a disconnect fails requests in the order they were sent.
-  private final NavigableMap<Long, CompletableFuture<?>> pending = new ConcurrentSkipListMap<>();
+  private final NavigableMap<Long, CompletableFuture<?>> pendingRequests =
+      new ConcurrentSkipListMap<>();
   private volatile boolean closed;
 
   InMemoryConnection(
-      InMemoryRedis server, InMemoryChannels channels, String client, Environment env) {
+      InMemoryRedis server, InMemoryChannels channels, String clientName, Environment env) {
     this.server = server;
     this.channels = channels;
-    this.client = requireNonNull(client, "client");
+    this.clientName = requireNonNull(clientName, "client");
     this.env = requireNonNull(env, "env");
   }
 
@@ -58,17 +59,18 @@ final class InMemoryConnection implements RedisTransport {
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
     byte[][] names = keys.toArray(new byte[0][]);
-    return RedisTransport.each(send("MGET", names, InMemoryConnection::values), names.length);
+    return RedisTransport.each(
+        send("MGET", names, InMemoryConnection::decodeNullableBulkStrings), names.length);
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return send(server.evalshaCommand(sha1), keys, args, InMemoryConnection::bulkStrings);
+    return send(server.evalshaCommand(sha1), keys, args, InMemoryConnection::decodeBulkStrings);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return send(server.evalCommand(script), keys, args, InMemoryConnection::bulkStrings);
+    return send(server.evalCommand(script), keys, args, InMemoryConnection::decodeBulkStrings);
   }
 
   @Override
@@ -77,7 +79,7 @@ final class InMemoryConnection implements RedisTransport {
         "TIME",
         new byte[0][],
         reply -> {
-          List<byte[]> parts = bulkStrings(reply);
+          List<byte[]> parts = decodeBulkStrings(reply);
           return Long.parseLong(new String(parts.get(0), UTF_8)) * 1_000_000
               + Long.parseLong(new String(parts.get(1), UTF_8));
         });
@@ -107,12 +109,13 @@ final class InMemoryConnection implements RedisTransport {
     Subscription subscription = new Subscription(channel.clone(), plain, onMessage);
     RequestFate fate =
         server.intercept(
-            server.newRequest(client, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
+            server.newRequest(
+                clientName, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
     if (closed) {
       runOnExecutor(() -> subscription.ready.complete(false));
       return subscription;
     }
-    transmit(
+    simulateDelivery(
         fate,
         () -> {
           server.countCommand("SUBSCRIBE");
@@ -138,7 +141,7 @@ final class InMemoryConnection implements RedisTransport {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       String name, byte[][] keys, Function<@Nullable Object, T> decode) {
-    return send(server.keyCommand(name), keys, new byte[0][], decode);
+    return send(server.keysOnlyCommand(name), keys, new byte[0][], decode);
   }
 
   private <T extends @Nullable Object> CompletionStage<T> send(
@@ -154,21 +157,22 @@ final class InMemoryConnection implements RedisTransport {
     byte[][] ownKeys = copy(keys);
     byte[][] ownArgs = copy(args);
     RedisRequest request =
-        server.newRequest(client, command.name(), command.script().get(), ownKeys, ownArgs);
+        server.newRequest(
+            clientName, command.name(), command.scriptSource().get(), ownKeys, ownArgs);
     RequestFate fate = server.intercept(request);
-    pending.put(request.number(), future);
+    pendingRequests.put(request.number(), future);
     AtomicBoolean replied = new AtomicBoolean(fate.answer() != Answer.REPLY);
-    transmit(
+    simulateDelivery(
         fate,
         () -> {
-          ExecutionResult executed = server.serve(request, command, ownKeys, ownArgs);
+          ExecutionResult executed = server.executeAndPublish(request, command, ownKeys, ownArgs);
           // If a request arrives twice, only the first reply is delivered.
           if (replied.compareAndSet(false, true)) {
             runAfter(
                 fate.replyDelay(),
                 () -> {
-                  pending.remove(request.number());
-                  complete(future, executed, decode);
+                  pendingRequests.remove(request.number());
+                  completeWithResult(future, executed, decode);
                 });
           }
         });
@@ -177,7 +181,7 @@ final class InMemoryConnection implements RedisTransport {
       runAfter(
           fate.requestDelay().plus(fate.replyDelay()),
           () -> {
-            pending.remove(request.number());
+            pendingRequests.remove(request.number());
             future.completeExceptionally(
                 new StoreException(
                     unknown ? "the connection was lost" : "there is no connection", null, unknown));
@@ -186,7 +190,7 @@ final class InMemoryConnection implements RedisTransport {
     return future.minimalCompletionStage();
   }
 
-  private <T extends @Nullable Object> void complete(
+  private <T extends @Nullable Object> void completeWithResult(
       CompletableFuture<T> future, ExecutionResult executed, Function<@Nullable Object, T> decode) {
     if (executed.error() != null) {
       future.completeExceptionally(executed.error());
@@ -204,16 +208,16 @@ final class InMemoryConnection implements RedisTransport {
 
   /** Fails all requests in progress with an unknown outcome. */
   void failPending(String reason) {
-    for (Map.Entry<Long, CompletableFuture<?>> entry = pending.pollFirstEntry();
+    for (Map.Entry<Long, CompletableFuture<?>> entry = pendingRequests.pollFirstEntry();
         entry != null;
-        entry = pending.pollFirstEntry()) {
+        entry = pendingRequests.pollFirstEntry()) {
       CompletableFuture<?> future = entry.getValue();
       runOnExecutor(() -> future.completeExceptionally(new StoreException(reason, null, true)));
     }
   }
 
   /** Delivers a request or pub/sub message zero, one or two times, as {@code fate} specifies. */
-  private void transmit(RequestFate fate, Runnable onServer) {
+  private void simulateDelivery(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;
     }
@@ -265,7 +269,7 @@ final class InMemoryConnection implements RedisTransport {
     return copy;
   }
 
-  private static List<byte @Nullable []> values(@Nullable Object reply) {
+  private static List<byte @Nullable []> decodeNullableBulkStrings(@Nullable Object reply) {
     List<byte @Nullable []> all = new ArrayList<>();
     for (Object item : (List<?>) requireNonNull(reply)) {
       all.add((byte[]) item);
@@ -273,7 +277,7 @@ final class InMemoryConnection implements RedisTransport {
     return all;
   }
 
-  private static List<byte[]> bulkStrings(@Nullable Object reply) {
+  private static List<byte[]> decodeBulkStrings(@Nullable Object reply) {
     if (reply instanceof List<?> items) {
       List<byte[]> all = new ArrayList<>();
       for (Object item : items) {
@@ -326,8 +330,9 @@ final class InMemoryConnection implements RedisTransport {
     public void send(byte[] message) {
       RequestFate fate =
           server.intercept(
-              server.newRequest(client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
-      transmit(
+              server.newRequest(
+                  clientName, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
+      simulateDelivery(
           fate,
           () ->
               runOnExecutor(

@@ -54,7 +54,7 @@ public final class InMemoryPaddock implements AutoCloseable {
   /** The command timeout in real time. It is long because a build machine may stall. */
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(30);
 
-  private final @Nullable VirtualEnvironment environment;
+  private final @Nullable VirtualEnvironment virtualEnvironment;
   private final Environment serverEnvironment;
   private final InMemoryRedis redis;
   private final AtomicInteger processCount = new AtomicInteger();
@@ -62,7 +62,8 @@ public final class InMemoryPaddock implements AutoCloseable {
   private final Paddock paddock;
 
   private InMemoryPaddock(Environment serverEnvironment) {
-    this.environment = serverEnvironment instanceof VirtualEnvironment virtual ? virtual : null;
+    this.virtualEnvironment =
+        serverEnvironment instanceof VirtualEnvironment virtual ? virtual : null;
     this.serverEnvironment = serverEnvironment;
     this.redis = new InMemoryRedis(serverEnvironment);
     this.paddock = newProcess();
@@ -124,9 +125,9 @@ public final class InMemoryPaddock implements AutoCloseable {
     Paddock.Builder builder =
         Paddock.newBuilder().store(storeOn(redis, client)).closeOnShutdown(false);
     Paddock another =
-        environment == null
+        virtualEnvironment == null
             ? builder.commandTimeout(COMMAND_TIMEOUT).build()
-            : builder.environment(environment).build();
+            : builder.environment(virtualEnvironment).build();
     instances.add(another);
     return another;
   }
@@ -142,10 +143,10 @@ public final class InMemoryPaddock implements AutoCloseable {
    * @throws IllegalStateException if this instance runs in real time
    */
   public VirtualEnvironment environment() {
-    if (environment == null) {
+    if (virtualEnvironment == null) {
       throw new IllegalStateException("this instance runs in real time; use virtual(seed)");
     }
-    return environment;
+    return virtualEnvironment;
   }
 
   /**
@@ -159,7 +160,7 @@ public final class InMemoryPaddock implements AutoCloseable {
    *     time
    */
   public <T extends @Nullable Object> T call(Callable<T> body) throws Exception {
-    if (environment == null) {
+    if (virtualEnvironment == null) {
       return body.call();
     }
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -175,7 +176,7 @@ public final class InMemoryPaddock implements AutoCloseable {
             "paddock-caller");
     caller.setDaemon(true);
     caller.start();
-    environment.pumpUntil(result::isDone, CALL_TIMEOUT);
+    virtualEnvironment.pumpUntil(result::isDone, CALL_TIMEOUT);
     try {
       return result.get();
     } catch (ExecutionException e) {
@@ -193,11 +194,11 @@ public final class InMemoryPaddock implements AutoCloseable {
   @Override
   public void close() {
     for (Paddock each : instances) {
-      if (environment == null) {
+      if (virtualEnvironment == null) {
         each.close();
       } else {
         try {
-          environment.await(each.closeAsync(), CLOSE_TIMEOUT);
+          virtualEnvironment.await(each.closeAsync(), CLOSE_TIMEOUT);
         } catch (CompletionException e) {
           throw new IllegalStateException("closing failed", e.getCause());
         }

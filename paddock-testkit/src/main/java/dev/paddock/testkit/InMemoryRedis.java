@@ -89,8 +89,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private String runId;
   private long startedAtMillis;
   private String evictionPolicy = "noeviction";
-  private String mode = "standalone";
-  private @Nullable ServerInfo lastInfo;
+  private String redisMode = "standalone";
+  private @Nullable ServerInfo cachedServerInfo;
 
   private volatile RequestInterceptor interceptor = request -> RequestFate.DELIVERED;
   private volatile @Nullable ExecutionObserver observer;
@@ -184,7 +184,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     try {
       runId = realRunId;
       startedAtMillis = realStartMillis;
-      mode = realMode;
+      redisMode = realMode;
     } finally {
       lock.unlock();
     }
@@ -210,7 +210,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * remain.
    */
   public void setChannelsDenied(boolean denied) {
-    channels.setDenied(denied);
+    channels.setAccessDenied(denied);
   }
 
   /**
@@ -322,26 +322,26 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private String serverInfo() {
     // Like Redis, truncate both times to seconds before subtracting.
     long uptime = Math.floorDiv(clockMillis(), 1000) - Math.floorDiv(startedAtMillis, 1000);
-    ServerInfo info = lastInfo;
+    ServerInfo info = cachedServerInfo;
     if (info == null
         || info.uptimeSeconds != uptime
         || !info.runId.equals(runId)
-        || !info.mode.equals(mode)) {
+        || !info.mode.equals(redisMode)) {
       String text =
           "# Server\r\nredis_version:7.0.15\r\nredis_mode:"
-              + mode
+              + redisMode
               + "\r\nrun_id:"
               + runId
               + "\r\nuptime_in_seconds:"
               + uptime
               + "\r\n";
-      info = new ServerInfo(mode, runId, uptime, text);
-      lastInfo = info;
+      info = new ServerInfo(redisMode, runId, uptime, text);
+      cachedServerInfo = info;
     }
     return info.text;
   }
 
-  private String info(String section) {
+  private String infoSection(String section) {
     return switch (section) {
       case "server" -> serverInfo();
       case "memory" ->
@@ -358,7 +358,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public @Nullable KeyState state(StoreKey key) {
     lock.lock();
     try {
-      return keyspace.state(key, clockMillis());
+      return keyspace.keyState(key, clockMillis());
     } finally {
       lock.unlock();
     }
@@ -408,7 +408,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     for (int i = 0; i < words.length; i++) {
       bytes[i] = words[i] instanceof byte[] raw ? raw : words[i].toString().getBytes(UTF_8);
     }
-    ExecutionResult executed = execute(messages -> dispatch(bytes, messages));
+    ExecutionResult executed = executeUnderLock(messages -> dispatch(bytes, messages));
     channels.publish(executed.messages);
     if (executed.error != null) {
       throw executed.error;
@@ -419,16 +419,16 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   record ExecutionResult(
       @Nullable Object reply,
       @Nullable RedisReplyException error,
-      List<RedisKeyspace.Message> messages) {}
+      List<RedisKeyspace.PubSubMessage> messages) {}
 
   private interface LockedOperation {
-    @Nullable Object run(List<RedisKeyspace.Message> messages);
+    @Nullable Object run(List<RedisKeyspace.PubSubMessage> messages);
   }
 
-  private ExecutionResult execute(LockedOperation work) {
+  private ExecutionResult executeUnderLock(LockedOperation work) {
     lock.lock();
     try {
-      List<RedisKeyspace.Message> messages = new ArrayList<>();
+      List<RedisKeyspace.PubSubMessage> messages = new ArrayList<>();
       try {
         return new ExecutionResult(work.run(messages), null, messages);
       } catch (RedisReplyException e) {
@@ -440,7 +440,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  private @Nullable Object dispatch(byte[][] words, List<RedisKeyspace.Message> messages) {
+  private @Nullable Object dispatch(byte[][] words, List<RedisKeyspace.PubSubMessage> messages) {
     return switch (commandName(words)) {
       case "EVAL" -> runScript(words, ScriptCache.getOrCompile(words[1]), messages);
       case "EVALSHA" -> runScript(words, scripts.get(new String(words[1], UTF_8)), messages);
@@ -463,8 +463,9 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       }
       case "ACL" -> {
         String rule = new String(words[words.length - 1], UTF_8);
-        channels.setDenied(
-            rule.equals("resetchannels") || (channels.isDenied() && !rule.equals("allchannels")));
+        channels.setAccessDenied(
+            rule.equals("resetchannels")
+                || (channels.isAccessDenied() && !rule.equals("allchannels")));
         yield "OK";
       }
       case "REPLICAOF" -> {
@@ -474,7 +475,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       default -> {
         RedisKeyspace.CommandContext call = newCommandContext(null);
         Object reply = keyspace.execute(call, words);
-        messages.addAll(call.published);
+        messages.addAll(call.publishedMessages);
         yield reply;
       }
     };
@@ -500,14 +501,14 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         nextCommandMicros(),
         outOfMemory,
         readOnly,
-        !channels.isDenied(),
-        message -> channels.receivers(message).size(),
-        this::info,
+        !channels.isAccessDenied(),
+        message -> channels.subscribersOf(message).size(),
+        this::infoSection,
         declaredKeys);
   }
 
   private @Nullable Object runScript(
-      byte[][] words, Script script, List<RedisKeyspace.Message> messages) {
+      byte[][] words, Script script, List<RedisKeyspace.PubSubMessage> messages) {
     int keyCount = Integer.parseInt(new String(words[2], UTF_8));
     return runScript(
         script,
@@ -517,7 +518,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private @Nullable Object runScript(
-      Script script, byte[][] keys, byte[][] args, List<RedisKeyspace.Message> messages) {
+      Script script, byte[][] keys, byte[][] args, List<RedisKeyspace.PubSubMessage> messages) {
     for (byte[] key : keys) {
       if (!ClusterSlots.sameSlot(key, keys[0])) {
         throw new RedisReplyException("CROSSSLOT Keys in request don't hash to the same slot");
@@ -529,23 +530,24 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       return LuaScripts.run(
           script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
     } finally {
-      messages.addAll(call.published);
+      messages.addAll(call.publishedMessages);
     }
   }
 
   /**
    * A client's command, without its keys and arguments.
    *
-   * @param script supplies the script's text; null if there is none, or the server does not know it
+   * @param scriptSource supplies the script's text; null if there is none, or the server does not
+   *     know it
    */
-  record Command(String name, Supplier<@Nullable String> script, CommandHandler action) {}
+  record Command(String name, Supplier<@Nullable String> scriptSource, CommandHandler handler) {}
 
   /** The implementation of a command. It runs under the server's lock. */
   interface CommandHandler {
-    @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
+    @Nullable Object run(List<RedisKeyspace.PubSubMessage> messages, byte[][] keys, byte[][] args);
   }
 
-  Command keyCommand(String name) {
+  Command keysOnlyCommand(String name) {
     return new Command(
         name,
         () -> null,
@@ -568,7 +570,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     byte[] copy = ScriptCache.sharedCopy(script);
     return new Command(
         "EVAL",
-        () -> ScriptCache.text(copy),
+        () -> ScriptCache.decodeText(copy),
         (messages, keys, args) -> runScript(ScriptCache.getOrCompile(copy), keys, args, messages));
   }
 
@@ -602,11 +604,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return pausedUntilMillis - clockMillis();
   }
 
-  ExecutionResult serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
+  ExecutionResult executeAndPublish(
+      RedisRequest request, Command command, byte[][] keys, byte[][] args) {
     countCommand(command.name);
     ExecutionResult executed =
         executeObserved(
-            request, command.script, messages -> command.action.run(messages, keys, args));
+            request, command.scriptSource, messages -> command.handler.run(messages, keys, args));
     channels.publish(executed.messages);
     return executed;
   }
@@ -615,14 +618,14 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       RedisRequest request, Supplier<@Nullable String> script, LockedOperation work) {
     ExecutionObserver watching = observer;
     if (watching == null) {
-      return execute(work);
+      return executeUnderLock(work);
     }
     // Look up the script again, as it may have been flushed or loaded since the request was sent.
     String text = script.get();
     RedisRequest arrived =
         Objects.equals(text, request.script()) ? request : request.withScript(text);
     watching.before(arrived);
-    ExecutionResult executed = execute(work);
+    ExecutionResult executed = executeUnderLock(work);
     watching.after(arrived, executed.reply, executed.error);
     return executed;
   }

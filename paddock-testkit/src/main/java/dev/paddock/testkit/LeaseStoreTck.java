@@ -48,14 +48,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  * @since 0.1.0
  */
 public abstract class LeaseStoreTck {
-  private static final int ROUNDS = 20;
+  private static final int ACQUIRE_ROUNDS = 20;
   private static final int CONTENDERS = 8;
 
   private final SplittableRandom random = new SplittableRandom(Long.getLong("paddock.tck.seed", 1));
   private final List<LeaseStore> openStores = new ArrayList<>();
   private LeaseStoreHarness harness;
   private LeaseStore store;
-  private String name;
+  private String lockName;
   private long longLeaseMillis;
 
   protected LeaseStoreTck() {}
@@ -71,7 +71,7 @@ public abstract class LeaseStoreTck {
     harness = newHarness();
     store = open();
     // Use an unseeded random name, because the store may still hold locks from an earlier test.
-    name = "tck-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
+    lockName = "tck-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
     longLeaseMillis = Math.min(Duration.ofMinutes(10).toMillis(), store.leaseTimeMax().toMillis());
   }
 
@@ -99,18 +99,18 @@ public abstract class LeaseStoreTck {
   }
 
   private LeaseReply assertGranted(LeaseStore by, String owner) {
-    LeaseReply reply = acquire(by, name, owner, longLeaseMillis);
+    LeaseReply reply = acquire(by, lockName, owner, longLeaseMillis);
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
   }
 
   private boolean release(LeaseStore by, String owner) {
-    return harness.await(by.release(name, owner));
+    return harness.await(by.release(lockName, owner));
   }
 
   @Test
   final void acquire_freeLease_isGrantedWithTokenAndValidity() {
-    LeaseReply reply = acquire(store, name, newOwner(), longLeaseMillis);
+    LeaseReply reply = acquire(store, lockName, newOwner(), longLeaseMillis);
 
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     assertThat(reply.token()).isPositive();
@@ -122,12 +122,15 @@ public abstract class LeaseStoreTck {
     String holder = newOwner();
     LeaseReply first = assertGranted(store, holder);
 
-    LeaseReply second = acquire(open(), name, newOwner(), longLeaseMillis);
+    LeaseReply second = acquire(open(), lockName, newOwner(), longLeaseMillis);
 
     assertThat(second.status()).isEqualTo(Status.HELD);
     assertThat(second.token()).isZero();
     assertThat(second.millis()).isBetween(0L, 2 * longLeaseMillis);
-    assertThat(harness.await(store.extend(name, holder, first.token(), longLeaseMillis)).extended())
+    assertThat(
+            harness
+                .await(store.extend(lockName, holder, first.token(), longLeaseMillis))
+                .extended())
         .isTrue();
   }
 
@@ -135,7 +138,8 @@ public abstract class LeaseStoreTck {
   final void acquire_heldBySameProcess_isHeld() {
     assertGranted(store, newOwner());
 
-    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, lockName, newOwner(), longLeaseMillis).status())
+        .isEqualTo(Status.HELD);
   }
 
   @Test
@@ -148,7 +152,7 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void acquire_manyAtOnce_oneIsGrantedAtMost() {
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < ACQUIRE_ROUNDS; round++) {
       List<String> owners = new ArrayList<>();
       List<CompletionStage<LeaseReply>> replies = new ArrayList<>();
       for (int i = 0; i < CONTENDERS; i++) {
@@ -156,7 +160,8 @@ public abstract class LeaseStoreTck {
         owners.add(owner);
         replies.add(
             store.acquire(
-                new LeaseRequest(name, owner, longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
+                new LeaseRequest(
+                    lockName, owner, longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
       }
       int grants = 0;
       for (CompletionStage<LeaseReply> reply : replies) {
@@ -171,7 +176,7 @@ public abstract class LeaseStoreTck {
   final void acquire_otherName_isIndependent() {
     assertGranted(store, newOwner());
 
-    assertThat(acquire(store, name + "-2", newOwner(), longLeaseMillis).status())
+    assertThat(acquire(store, lockName + "-2", newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.GRANTED);
   }
 
@@ -200,7 +205,7 @@ public abstract class LeaseStoreTck {
   final void token_fromHolderToHolder_grows() {
     LeaseStore another = open();
     long last = 0;
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < ACQUIRE_ROUNDS; round++) {
       LeaseStore by = round % 2 == 0 ? store : another;
       String owner = newOwner();
       long token = assertGranted(by, owner).token();
@@ -212,7 +217,7 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void token_afterExpiry_grows() {
-    LeaseReply first = acquire(store, name, newOwner(), harness.shortLease().toMillis());
+    LeaseReply first = acquire(store, lockName, newOwner(), harness.shortLease().toMillis());
     assertThat(first.status()).isEqualTo(Status.GRANTED);
 
     assertThat(acquireEventually(open()).token()).isGreaterThan(first.token());
@@ -230,7 +235,7 @@ public abstract class LeaseStoreTck {
         "the lease to run out",
         () -> {
           String owner = newOwner();
-          LeaseReply reply = acquire(by, name, owner, longLeaseMillis);
+          LeaseReply reply = acquire(by, lockName, owner, longLeaseMillis);
           last[0] = new Holder(owner, reply.token());
           return reply.status() == Status.GRANTED;
         });
@@ -241,7 +246,7 @@ public abstract class LeaseStoreTck {
   final void expiry_notExtended_isGrantedAgainOnlyAfterItsValidity() {
     long millis = harness.shortLease().toMillis();
     long before = System.nanoTime();
-    LeaseReply first = acquire(store, name, newOwner(), millis);
+    LeaseReply first = acquire(store, lockName, newOwner(), millis);
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertThat(first.millis()).isBetween(1L, millis);
 
@@ -255,16 +260,16 @@ public abstract class LeaseStoreTck {
   @Test
   final void expiry_holdersOperations_areRefusedWithoutEffect() {
     String old = newOwner();
-    LeaseReply first = acquire(store, name, old, harness.shortLease().toMillis());
+    LeaseReply first = acquire(store, lockName, old, harness.shortLease().toMillis());
     LeaseStore another = open();
     Holder second = acquireEventually(another);
 
-    assertThat(harness.await(store.extend(name, old, first.token(), longLeaseMillis)))
+    assertThat(harness.await(store.extend(lockName, old, first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(release(store, old)).isFalse();
     assertThat(
             harness
-                .await(another.extend(name, second.owner(), second.token(), longLeaseMillis))
+                .await(another.extend(lockName, second.owner(), second.token(), longLeaseMillis))
                 .extended())
         .isTrue();
   }
@@ -272,13 +277,14 @@ public abstract class LeaseStoreTck {
   @Test
   final void extend_expiredLease_doesNotRecreateIt() {
     String owner = newOwner();
-    LeaseReply first = acquire(store, name, owner, harness.shortLease().toMillis());
+    LeaseReply first = acquire(store, lockName, owner, harness.shortLease().toMillis());
     harness.awaitUntil(
-        "the lease to run out", () -> harness.await(store.inspect(name)).verdict() == Verdict.FREE);
+        "the lease to run out",
+        () -> harness.await(store.inspect(lockName)).verdict() == Verdict.FREE);
 
-    assertThat(harness.await(store.extend(name, owner, first.token(), longLeaseMillis)))
+    assertThat(harness.await(store.extend(lockName, owner, first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
-    assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status())
+    assertThat(acquire(open(), lockName, newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.GRANTED);
   }
 
@@ -290,16 +296,17 @@ public abstract class LeaseStoreTck {
   private void assertExtensionOutlasts(Duration leaseTime) {
     String owner = newOwner();
     long before = System.nanoTime();
-    LeaseReply first = acquire(store, name, owner, leaseTime.toMillis());
+    LeaseReply first = acquire(store, lockName, owner, leaseTime.toMillis());
 
     LeaseExtension shortest =
-        harness.await(store.extend(name, owner, first.token(), store.leaseTimeMin().toMillis()));
+        harness.await(
+            store.extend(lockName, owner, first.token(), store.leaseTimeMin().toMillis()));
     LeaseExtension extension =
-        harness.await(store.extend(name, owner, first.token(), longLeaseMillis));
+        harness.await(store.extend(lockName, owner, first.token(), longLeaseMillis));
     if (harness.isRealTime() && System.nanoTime() - before > leaseTime.toNanos() / 2) {
       // The machine stalled, so the lease may really have expired. Start over with a longer lease.
       release(store, owner);
-      name += "-again";
+      lockName += "-again";
       assertExtensionOutlasts(leaseTime.multipliedBy(2));
       return;
     }
@@ -308,14 +315,14 @@ public abstract class LeaseStoreTck {
     assertThat(extension.millis()).isBetween(1L, longLeaseMillis);
     harness.passTime(leaseTime.multipliedBy(2));
     if (extension.millis() > 4 * leaseTime.toMillis()) {
-      assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status())
+      assertThat(acquire(open(), lockName, newOwner(), longLeaseMillis).status())
           .isEqualTo(Status.HELD);
-      assertThat(holderNode().token()).isEqualTo(first.token());
+      assertThat(inspectHolder().token()).isEqualTo(first.token());
     }
   }
 
-  private LeaseInspection.Node holderNode() {
-    return harness.await(store.inspect(name)).nodes().stream()
+  private LeaseInspection.Node inspectHolder() {
+    return harness.await(store.inspect(lockName)).nodes().stream()
         .filter(node -> node.owner() != null)
         .findFirst()
         .orElseThrow();
@@ -326,10 +333,11 @@ public abstract class LeaseStoreTck {
     String owner = newOwner();
     LeaseReply first = assertGranted(store, owner);
 
-    harness.await(store.extend(name, owner, first.token(), store.leaseTimeMin().toMillis()));
+    harness.await(store.extend(lockName, owner, first.token(), store.leaseTimeMin().toMillis()));
 
     harness.passTime(store.leaseTimeMin().multipliedBy(2));
-    assertThat(acquire(open(), name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(open(), lockName, newOwner(), longLeaseMillis).status())
+        .isEqualTo(Status.HELD);
   }
 
   @Test
@@ -338,14 +346,14 @@ public abstract class LeaseStoreTck {
     LeaseReply first = assertGranted(store, owner);
     Duration brief = harness.shortLease();
     harness.passTime(brief.multipliedBy(3));
-    Duration before = holderNode().remaining();
+    Duration before = inspectHolder().remaining();
 
     LeaseExtension extension =
-        harness.await(store.extend(name, owner, first.token(), brief.toMillis()));
+        harness.await(store.extend(lockName, owner, first.token(), brief.toMillis()));
 
     assertThat(extension.extended()).isTrue();
-    assertThat(holderNode().remaining()).isLessThanOrEqualTo(before.plus(brief));
-    assertThat(holderNode().token()).isEqualTo(first.token());
+    assertThat(inspectHolder().remaining()).isLessThanOrEqualTo(before.plus(brief));
+    assertThat(inspectHolder().token()).isEqualTo(first.token());
   }
 
   @Test
@@ -353,16 +361,16 @@ public abstract class LeaseStoreTck {
     String owner = newOwner();
     LeaseReply first = assertGranted(store, owner);
 
-    assertThat(harness.await(open().extend(name, newOwner(), first.token(), longLeaseMillis)))
+    assertThat(harness.await(open().extend(lockName, newOwner(), first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(release(store, owner)).isTrue();
   }
 
   @Test
   final void extend_neverAcquired_isLostAndCreatesNoLease() {
-    assertThat(harness.await(store.extend(name, newOwner(), 1, longLeaseMillis)))
+    assertThat(harness.await(store.extend(lockName, newOwner(), 1, longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
-    assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
+    assertThat(harness.await(store.inspect(lockName)).verdict()).isEqualTo(Verdict.FREE);
   }
 
   @Test
@@ -380,7 +388,8 @@ public abstract class LeaseStoreTck {
     assertGranted(store, newOwner());
 
     assertThat(release(open(), newOwner())).isFalse();
-    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, lockName, newOwner(), longLeaseMillis).status())
+        .isEqualTo(Status.HELD);
   }
 
   @Test
@@ -389,11 +398,11 @@ public abstract class LeaseStoreTck {
   }
 
   /** A {@link LeaseLock} whose timers run in virtual time, independently of the store's clock. */
-  private final class Client {
+  private final class VirtualTimeClient {
     final VirtualEnvironment clock = new VirtualEnvironment(random.nextLong());
     final LeaseLock lock;
 
-    Client() {
+    VirtualTimeClient() {
       LeaseStore own = open();
       lock =
           LeaseLock.newBuilder()
@@ -414,7 +423,7 @@ public abstract class LeaseStoreTck {
     }
 
     CompletableFuture<Optional<Lease>> acquire(LeaseOptions options) {
-      return lock.tryAcquireAsync(name, options.leaseTime(Duration.ofMillis(longLeaseMillis)));
+      return lock.tryAcquireAsync(lockName, options.leaseTime(Duration.ofMillis(longLeaseMillis)));
     }
 
     void runBriefJob(Duration hold) {
@@ -430,13 +439,14 @@ public abstract class LeaseStoreTck {
   @Test
   final void minimumHold_elapsed_holderReleasesAndWakesTheWaiter() {
     Duration hold = Duration.ofMillis(longLeaseMillis);
-    Client holder = new Client();
-    Client waiter = new Client();
+    VirtualTimeClient holder = new VirtualTimeClient();
+    VirtualTimeClient waiter = new VirtualTimeClient();
     holder.runBriefJob(hold);
     var waiting = waiter.acquire(LeaseOptions.defaults().waitTime(hold));
 
     holder.clock.advance(hold.minusMillis(1));
-    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
+    assertThat(acquire(store, lockName, newOwner(), longLeaseMillis).status())
+        .isEqualTo(Status.HELD);
     holder.clock.advance(Duration.ofMillis(1));
 
     assertThat(waiter.await(waiting)).isPresent();
@@ -449,7 +459,7 @@ public abstract class LeaseStoreTck {
       // This store cannot shorten a lease, so request one that lasts only the minimum hold time.
       longLeaseMillis = hold.toMillis();
     }
-    Client holder = new Client();
+    VirtualTimeClient holder = new VirtualTimeClient();
     long before = System.nanoTime();
     holder.runBriefJob(hold);
 
@@ -467,8 +477,8 @@ public abstract class LeaseStoreTck {
     assertGranted(store, owner);
 
     if (store instanceof LeaseExpiry expiry) {
-      assertThat(harness.await(expiry.expireAfter(name, newOwner(), 1))).isFalse();
-      assertThat(holderNode().remaining()).isGreaterThan(Duration.ofMillis(longLeaseMillis / 2));
+      assertThat(harness.await(expiry.expireAfter(lockName, newOwner(), 1))).isFalse();
+      assertThat(inspectHolder().remaining()).isGreaterThan(Duration.ofMillis(longLeaseMillis / 2));
     }
     assertThat(release(store, owner)).isTrue();
   }
@@ -479,14 +489,18 @@ public abstract class LeaseStoreTck {
     assertGranted(store, owner);
     LeaseStore waiter = open();
     AtomicInteger hints = new AtomicInteger();
-    HintSubscription subscription = waiter.subscribe(name, hints::incrementAndGet);
+    HintSubscription subscription = waiter.subscribe(lockName, hints::incrementAndGet);
     assertThat(harness.await(subscription.ready())).isTrue();
     assertThat(
             harness
                 .await(
                     waiter.acquire(
                         new LeaseRequest(
-                            name, newOwner(), longLeaseMillis, longLeaseMillis, Waiting.REQUESTER)))
+                            lockName,
+                            newOwner(),
+                            longLeaseMillis,
+                            longLeaseMillis,
+                            Waiting.REQUESTER)))
                 .status())
         .isEqualTo(Status.HELD);
     int before = hints.get();
@@ -500,19 +514,19 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void inspect_freeThenHeldThenFree_reportsEachState() {
-    assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
+    assertThat(harness.await(store.inspect(lockName)).verdict()).isEqualTo(Verdict.FREE);
     String owner = newOwner();
     LeaseReply reply = assertGranted(store, owner);
 
-    LeaseInspection held = harness.await(open().inspect(name));
-    assertThat(held.name()).isEqualTo(name);
+    LeaseInspection held = harness.await(open().inspect(lockName));
+    assertThat(held.name()).isEqualTo(lockName);
     assertThat(held.verdict()).isEqualTo(Verdict.HELD);
-    assertThat(holderNode().owner()).isEqualTo(owner);
-    assertThat(holderNode().token()).isEqualTo(reply.token());
+    assertThat(inspectHolder().owner()).isEqualTo(owner);
+    assertThat(inspectHolder().token()).isEqualTo(reply.token());
     assertThat(held.nodes()).allMatch(node -> node.error() == null);
 
     release(store, owner);
-    assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
+    assertThat(harness.await(store.inspect(lockName)).verdict()).isEqualTo(Verdict.FREE);
   }
 
   @Test
@@ -521,16 +535,17 @@ public abstract class LeaseStoreTck {
     closed.close();
     closed.close();
 
-    assertClosed(
+    assertFailsAsClosed(
         closed.acquire(
-            new LeaseRequest(name, newOwner(), longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
-    assertClosed(closed.extend(name, newOwner(), 1, longLeaseMillis));
-    assertClosed(closed.release(name, newOwner()));
-    assertClosed(closed.inspect(name));
-    assertThat(harness.await(closed.subscribe(name, () -> {}).ready())).isFalse();
+            new LeaseRequest(
+                lockName, newOwner(), longLeaseMillis, longLeaseMillis, Waiting.NOBODY)));
+    assertFailsAsClosed(closed.extend(lockName, newOwner(), 1, longLeaseMillis));
+    assertFailsAsClosed(closed.release(lockName, newOwner()));
+    assertFailsAsClosed(closed.inspect(lockName));
+    assertThat(harness.await(closed.subscribe(lockName, () -> {}).ready())).isFalse();
   }
 
-  private void assertClosed(CompletionStage<?> stage) {
+  private void assertFailsAsClosed(CompletionStage<?> stage) {
     assertThatThrownBy(() -> harness.await(stage))
         .isInstanceOf(CompletionException.class)
         .cause()

@@ -56,12 +56,12 @@ final class LuaScripts {
   private static final String[] MATH_FUNCTIONS = {
     "abs", "ceil", "exp", "floor", "fmod", "huge", "max", "min", "modf", "pi", "pow", "sqrt"
   };
-  private static final LuaString ERR = LuaString.valueOf("err");
-  private static final LuaString OK = LuaString.valueOf("ok");
+  private static final LuaString ERROR_FIELD = LuaString.valueOf("err");
+  private static final LuaString STATUS_FIELD = LuaString.valueOf("ok");
 
-  private static final LuaString KEYS = LuaString.valueOf("KEYS");
-  private static final LuaString ARGV = LuaString.valueOf("ARGV");
-  private static final LuaString REDIS = LuaString.valueOf("redis");
+  private static final LuaString KEYS_GLOBAL_NAME = LuaString.valueOf("KEYS");
+  private static final LuaString ARGV_GLOBAL_NAME = LuaString.valueOf("ARGV");
+  private static final LuaString REDIS_GLOBAL_NAME = LuaString.valueOf("redis");
 
   /** Executes {@code redis.call} for the script that is running on the current thread. */
   private static final ThreadLocal<Function<byte[][], @Nullable Object>> COMMAND_EXECUTOR =
@@ -86,19 +86,19 @@ final class LuaScripts {
     }
     base.set("math", copyEntries(stock.get("math").checktable(), MATH_FUNCTIONS));
     LuaTable string = copyEntries(stock.get("string").checktable(), STRING_FUNCTIONS);
-    string.set("format", function(CNumbers::format));
-    string.set("lower", function(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
-    string.set("upper", function(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
+    string.set("format", luaFunction(CNumbers::format));
+    string.set("lower", luaFunction(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
+    string.set("upper", luaFunction(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
     base.set("string", string);
     LuaTable table =
         copyEntries(stock.get("table").checktable(), new String[] {"insert", "remove", "sort"});
-    table.set("concat", function(LuaScripts::concat));
+    table.set("concat", luaFunction(LuaScripts::tableConcat));
     base.set("table", table);
     base.set("unpack", stock.get("table").get("unpack"));
-    base.set("tostring", function(args -> CNumbers.toLuaString(args.checkvalue(1))));
-    base.set("tonumber", function(LuaScripts::tonumber));
-    base.set("error", function(LuaScripts::raise));
-    base.set("pcall", function(LuaScripts::pcall));
+    base.set("tostring", luaFunction(args -> CNumbers.toLuaString(args.checkvalue(1))));
+    base.set("tonumber", luaFunction(LuaScripts::tonumber));
+    base.set("error", luaFunction(LuaScripts::raiseError));
+    base.set("pcall", luaFunction(LuaScripts::pcall));
     return base;
   }
 
@@ -136,16 +136,17 @@ final class LuaScripts {
       byte[][] args,
       Function<byte[][], @Nullable Object> redis) {
     LuaTable env = new LuaTable(0, 4);
-    env.rawset(KEYS, toLuaStringTable(keys));
-    env.rawset(ARGV, toLuaStringTable(args));
-    env.rawset(REDIS, REDIS_TABLE);
+    env.rawset(KEYS_GLOBAL_NAME, toLuaStringTable(keys));
+    env.rawset(ARGV_GLOBAL_NAME, toLuaStringTable(args));
+    env.rawset(REDIS_GLOBAL_NAME, REDIS_TABLE);
     env.setmetatable(GLOBALS_METATABLE);
     COMMAND_EXECUTOR.set(redis);
     try {
       return toReply(new LuaClosure(script, env).call());
     } catch (LuaError e) {
       LuaValue thrown = thrownValue(e);
-      String message = isError(thrown) ? thrown.get(ERR).tojstring() : "ERR " + thrown.tojstring();
+      String message =
+          isError(thrown) ? thrown.get(ERROR_FIELD).tojstring() : "ERR " + thrown.tojstring();
       throw new RedisReplyException(message + " script: " + sha1 + ", on @user_script.");
     } finally {
       COMMAND_EXECUTOR.remove();
@@ -156,7 +157,7 @@ final class LuaScripts {
     LuaTable guard = new LuaTable();
     guard.set(
         LuaValue.INDEX,
-        function(
+        luaFunction(
             lookup -> {
               LuaValue found = BASE_GLOBALS.get(lookup.arg(2));
               if (found.isnil()) {
@@ -169,7 +170,7 @@ final class LuaScripts {
             }));
     guard.set(
         LuaValue.NEWINDEX,
-        function(
+        luaFunction(
             ignored -> {
               throw new LuaError("Attempt to modify a readonly table");
             }));
@@ -198,7 +199,7 @@ final class LuaScripts {
     ReadOnlyTable library = new ReadOnlyTable();
     library.set(
         "call",
-        function(
+        luaFunction(
             args -> {
               LuaValue reply = executeCommand(args);
               if (isError(reply)) {
@@ -206,11 +207,11 @@ final class LuaScripts {
               }
               return reply;
             }));
-    library.set("pcall", function(LuaScripts::executeCommand));
-    library.set("error_reply", function(args -> singleFieldTable(ERR, args)));
-    library.set("status_reply", function(args -> singleFieldTable(OK, args)));
-    library.set("sha1hex", function(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
-    library.set("log", function(args -> LuaValue.NONE));
+    library.set("pcall", luaFunction(LuaScripts::executeCommand));
+    library.set("error_reply", luaFunction(args -> singleFieldTable(ERROR_FIELD, args)));
+    library.set("status_reply", luaFunction(args -> singleFieldTable(STATUS_FIELD, args)));
+    library.set("sha1hex", luaFunction(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
+    library.set("log", luaFunction(args -> LuaValue.NONE));
     library.set("LOG_DEBUG", 0);
     library.set("LOG_VERBOSE", 1);
     library.set("LOG_NOTICE", 2);
@@ -247,12 +248,12 @@ final class LuaScripts {
   }
 
   private static boolean isError(LuaValue reply) {
-    return reply.istable() && !reply.get(ERR).isnil();
+    return reply.istable() && !reply.get(ERROR_FIELD).isnil();
   }
 
   private static LuaTable errorTable(String message) {
     LuaTable table = new LuaTable();
-    table.set(ERR, LuaString.valueOf(message));
+    table.set(ERROR_FIELD, LuaString.valueOf(message));
     return table;
   }
 
@@ -269,7 +270,7 @@ final class LuaScripts {
     }
     if (reply instanceof String status) {
       LuaTable table = new LuaTable();
-      table.set(OK, LuaString.valueOf(status));
+      table.set(STATUS_FIELD, LuaString.valueOf(status));
       return table;
     }
     List<?> items = (List<?>) reply;
@@ -292,10 +293,10 @@ final class LuaScripts {
 
   private static Object toReply(LuaTable table) {
     if (isError(table)) {
-      throw new RedisReplyException(table.get(ERR).tojstring());
+      throw new RedisReplyException(table.get(ERROR_FIELD).tojstring());
     }
-    if (!table.get(OK).isnil()) {
-      return table.get(OK).tojstring();
+    if (!table.get(STATUS_FIELD).isnil()) {
+      return table.get(STATUS_FIELD).tojstring();
     }
     List<@Nullable Object> items = new ArrayList<>();
     for (int i = 1; !table.rawget(i).isnil(); i++) {
@@ -306,7 +307,7 @@ final class LuaScripts {
 
   private static byte[] bytes(LuaValue value) {
     if (value.type() == LuaValue.TNUMBER) {
-      return CNumbers.formatArgument(value.todouble()).getBytes(ISO_8859_1);
+      return CNumbers.formatRedisArgument(value.todouble()).getBytes(ISO_8859_1);
     }
     LuaString string = value.checkstring();
     byte[] copy = new byte[string.m_length];
@@ -335,7 +336,7 @@ final class LuaScripts {
   }
 
   /** Replaces LuaJ's {@code error}, which turns tables into text and always adds the position. */
-  private static Varargs raise(Varargs args) {
+  private static Varargs raiseError(Varargs args) {
     LuaValue thrown = args.arg(1);
     throw thrown.type() == LuaValue.TSTRING && args.optint(2, 1) > 0
         ? new LuaError(thrown.tojstring(), args.optint(2, 1))
@@ -348,7 +349,8 @@ final class LuaScripts {
       return LuaValue.varargsOf(LuaValue.TRUE, args.checkvalue(1).invoke(args.subargs(2)));
     } catch (LuaError e) {
       LuaValue message = thrownValue(e);
-      return LuaValue.varargsOf(LuaValue.FALSE, isError(message) ? message.get(ERR) : message);
+      return LuaValue.varargsOf(
+          LuaValue.FALSE, isError(message) ? message.get(ERROR_FIELD) : message);
     }
   }
 
@@ -357,7 +359,7 @@ final class LuaScripts {
     return thrown == null ? LuaString.valueOf(String.valueOf(error.getMessage())) : thrown;
   }
 
-  private static LuaValue concat(Varargs args) {
+  private static LuaValue tableConcat(Varargs args) {
     LuaTable table = args.checktable(1);
     byte[] separator = bytes(args.optstring(2, LuaString.valueOf("")));
     int from = args.optint(3, 1);
@@ -388,7 +390,7 @@ final class LuaScripts {
     return LuaString.valueUsing(bytes);
   }
 
-  private static VarArgFunction function(Function<Varargs, Varargs> body) {
+  private static VarArgFunction luaFunction(Function<Varargs, Varargs> body) {
     return new VarArgFunction() {
       @Override
       public Varargs invoke(Varargs args) {

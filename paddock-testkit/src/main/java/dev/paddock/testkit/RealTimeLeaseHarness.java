@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RealTimeLeaseHarness implements LeaseStoreHarness {
   private final Duration shortLease;
-  private final Function<Environment, LeaseStore> opener;
+  private final Function<Environment, LeaseStore> storeFactory;
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
 
   /**
@@ -34,12 +34,12 @@ public final class RealTimeLeaseHarness implements LeaseStoreHarness {
    */
   public RealTimeLeaseHarness(Duration shortLease, Function<Environment, LeaseStore> opener) {
     this.shortLease = requireNonNull(shortLease, "shortLease");
-    this.opener = requireNonNull(opener, "opener");
+    this.storeFactory = requireNonNull(opener, "opener");
   }
 
   @Override
   public LeaseStore open() {
-    return opener.apply(environment);
+    return storeFactory.apply(environment);
   }
 
   @Override

@@ -44,8 +44,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** The number of hash slots in a cluster. */
   public static final int SLOTS = 16384;
 
-  private static final int MASTERS = 3;
-  private static final int NODES = 2 * MASTERS;
+  private static final int MASTER_COUNT = 3;
+  private static final int NODE_COUNT = 2 * MASTER_COUNT;
 
   private static final int BUS_PORT_OFFSET = 10_000;
 
@@ -73,7 +73,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   public static RedisClusterProcess start(Path program, String... settings) {
     RedisClusterProcess cluster = new RedisClusterProcess();
     try {
-      cluster.launch(program, settings);
+      cluster.startNodes(program, settings);
       cluster.formCluster();
       cluster.awaitStable();
       return cluster;
@@ -83,7 +83,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  private void launch(Path program, String... settings) {
+  private void startNodes(Path program, String... settings) {
     List<String> all =
         new ArrayList<>(
             List.of(
@@ -95,7 +95,7 @@ public final class RedisClusterProcess implements AutoCloseable {
                 "0"));
     all.addAll(List.of(settings));
     SplittableRandom random = new SplittableRandom();
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < NODE_COUNT; i++) {
       nodes.add(
           RedisServerProcess.start(program, () -> freePort(random), all.toArray(new String[0])));
     }
@@ -121,24 +121,24 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   private void formCluster() {
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < NODE_COUNT; i++) {
       nodes.get(i).console().command("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
     }
-    for (int i = 0; i < MASTERS; i++) {
-      addSlots(nodes.get(i), i * SLOTS / MASTERS, (i + 1) * SLOTS / MASTERS);
+    for (int i = 0; i < MASTER_COUNT; i++) {
+      addSlots(nodes.get(i), i * SLOTS / MASTER_COUNT, (i + 1) * SLOTS / MASTER_COUNT);
     }
-    for (int i = 1; i < NODES; i++) {
+    for (int i = 1; i < NODE_COUNT; i++) {
       nodes.get(0).console().command("CLUSTER", "MEET", "127.0.0.1", nodes.get(i).port());
     }
     for (RedisServerProcess node : nodes) {
       await(
           "all nodes to know each other",
           () ->
-              clusterInfoHas(node, "cluster_known_nodes:" + NODES)
+              clusterInfoHas(node, "cluster_known_nodes:" + NODE_COUNT)
                   && !clusterNodes(node).contains("handshake"));
     }
-    for (int i = MASTERS; i < NODES; i++) {
-      String master = id(nodes.get(i - MASTERS));
+    for (int i = MASTER_COUNT; i < NODE_COUNT; i++) {
+      String master = nodeId(nodes.get(i - MASTER_COUNT));
       nodes.get(i).console().command("CLUSTER", "REPLICATE", master);
     }
   }
@@ -172,7 +172,7 @@ public final class RedisClusterProcess implements AutoCloseable {
           || (replica && !info.contains("master_link_status:up"))) {
         return false;
       }
-      String seen = topology(node);
+      String seen = topologySeenBy(node);
       if (owners != null && !owners.equals(seen)) {
         return false;
       }
@@ -182,7 +182,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /** Describes the roles and slots of all healthy nodes, as the given node sees them. */
-  private static String topology(RedisServerProcess node) {
+  private static String topologySeenBy(RedisServerProcess node) {
     return clusterNodes(node)
         .lines()
         .filter(line -> !line.contains("fail"))
@@ -211,7 +211,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return node.console().text("CLUSTER", "NODES");
   }
 
-  private static String id(RedisServerProcess node) {
+  private static String nodeId(RedisServerProcess node) {
     return node.console().text("CLUSTER", "MYID");
   }
 
@@ -376,8 +376,8 @@ public final class RedisClusterProcess implements AutoCloseable {
 
     /** Marks the slot as importing on the target and migrating on the source. */
     public void begin() {
-      target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", id(source));
-      source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", id(target));
+      target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", nodeId(source));
+      source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", nodeId(target));
     }
 
     /**
@@ -412,7 +412,7 @@ public final class RedisClusterProcess implements AutoCloseable {
      * moved.
      */
     public void finish() {
-      String id = id(target);
+      String id = nodeId(target);
       target.console().command("CLUSTER", "SETSLOT", slot, "NODE", id);
       source.console().command("CLUSTER", "SETSLOT", slot, "NODE", id);
       awaitStable();
@@ -446,13 +446,13 @@ public final class RedisClusterProcess implements AutoCloseable {
       return switch (words[0].toString().toUpperCase(Locale.ROOT)) {
         case "ACL" -> sendToAll(runningNodes(), words);
         case "CONFIG", "FLUSHALL", "SCRIPT", "CLIENT" -> sendToAll(masters(), words);
-        case "KEYS" -> keys(words);
+        case "KEYS" -> keysFromAllMasters(words);
         case "TIME" -> masters().get(0).console().command(words);
         default -> masterOf(firstKey(words)).console().command(words);
       };
     }
 
-    private List<@Nullable Object> keys(Object... words) {
+    private List<@Nullable Object> keysFromAllMasters(Object... words) {
       List<@Nullable Object> keys = new ArrayList<>();
       for (RedisServerProcess node : masters()) {
         keys.addAll((List<?>) requireNonNull(node.console().command(words), "keys"));

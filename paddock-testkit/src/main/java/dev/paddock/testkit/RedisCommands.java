@@ -84,7 +84,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     lock.lock();
     try {
       send(words);
-      return readReply();
+      return readReplyOrThrow();
     } catch (IOException e) {
       close();
       throw new StoreException("no answer: " + e, e, true);
@@ -105,8 +105,8 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     out.flush();
   }
 
-  private @Nullable Object readReply() throws IOException {
-    Object reply = read();
+  private @Nullable Object readReplyOrThrow() throws IOException {
+    Object reply = readRespValue();
     if (reply instanceof RedisReplyException error) {
       throw error;
     }
@@ -116,10 +116,10 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   /** Blocks without a timeout until the server pushes a message, such as a line of MONITOR. */
   @Nullable Object readPushed() throws IOException {
     socket.setSoTimeout(0);
-    return read();
+    return readRespValue();
   }
 
-  private @Nullable Object read() throws IOException {
+  private @Nullable Object readRespValue() throws IOException {
     String line = readLine();
     if (line.isEmpty()) {
       throw new IOException("an empty line instead of a reply");
@@ -166,7 +166,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     }
     List<@Nullable Object> items = new ArrayList<>();
     for (long i = 0; i < length; i++) {
-      items.add(read());
+      items.add(readRespValue());
     }
     return items;
   }

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * {@link List}, or null for nil. Errors are thrown.
  */
 final class RedisKeyspace {
-  private static final String WRONG_TYPE =
+  private static final String WRONG_TYPE_ERROR =
       "WRONGTYPE Operation against a key holding the wrong kind of value";
-  private static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
+  private static final String INVALID_INTEGER_ERROR = "ERR value is not an integer or out of range";
   private static final String SYNTAX_ERROR = "ERR syntax error";
   private static final long MAX_STRING_BYTES = 512L * 1024 * 1024;
   private static final long NO_EXPIRY = -1;
@@ -45,16 +45,16 @@ final class RedisKeyspace {
     final boolean mayPublish;
 
     /** Counts the subscribers of a message, for the reply of PUBLISH. */
-    final ToLongFunction<Message> subscriberCounter;
+    final ToLongFunction<PubSubMessage> subscriberCounter;
 
     /** The script's KEYS, or null outside a script, where all keys are accessible. */
     final byte @Nullable [][] declaredKeys;
 
     private final StoreKey @Nullable [] cachedStoreKeys;
 
-    final UnaryOperator<String> info;
+    final UnaryOperator<String> infoTextBySection;
 
-    final List<Message> published = new ArrayList<>();
+    final List<PubSubMessage> publishedMessages = new ArrayList<>();
 
     /** Whether the script has written. Redis checks the memory limit only on the first write. */
     boolean hasWritten;
@@ -64,15 +64,15 @@ final class RedisKeyspace {
         boolean outOfMemory,
         boolean readOnly,
         boolean mayPublish,
-        ToLongFunction<Message> subscriberCounter,
-        UnaryOperator<String> info,
+        ToLongFunction<PubSubMessage> subscriberCounter,
+        UnaryOperator<String> infoTextBySection,
         byte @Nullable [][] declaredKeys) {
       this.nowMicros = nowMicros;
       this.outOfMemory = outOfMemory;
       this.readOnly = readOnly;
       this.mayPublish = mayPublish;
       this.subscriberCounter = subscriberCounter;
-      this.info = info;
+      this.infoTextBySection = infoTextBySection;
       this.declaredKeys = declaredKeys;
       this.cachedStoreKeys = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
     }
@@ -103,12 +103,12 @@ final class RedisKeyspace {
     }
   }
 
-  static final class Message {
+  static final class PubSubMessage {
     private final StoreKey channel;
     private final byte[] text;
     private final boolean sharded;
 
-    private Message(StoreKey channel, byte[] text, boolean sharded) {
+    private PubSubMessage(StoreKey channel, byte[] text, boolean sharded) {
       this.channel = channel;
       this.text = text;
       this.sharded = sharded;
@@ -132,7 +132,7 @@ final class RedisKeyspace {
     @Nullable Object run(RedisKeyspace space, CommandContext call, byte[][] words);
   }
 
-  enum Access {
+  enum KeyAccess {
     NONE,
     READ,
     WRITE,
@@ -141,9 +141,9 @@ final class RedisKeyspace {
   }
 
   /** A supported command. The arity counts its name and arguments, and -N means at least N. */
-  record Command(int arity, Access access, boolean multiKey, Handler handler) {}
+  record CommandSpec(int arity, KeyAccess access, boolean multiKey, Handler handler) {}
 
-  private static final class Entry {
+  private static final class StoredValue {
     Object value;
     long expiresAtMillis = NO_EXPIRY;
 
@@ -152,70 +152,77 @@ final class RedisKeyspace {
 
     private long cachedAtWriteCount;
 
-    Entry(Object value) {
+    StoredValue(Object value) {
       this.value = value;
     }
   }
 
-  private static final Map<String, Command> COMMANDS = commands();
+  private static final Map<String, CommandSpec> COMMANDS = createCommandTable();
 
-  private final Map<StoreKey, Entry> entries = new LinkedHashMap<>();
+  private final Map<StoreKey, StoredValue> entries = new LinkedHashMap<>();
   private long writeCount;
 
-  private static Map<String, Command> commands() {
-    Map<String, Command> all = new TreeMap<>();
-    all.put("PING", new Command(-1, Access.NONE, false, (s, c, w) -> "PONG"));
-    all.put("ECHO", new Command(2, Access.NONE, false, (s, c, w) -> w[1]));
-    all.put("TIME", new Command(1, Access.NONE, false, (s, c, w) -> time(c)));
-    all.put("PUBLISH", new Command(3, Access.NONE, false, (s, c, w) -> publish(c, w, false)));
-    all.put("SPUBLISH", new Command(3, Access.NONE, false, (s, c, w) -> publish(c, w, true)));
-    all.put("INFO", new Command(-1, Access.NONE, false, RedisKeyspace::info));
-    all.put("DBSIZE", new Command(1, Access.NONE, false, (s, c, w) -> (long) s.entries.size()));
-    all.put("SCAN", new Command(-2, Access.NONE, false, RedisKeyspace::scan));
-    all.put("FLUSHALL", new Command(-1, Access.WRITE, false, (s, c, w) -> s.flush()));
-
-    all.put("EXISTS", new Command(-2, Access.READ, true, RedisKeyspace::exists));
-    all.put("TYPE", new Command(2, Access.READ, false, RedisKeyspace::type));
-    all.put("PTTL", new Command(2, Access.READ, false, (s, c, w) -> s.ttl(c, w, 1)));
-    all.put("TTL", new Command(2, Access.READ, false, (s, c, w) -> s.ttl(c, w, 1000)));
-    all.put("DEL", new Command(-2, Access.WRITE, true, RedisKeyspace::del));
-    all.put("UNLINK", new Command(-2, Access.WRITE, true, RedisKeyspace::del));
-    all.put("PEXPIRE", new Command(-3, Access.WRITE, false, (s, c, w) -> s.expire(c, w, 1, false)));
+  private static Map<String, CommandSpec> createCommandTable() {
+    Map<String, CommandSpec> all = new TreeMap<>();
+    all.put("PING", new CommandSpec(-1, KeyAccess.NONE, false, (s, c, w) -> "PONG"));
+    all.put("ECHO", new CommandSpec(2, KeyAccess.NONE, false, (s, c, w) -> w[1]));
+    all.put("TIME", new CommandSpec(1, KeyAccess.NONE, false, (s, c, w) -> time(c)));
     all.put(
-        "EXPIRE", new Command(-3, Access.WRITE, false, (s, c, w) -> s.expire(c, w, 1000, false)));
+        "PUBLISH", new CommandSpec(3, KeyAccess.NONE, false, (s, c, w) -> publish(c, w, false)));
     all.put(
-        "PEXPIREAT", new Command(-3, Access.WRITE, false, (s, c, w) -> s.expire(c, w, 1, true)));
-    all.put("PERSIST", new Command(2, Access.WRITE, false, RedisKeyspace::persist));
+        "SPUBLISH", new CommandSpec(3, KeyAccess.NONE, false, (s, c, w) -> publish(c, w, true)));
+    all.put("INFO", new CommandSpec(-1, KeyAccess.NONE, false, RedisKeyspace::info));
+    all.put(
+        "DBSIZE", new CommandSpec(1, KeyAccess.NONE, false, (s, c, w) -> (long) s.entries.size()));
+    all.put("SCAN", new CommandSpec(-2, KeyAccess.NONE, false, RedisKeyspace::scan));
+    all.put("FLUSHALL", new CommandSpec(-1, KeyAccess.WRITE, false, (s, c, w) -> s.flush()));
 
-    all.put("GET", new Command(2, Access.READ, false, (s, c, w) -> s.getString(c, w[1])));
-    all.put("MGET", new Command(-2, Access.READ, true, RedisKeyspace::mget));
-    all.put("STRLEN", new Command(2, Access.READ, false, (s, c, w) -> s.strlen(c, w)));
-    all.put("GETRANGE", new Command(4, Access.READ, false, RedisKeyspace::getRange));
-    all.put("SET", new Command(-3, Access.DENY_OOM, false, RedisKeyspace::set));
-    all.put("SETRANGE", new Command(4, Access.DENY_OOM, false, RedisKeyspace::setRange));
-    all.put("APPEND", new Command(3, Access.DENY_OOM, false, RedisKeyspace::append));
-    all.put("INCR", new Command(2, Access.DENY_OOM, false, RedisKeyspace::incr));
-    all.put("INCRBY", new Command(3, Access.DENY_OOM, false, RedisKeyspace::incr));
+    all.put("EXISTS", new CommandSpec(-2, KeyAccess.READ, true, RedisKeyspace::exists));
+    all.put("TYPE", new CommandSpec(2, KeyAccess.READ, false, RedisKeyspace::type));
+    all.put("PTTL", new CommandSpec(2, KeyAccess.READ, false, (s, c, w) -> s.ttl(c, w, 1)));
+    all.put("TTL", new CommandSpec(2, KeyAccess.READ, false, (s, c, w) -> s.ttl(c, w, 1000)));
+    all.put("DEL", new CommandSpec(-2, KeyAccess.WRITE, true, RedisKeyspace::del));
+    all.put("UNLINK", new CommandSpec(-2, KeyAccess.WRITE, true, RedisKeyspace::del));
+    all.put(
+        "PEXPIRE",
+        new CommandSpec(-3, KeyAccess.WRITE, false, (s, c, w) -> s.expire(c, w, 1, false)));
+    all.put(
+        "EXPIRE",
+        new CommandSpec(-3, KeyAccess.WRITE, false, (s, c, w) -> s.expire(c, w, 1000, false)));
+    all.put(
+        "PEXPIREAT",
+        new CommandSpec(-3, KeyAccess.WRITE, false, (s, c, w) -> s.expire(c, w, 1, true)));
+    all.put("PERSIST", new CommandSpec(2, KeyAccess.WRITE, false, RedisKeyspace::persist));
 
-    all.put("HGET", new Command(3, Access.READ, false, RedisKeyspace::hget));
-    all.put("HMGET", new Command(-3, Access.READ, false, RedisKeyspace::hmget));
-    all.put("HGETALL", new Command(2, Access.READ, false, RedisKeyspace::hgetall));
-    all.put("HEXISTS", new Command(3, Access.READ, false, RedisKeyspace::hexists));
-    all.put("HLEN", new Command(2, Access.READ, false, RedisKeyspace::hlen));
-    all.put("HSET", new Command(-4, Access.DENY_OOM, false, RedisKeyspace::hset));
-    all.put("HINCRBY", new Command(4, Access.DENY_OOM, false, RedisKeyspace::hincrby));
-    all.put("HDEL", new Command(-3, Access.WRITE, false, RedisKeyspace::hdel));
-    all.put("RPUSH", new Command(-3, Access.DENY_OOM, false, RedisKeyspace::rpush));
+    all.put("GET", new CommandSpec(2, KeyAccess.READ, false, (s, c, w) -> s.getString(c, w[1])));
+    all.put("MGET", new CommandSpec(-2, KeyAccess.READ, true, RedisKeyspace::mget));
+    all.put("STRLEN", new CommandSpec(2, KeyAccess.READ, false, (s, c, w) -> s.strlen(c, w)));
+    all.put("GETRANGE", new CommandSpec(4, KeyAccess.READ, false, RedisKeyspace::getRange));
+    all.put("SET", new CommandSpec(-3, KeyAccess.DENY_OOM, false, RedisKeyspace::set));
+    all.put("SETRANGE", new CommandSpec(4, KeyAccess.DENY_OOM, false, RedisKeyspace::setRange));
+    all.put("APPEND", new CommandSpec(3, KeyAccess.DENY_OOM, false, RedisKeyspace::append));
+    all.put("INCR", new CommandSpec(2, KeyAccess.DENY_OOM, false, RedisKeyspace::incr));
+    all.put("INCRBY", new CommandSpec(3, KeyAccess.DENY_OOM, false, RedisKeyspace::incr));
+
+    all.put("HGET", new CommandSpec(3, KeyAccess.READ, false, RedisKeyspace::hget));
+    all.put("HMGET", new CommandSpec(-3, KeyAccess.READ, false, RedisKeyspace::hmget));
+    all.put("HGETALL", new CommandSpec(2, KeyAccess.READ, false, RedisKeyspace::hgetall));
+    all.put("HEXISTS", new CommandSpec(3, KeyAccess.READ, false, RedisKeyspace::hexists));
+    all.put("HLEN", new CommandSpec(2, KeyAccess.READ, false, RedisKeyspace::hlen));
+    all.put("HSET", new CommandSpec(-4, KeyAccess.DENY_OOM, false, RedisKeyspace::hset));
+    all.put("HINCRBY", new CommandSpec(4, KeyAccess.DENY_OOM, false, RedisKeyspace::hincrby));
+    all.put("HDEL", new CommandSpec(-3, KeyAccess.WRITE, false, RedisKeyspace::hdel));
+    all.put("RPUSH", new CommandSpec(-3, KeyAccess.DENY_OOM, false, RedisKeyspace::rpush));
     return Map.copyOf(all);
   }
 
-  private static @Nullable Command findCommand(String name) {
-    Command command = COMMANDS.get(name);
+  private static @Nullable CommandSpec findCommand(String name) {
+    CommandSpec command = COMMANDS.get(name);
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;
   }
 
   @Nullable Object execute(CommandContext call, byte[][] words) {
-    Command command = findCommand(new String(words[0], UTF_8));
+    CommandSpec command = findCommand(new String(words[0], UTF_8));
     if (command == null) {
       String name = new String(words[0], UTF_8);
       throw error(
@@ -231,16 +238,16 @@ final class RedisKeyspace {
                   + ascii(words[0]).toLowerCase(Locale.ROOT)
                   + "' command");
     }
-    if (command.access == Access.READ
-        || ((command.access == Access.WRITE || command.access == Access.DENY_OOM)
+    if (command.access == KeyAccess.READ
+        || ((command.access == KeyAccess.WRITE || command.access == KeyAccess.DENY_OOM)
             && words.length > 1)) {
       checkKeysDeclared(call, words, command.multiKey);
     }
-    if (command.access == Access.WRITE || command.access == Access.DENY_OOM) {
+    if (command.access == KeyAccess.WRITE || command.access == KeyAccess.DENY_OOM) {
       if (call.readOnly) {
         throw error("READONLY You can't write against a read only replica.");
       }
-      if (command.access == Access.DENY_OOM && call.outOfMemory && !call.hasWritten) {
+      if (command.access == KeyAccess.DENY_OOM && call.outOfMemory && !call.hasWritten) {
         throw error("OOM command not allowed when used memory > 'maxmemory'.");
       }
       call.hasWritten = true;
@@ -297,8 +304,8 @@ final class RedisKeyspace {
     other.entries.forEach(
         (key, entry) -> {
           // Copy hashes, but share strings and lists, which are never modified in place.
-          Entry own =
-              new Entry(
+          StoredValue own =
+              new StoredValue(
                   entry.value instanceof Map<?, ?>
                       ? new LinkedHashMap<>(getHash(entry))
                       : entry.value);
@@ -310,25 +317,25 @@ final class RedisKeyspace {
   Map<StoreKey, KeyState> snapshot(long nowMillis) {
     Map<StoreKey, KeyState> all = new LinkedHashMap<>();
     for (StoreKey key : List.copyOf(entries.keySet())) {
-      Entry entry = find(nowMillis, key);
+      StoredValue entry = findUnexpired(nowMillis, key);
       if (entry != null) {
-        all.put(key, state(entry, nowMillis));
+        all.put(key, keyState(entry, nowMillis));
       }
     }
     return all;
   }
 
-  @Nullable KeyState state(StoreKey key, long nowMillis) {
-    Entry entry = find(nowMillis, key);
-    return entry == null ? null : state(entry, nowMillis);
+  @Nullable KeyState keyState(StoreKey key, long nowMillis) {
+    StoredValue entry = findUnexpired(nowMillis, key);
+    return entry == null ? null : keyState(entry, nowMillis);
   }
 
-  private KeyState state(Entry entry, long nowMillis) {
+  private KeyState keyState(StoredValue entry, long nowMillis) {
     long ttlMillis =
         entry.expiresAtMillis == NO_EXPIRY ? NO_EXPIRY : entry.expiresAtMillis - nowMillis;
     KeyState cachedState = entry.cachedState;
     if (cachedState == null || entry.cachedAtWriteCount != writeCount) {
-      cachedState = state(entry);
+      cachedState = keyState(entry);
     } else if (cachedState.ttlMillis() == ttlMillis) {
       return cachedState;
     }
@@ -339,7 +346,7 @@ final class RedisKeyspace {
     return cachedState;
   }
 
-  private static KeyState state(Entry entry) {
+  private static KeyState keyState(StoredValue entry) {
     Map<String, String> fields = new LinkedHashMap<>();
     if (entry.value instanceof Map<?, ?>) {
       getHash(entry)
@@ -355,7 +362,7 @@ final class RedisKeyspace {
   }
 
   private static List<@Nullable Object> time(CommandContext call) {
-    return list(
+    return mutableListOf(
         ascii(Long.toString(call.nowMicros / 1_000_000)),
         ascii(Long.toString(call.nowMicros % 1_000_000)));
   }
@@ -364,14 +371,14 @@ final class RedisKeyspace {
     if (!call.mayPublish) {
       throw error("NOPERM this user has no permissions to access one of the channels used");
     }
-    Message message = new Message(StoreKey.of(words[1]), words[2].clone(), sharded);
-    call.published.add(message);
+    PubSubMessage message = new PubSubMessage(StoreKey.of(words[1]), words[2].clone(), sharded);
+    call.publishedMessages.add(message);
     return call.subscriberCounter.applyAsLong(message);
   }
 
   private static Object info(RedisKeyspace space, CommandContext call, byte[][] words) {
     String section = words.length > 1 ? ascii(words[1]).toLowerCase(Locale.ROOT) : "default";
-    return ascii(call.info.apply(section));
+    return ascii(call.infoTextBySection.apply(section));
   }
 
   private Object flush() {
@@ -382,22 +389,22 @@ final class RedisKeyspace {
   private static Object exists(RedisKeyspace space, CommandContext call, byte[][] words) {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
-      count += space.find(call, words[i]) == null ? 0 : 1;
+      count += space.findUnexpired(call, words[i]) == null ? 0 : 1;
     }
     return count;
   }
 
   private static Object type(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Entry entry = space.find(call, words[1]);
+    StoredValue entry = space.findUnexpired(call, words[1]);
     return entry == null ? "none" : typeOf(entry);
   }
 
-  private static String typeOf(Entry entry) {
+  private static String typeOf(StoredValue entry) {
     return entry.value instanceof byte[] ? "string" : entry.value instanceof Map ? "hash" : "list";
   }
 
   private Object ttl(CommandContext call, byte[][] words, int unit) {
-    Entry entry = find(call, words[1]);
+    StoredValue entry = findUnexpired(call, words[1]);
     if (entry == null) {
       return -2L;
     }
@@ -411,7 +418,7 @@ final class RedisKeyspace {
   private static Object del(RedisKeyspace space, CommandContext call, byte[][] words) {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
-      if (space.find(call, words[i]) != null) {
+      if (space.findUnexpired(call, words[i]) != null) {
         space.entries.remove(call.toStoreKey(words[i]));
         count++;
       }
@@ -437,7 +444,7 @@ final class RedisKeyspace {
       throw error(
           "ERR invalid expire time in '" + ascii(words[0]).toLowerCase(Locale.ROOT) + "' command");
     }
-    Entry entry = find(call, words[1]);
+    StoredValue entry = findUnexpired(call, words[1]);
     if (entry == null) {
       return 0L;
     }
@@ -462,7 +469,7 @@ final class RedisKeyspace {
   }
 
   private static Object persist(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Entry entry = space.find(call, words[1]);
+    StoredValue entry = space.findUnexpired(call, words[1]);
     if (entry == null || entry.expiresAtMillis == NO_EXPIRY) {
       return 0L;
     }
@@ -471,21 +478,21 @@ final class RedisKeyspace {
   }
 
   private byte @Nullable [] getString(CommandContext call, byte[] key) {
-    Entry entry = find(call, key);
+    StoredValue entry = findUnexpired(call, key);
     if (entry == null) {
       return null;
     }
     if (entry.value instanceof byte[] bytes) {
       return bytes;
     }
-    throw error(WRONG_TYPE);
+    throw error(WRONG_TYPE_ERROR);
   }
 
   /** Implements MGET. Like Redis, it returns nil for a key of another type. */
   private static Object mget(RedisKeyspace space, CommandContext call, byte[][] words) {
-    List<@Nullable Object> all = list();
+    List<@Nullable Object> all = mutableListOf();
     for (int i = 1; i < words.length; i++) {
-      Entry entry = space.find(call, words[i]);
+      StoredValue entry = space.findUnexpired(call, words[i]);
       all.add(entry != null && entry.value instanceof byte[] bytes ? bytes : null);
     }
     return all;
@@ -537,11 +544,11 @@ final class RedisKeyspace {
       throw error(SYNTAX_ERROR);
     }
     byte[] before = get ? space.getString(call, words[1]) : null;
-    Entry old = space.find(call, words[1]);
+    StoredValue old = space.findUnexpired(call, words[1]);
     if ((onlyNew && old != null) || (onlyOld && old == null)) {
       return before;
     }
-    Entry entry = new Entry(words[2].clone());
+    StoredValue entry = new StoredValue(words[2].clone());
     entry.expiresAtMillis = keepTtl && old != null ? old.expiresAtMillis : expiresAt;
     space.entries.put(call.toStoreKey(words[1]), entry);
     return get ? before : "OK";
@@ -603,9 +610,9 @@ final class RedisKeyspace {
   }
 
   private void setKeepingTtl(CommandContext call, byte[] key, byte[] value) {
-    Entry entry = find(call, key);
+    StoredValue entry = findUnexpired(call, key);
     if (entry == null) {
-      entries.put(call.toStoreKey(key), new Entry(value));
+      entries.put(call.toStoreKey(key), new StoredValue(value));
     } else {
       entry.value = value;
     }
@@ -618,7 +625,7 @@ final class RedisKeyspace {
 
   private static Object hmget(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
-    List<@Nullable Object> all = list();
+    List<@Nullable Object> all = mutableListOf();
     for (int i = 2; i < words.length; i++) {
       all.add(hash == null ? null : hash.get(StoreKey.of(words[i])));
     }
@@ -627,7 +634,7 @@ final class RedisKeyspace {
 
   private static Object hgetall(RedisKeyspace space, CommandContext call, byte[][] words) {
     Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
-    List<@Nullable Object> all = list();
+    List<@Nullable Object> all = mutableListOf();
     if (hash != null) {
       hash.forEach(
           (field, value) -> {
@@ -655,7 +662,7 @@ final class RedisKeyspace {
     Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.entries.put(call.toStoreKey(words[1]), new Entry(hash));
+      space.entries.put(call.toStoreKey(words[1]), new StoredValue(hash));
     }
     long added = 0;
     for (int i = 2; i < words.length; i += 2) {
@@ -684,7 +691,7 @@ final class RedisKeyspace {
     }
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.entries.put(call.toStoreKey(words[1]), new Entry(hash));
+      space.entries.put(call.toStoreKey(words[1]), new StoredValue(hash));
     }
     hash.put(StoreKey.of(words[2]), ascii(Long.toString(result)));
     return result;
@@ -706,13 +713,13 @@ final class RedisKeyspace {
   }
 
   private static Object rpush(RedisKeyspace space, CommandContext call, byte[][] words) {
-    Entry entry = space.find(call, words[1]);
+    StoredValue entry = space.findUnexpired(call, words[1]);
     if (entry == null) {
-      entry = new Entry(List.of());
+      entry = new StoredValue(List.of());
       space.entries.put(call.toStoreKey(words[1]), entry);
     }
     if (!(entry.value instanceof List<?> old)) {
-      throw error(WRONG_TYPE);
+      throw error(WRONG_TYPE_ERROR);
     }
     List<Object> all = new ArrayList<>(old);
     for (int i = 2; i < words.length; i++) {
@@ -723,28 +730,28 @@ final class RedisKeyspace {
   }
 
   private @Nullable Map<StoreKey, byte[]> getHash(CommandContext call, byte[] key) {
-    Entry entry = find(call, key);
+    StoredValue entry = findUnexpired(call, key);
     if (entry == null) {
       return null;
     }
     if (!(entry.value instanceof Map)) {
-      throw error(WRONG_TYPE);
+      throw error(WRONG_TYPE_ERROR);
     }
     return getHash(entry);
   }
 
   // The cast is safe, because every Map that an entry holds has this type.
   @SuppressWarnings("unchecked")
-  private static Map<StoreKey, byte[]> getHash(Entry entry) {
+  private static Map<StoreKey, byte[]> getHash(StoredValue entry) {
     return (Map<StoreKey, byte[]>) entry.value;
   }
 
-  private @Nullable Entry find(CommandContext call, byte[] key) {
-    return find(call.nowMillis(), call.toStoreKey(key));
+  private @Nullable StoredValue findUnexpired(CommandContext call, byte[] key) {
+    return findUnexpired(call.nowMillis(), call.toStoreKey(key));
   }
 
-  private @Nullable Entry find(long nowMillis, StoreKey key) {
-    Entry entry = entries.get(key);
+  private @Nullable StoredValue findUnexpired(long nowMillis, StoreKey key) {
+    StoredValue entry = entries.get(key);
     // As in Redis, a key still exists in the millisecond of its expiry, with a PTTL of 0.
     if (entry != null && entry.expiresAtMillis != NO_EXPIRY && nowMillis > entry.expiresAtMillis) {
       entries.remove(key);
@@ -757,12 +764,12 @@ final class RedisKeyspace {
   private static long parseInteger(byte[] word) {
     String text = new String(word, ISO_8859_1);
     if (!isInteger(text)) {
-      throw error(NOT_AN_INTEGER);
+      throw error(INVALID_INTEGER_ERROR);
     }
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw error(NOT_AN_INTEGER);
+      throw error(INVALID_INTEGER_ERROR);
     }
   }
 
@@ -779,7 +786,7 @@ final class RedisKeyspace {
     return text.charAt(digits) != '0' || text.equals("0");
   }
 
-  private static List<@Nullable Object> list(Object... items) {
+  private static List<@Nullable Object> mutableListOf(Object... items) {
     List<@Nullable Object> all = new ArrayList<>(Math.max(4, items.length));
     for (Object item : items) {
       all.add(item);

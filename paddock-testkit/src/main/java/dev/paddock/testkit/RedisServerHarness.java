@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class RedisServerHarness implements FillStoreHarness {
   private final RedisConsole console;
   private final boolean supportsReplicaOf;
-  private final Function<Environment, FillStore> opener;
+  private final Function<Environment, FillStore> storeFactory;
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
 
   /**
@@ -53,10 +53,12 @@ public final class RedisServerHarness implements FillStoreHarness {
   }
 
   private RedisServerHarness(
-      RedisConsole console, boolean supportsReplicaOf, Function<Environment, FillStore> opener) {
+      RedisConsole console,
+      boolean supportsReplicaOf,
+      Function<Environment, FillStore> storeFactory) {
     this.console = console;
     this.supportsReplicaOf = supportsReplicaOf;
-    this.opener = requireNonNull(opener, "opener");
+    this.storeFactory = requireNonNull(storeFactory, "opener");
     console.command("CONFIG", "SET", "maxmemory", "0");
     console.command("ACL", "SETUSER", "default", "allchannels");
     console.command("FLUSHALL");
@@ -69,7 +71,7 @@ public final class RedisServerHarness implements FillStoreHarness {
 
   @Override
   public FillStore open(Environment clientEnvironment) {
-    return opener.apply(clientEnvironment);
+    return storeFactory.apply(clientEnvironment);
   }
 
   @Override

@@ -57,7 +57,7 @@ public final class RedisServerProcess implements AutoCloseable {
   /** The name of the system property and environment variable that select the server binary. */
   public static final String PROPERTY = "PADDOCK_REDIS_SERVER";
 
-  private static final String BUNDLED = "bundled";
+  private static final String BUNDLED_PROPERTY_VALUE = "bundled";
   private static final int MAX_START_ATTEMPTS = 5;
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
   private static final long READY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -67,8 +67,8 @@ public final class RedisServerProcess implements AutoCloseable {
   private static @Nullable Path extractedBinary;
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final List<String> program;
-  private final List<String> settings;
+  private final List<String> launchCommand;
+  private final List<String> extraArguments;
   private final @Nullable String sentinelConfiguration;
   private final Path folder;
   private final Thread shutdownHook;
@@ -78,9 +78,11 @@ public final class RedisServerProcess implements AutoCloseable {
   private boolean closed;
 
   private RedisServerProcess(
-      List<String> program, List<String> settings, @Nullable String sentinelConfiguration) {
-    this.program = program;
-    this.settings = settings;
+      List<String> launchCommand,
+      List<String> extraArguments,
+      @Nullable String sentinelConfiguration) {
+    this.launchCommand = launchCommand;
+    this.extraArguments = extraArguments;
     this.sentinelConfiguration = sentinelConfiguration;
     try {
       this.folder = Files.createTempDirectory("paddock-redis-");
@@ -192,7 +194,7 @@ public final class RedisServerProcess implements AutoCloseable {
   static Path configuredBinary() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
-    return choice == null || choice.isEmpty() || choice.equals(BUNDLED)
+    return choice == null || choice.isEmpty() || choice.equals(BUNDLED_PROPERTY_VALUE)
         ? bundled()
         : Paths.get(choice);
   }
@@ -375,7 +377,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   /** Starts the process. Returns false if it exits, for example because the port was taken. */
   private boolean launch(int onPort) {
-    List<String> command = new ArrayList<>(program);
+    List<String> command = new ArrayList<>(launchCommand);
     command.addAll(
         sentinelConfiguration == null ? serverArguments(onPort) : sentinelArguments(onPort));
     Process started;
@@ -386,7 +388,7 @@ public final class RedisServerProcess implements AutoCloseable {
               .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()))
               .start();
     } catch (IOException e) {
-      throw new IllegalStateException("can't run " + String.join(" ", program), e);
+      throw new IllegalStateException("can't run " + String.join(" ", launchCommand), e);
     }
     process = started;
     long start = System.nanoTime();
@@ -408,7 +410,7 @@ public final class RedisServerProcess implements AutoCloseable {
     options.addAll(Arrays.asList("--port", Integer.toString(onPort), "--bind", "127.0.0.1"));
     options.addAll(Arrays.asList("--save", "", "--appendonly", "no", "--daemonize", "no"));
     options.addAll(Arrays.asList("--dir", folder.toString()));
-    options.addAll(settings);
+    options.addAll(extraArguments);
     return options;
   }
 
@@ -542,7 +544,8 @@ public final class RedisServerProcess implements AutoCloseable {
     } catch (IOException e) {
       log = e.toString();
     }
-    return new IllegalStateException(String.join(" ", program) + ": " + what + "; its log: " + log);
+    return new IllegalStateException(
+        String.join(" ", launchCommand) + ": " + what + "; its log: " + log);
   }
 
   private void deleteFolder() {

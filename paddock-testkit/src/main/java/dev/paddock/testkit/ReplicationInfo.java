@@ -16,7 +16,7 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
     try (RedisCommands commands = server.connect()) {
       String info = commands.text("INFO", "replication");
       boolean primary = info.contains("role:master\r\n");
-      String offset = value(info, primary ? "master_repl_offset:" : "slave_repl_offset:");
+      String offset = fieldValue(info, primary ? "master_repl_offset:" : "slave_repl_offset:");
       boolean inSync =
           info.contains("master_link_status:up\r\n")
               && info.contains("master_sync_in_progress:0\r\n");
@@ -26,7 +26,7 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
     }
   }
 
-  private static String value(String info, String name) {
+  private static String fieldValue(String info, String name) {
     return info.lines()
         .filter(line -> line.startsWith(name))
         .map(line -> line.substring(name.length()))

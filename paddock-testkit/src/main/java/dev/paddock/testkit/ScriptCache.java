@@ -22,10 +22,10 @@ import org.luaj.vm2.Prototype;
  * instance, and the static methods are thread-safe.
  */
 final class ScriptCache {
-  private static final int MAX_COMPILED = 1000;
+  private static final int MAX_COMPILED_SCRIPTS = 1000;
 
   /** The compiled scripts, which all servers share to avoid recompiling them. */
-  private static final Map<ScriptBytes, Script> COMPILED = new ConcurrentHashMap<>();
+  private static final Map<ScriptBytes, Script> COMPILED_SCRIPTS = new ConcurrentHashMap<>();
 
   private final Map<String, Script> scripts = new LinkedHashMap<>();
 
@@ -79,27 +79,27 @@ final class ScriptCache {
   /** Compiles a script, without adding it to any server's cache. */
   static Script getOrCompile(byte[] script) {
     ScriptBytes bytes = new ScriptBytes(script);
-    Script known = COMPILED.get(bytes);
+    Script known = COMPILED_SCRIPTS.get(bytes);
     if (known == null) {
       byte[] own = script.clone();
       known = new Script(own);
-      if (COMPILED.size() >= MAX_COMPILED) {
-        COMPILED.clear();
+      if (COMPILED_SCRIPTS.size() >= MAX_COMPILED_SCRIPTS) {
+        COMPILED_SCRIPTS.clear();
       }
-      COMPILED.put(new ScriptBytes(own), known);
+      COMPILED_SCRIPTS.put(new ScriptBytes(own), known);
     }
     return known;
   }
 
   /** Returns the source of a script sent with EVAL, even if it does not compile. */
-  static String text(byte[] script) {
-    Script known = COMPILED.get(new ScriptBytes(script));
+  static String decodeText(byte[] script) {
+    Script known = COMPILED_SCRIPTS.get(new ScriptBytes(script));
     return known == null ? new String(script, UTF_8) : known.text;
   }
 
   /** Returns a copy of the script's bytes, reusing the cached copy if there is one. */
   static byte[] sharedCopy(byte[] script) {
-    Script compiled = COMPILED.get(new ScriptBytes(script));
+    Script compiled = COMPILED_SCRIPTS.get(new ScriptBytes(script));
     return compiled == null ? script.clone() : compiled.bytes;
   }
 

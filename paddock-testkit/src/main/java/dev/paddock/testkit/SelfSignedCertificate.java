@@ -26,7 +26,7 @@ public final class SelfSignedCertificate {
   /** The password of {@link #store()}. */
   public static final String STORE_PASSWORD = "changeit";
 
-  private static final String ALIAS = "redis";
+  private static final String KEY_ALIAS = "redis";
   private static final long KEYTOOL_TIMEOUT_SECONDS = 60;
   private static final int PEM_COLUMNS = 64;
 
@@ -45,14 +45,14 @@ public final class SelfSignedCertificate {
   public static SelfSignedCertificate in(Path folder) {
     SelfSignedCertificate made = new SelfSignedCertificate(folder);
     try {
-      made.generate();
+      made.generateKeyStore();
       KeyStore keys = KeyStore.getInstance("PKCS12");
       try (InputStream in = Files.newInputStream(made.store())) {
         keys.load(in, STORE_PASSWORD.toCharArray());
       }
-      byte[] key = keys.getKey(ALIAS, STORE_PASSWORD.toCharArray()).getEncoded();
+      byte[] key = keys.getKey(KEY_ALIAS, STORE_PASSWORD.toCharArray()).getEncoded();
       writePem(made.key(), "PRIVATE KEY", key);
-      writePem(made.certificate(), "CERTIFICATE", keys.getCertificate(ALIAS).getEncoded());
+      writePem(made.certificate(), "CERTIFICATE", keys.getCertificate(KEY_ALIAS).getEncoded());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
@@ -61,14 +61,14 @@ public final class SelfSignedCertificate {
     return made;
   }
 
-  private void generate() throws IOException {
+  private void generateKeyStore() throws IOException {
     Path log = folder.resolve("keytool.log");
     Process keytool =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-genkeypair",
                 "-alias",
-                ALIAS,
+                KEY_ALIAS,
                 "-keyalg",
                 "RSA",
                 "-keysize",

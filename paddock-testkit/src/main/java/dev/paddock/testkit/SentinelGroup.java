@@ -36,10 +36,10 @@ public final class SentinelGroup implements AutoCloseable {
   /** The name under which the Sentinels know the primary. */
   public static final String NAME = "mymaster";
 
-  private static final Duration DOWN_AFTER = Duration.ofSeconds(1);
-  private static final int SENTINELS = 3;
+  private static final Duration DEFAULT_DOWN_AFTER = Duration.ofSeconds(1);
+  private static final int SENTINEL_COUNT = 3;
   private static final int QUORUM = 2;
-  private static final int REPLICAS = 2;
+  private static final int REPLICA_COUNT = 2;
 
   private final List<RedisServerProcess> servers = new ArrayList<>();
   private final List<RedisServerProcess> sentinels = new ArrayList<>();
@@ -55,7 +55,8 @@ public final class SentinelGroup implements AutoCloseable {
    * @throws IllegalStateException if a process fails to start or discovery times out
    */
   public static SentinelGroup start(String... settings) {
-    return start(DOWN_AFTER, List.of(RedisServerProcess.configuredBinary().toString()), settings);
+    return start(
+        DEFAULT_DOWN_AFTER, List.of(RedisServerProcess.configuredBinary().toString()), settings);
   }
 
   /**
@@ -77,7 +78,7 @@ public final class SentinelGroup implements AutoCloseable {
   public static SentinelGroup start(Duration downAfter, List<String> command, String... settings) {
     SentinelGroup group = new SentinelGroup();
     try {
-      PrimaryWithReplicas data = PrimaryWithReplicas.start(command, REPLICAS, settings);
+      PrimaryWithReplicas data = PrimaryWithReplicas.start(command, REPLICA_COUNT, settings);
       group.dataServers = data;
       group.servers.add(data.primary());
       group.servers.addAll(data.replicas());
@@ -89,10 +90,10 @@ public final class SentinelGroup implements AutoCloseable {
               "sentinel failover-timeout " + NAME + " 5000",
               "sentinel parallel-syncs " + NAME + " 1",
               "");
-      for (int i = 0; i < SENTINELS; i++) {
+      for (int i = 0; i < SENTINEL_COUNT; i++) {
         group.sentinels.add(RedisServerProcess.startSentinel(command, configuration));
       }
-      group.awaitQuorum();
+      group.awaitSentinelDiscovery();
       return group;
     } catch (RuntimeException e) {
       group.close();
@@ -100,13 +101,13 @@ public final class SentinelGroup implements AutoCloseable {
     }
   }
 
-  private void awaitQuorum() {
+  private void awaitSentinelDiscovery() {
     for (RedisServerProcess sentinel : sentinels) {
       ReplicationInfo.awaitUntil(
           "a Sentinel to know all others",
           () ->
               sentinel.console().text("SENTINEL", "CKQUORUM", NAME).startsWith("OK 3 ")
-                  && knownReplicaCount(sentinel) == REPLICAS);
+                  && knownReplicaCount(sentinel) == REPLICA_COUNT);
     }
   }
 

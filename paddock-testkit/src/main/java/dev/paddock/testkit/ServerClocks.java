@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ServerClocks {
   /** A C library that shifts the wall clock by a 64-bit millisecond offset, read from a file. */
-  private static final String LIBRARY =
+  private static final String CLOCK_LIBRARY_SOURCE =
       """
       #define _GNU_SOURCE
       #include <fcntl.h>
@@ -76,7 +76,10 @@ public final class ServerClocks {
       }
       """;
 
-  /** A shell script that preloads {@link #LIBRARY}. A server's clock offset survives a restart. */
+  /**
+   * A shell script that preloads {@link #CLOCK_LIBRARY_SOURCE}. A server's clock offset survives a
+   * restart.
+   */
   private static final String WRAPPER_SCRIPT =
       """
       #!/bin/sh
@@ -117,7 +120,7 @@ public final class ServerClocks {
       throw new IllegalStateException("shifting a server's clock requires Linux");
     }
     try {
-      Path source = Files.writeString(folder.resolve("skew.c"), LIBRARY, UTF_8);
+      Path source = Files.writeString(folder.resolve("skew.c"), CLOCK_LIBRARY_SOURCE, UTF_8);
       Process gcc =
           new ProcessBuilder(
                   "gcc",

@@ -25,7 +25,7 @@ final class ServerPolling {
    */
   static void await(Duration limit, String what, BooleanSupplier condition) {
     long start = System.nanoTime();
-    while (!holds(condition)) {
+    while (!isConditionMet(condition)) {
       if (System.nanoTime() - start > limit.toNanos()) {
         throw new IllegalStateException(
             "timed out after " + limit.toSeconds() + " seconds waiting for " + what);
@@ -39,7 +39,7 @@ final class ServerPolling {
     }
   }
 
-  private static boolean holds(BooleanSupplier condition) {
+  private static boolean isConditionMet(BooleanSupplier condition) {
     try {
       return condition.getAsBoolean();
     } catch (StoreException | RedisReplyException e) {

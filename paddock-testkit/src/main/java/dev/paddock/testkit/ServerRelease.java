@@ -35,10 +35,10 @@ public enum ServerRelease {
   /** Valkey 8. */
   VALKEY_8("valkey_version:8.");
 
-  private final String versionInInfo;
+  private final String infoVersionPrefix;
 
-  ServerRelease(String versionInInfo) {
-    this.versionInInfo = versionInInfo;
+  ServerRelease(String infoVersionPrefix) {
+    this.infoVersionPrefix = infoVersionPrefix;
   }
 
   /** Returns whether this version supports sharded pub/sub, which Redis added in 7.0. */
@@ -64,17 +64,17 @@ public enum ServerRelease {
    */
   public RedisServerProcess startUnder(List<String> other, String... settings) {
     List<String> command = new ArrayList<>(other);
-    command.add(program().toString());
+    command.add(findBinary().toString());
     RedisServerProcess server = RedisServerProcess.start(command, settings);
     String info = server.console().text("INFO", "server");
-    if (!info.contains(versionInInfo)) {
+    if (!info.contains(infoVersionPrefix)) {
       server.close();
-      throw new IllegalStateException("not " + versionInInfo + ": " + info);
+      throw new IllegalStateException("not " + infoVersionPrefix + ": " + info);
     }
     return server;
   }
 
-  private Path program() {
+  private Path findBinary() {
     return switch (this) {
       case REDIS_7_0 -> RedisServerProcess.bundled();
       case REDIS_6_2 -> findRedis62();

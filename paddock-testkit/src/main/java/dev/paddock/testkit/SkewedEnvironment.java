@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class SkewedEnvironment implements Environment {
   private final Environment base;
-  private final long nanoShift;
+  private final long nanoTimeOffset;
   private final AtomicLong wallOffsetMillis;
 
   /**
@@ -32,7 +32,7 @@ public final class SkewedEnvironment implements Environment {
    */
   public SkewedEnvironment(Environment base, Duration wallOffset) {
     this.base = requireNonNull(base, "base");
-    this.nanoShift = base.randomLong();
+    this.nanoTimeOffset = base.randomLong();
     this.wallOffsetMillis = new AtomicLong(wallOffset.toMillis());
   }
 
@@ -51,7 +51,7 @@ public final class SkewedEnvironment implements Environment {
 
   @Override
   public long nanoTime() {
-    return base.nanoTime() + nanoShift;
+    return base.nanoTime() + nanoTimeOffset;
   }
 
   @Override

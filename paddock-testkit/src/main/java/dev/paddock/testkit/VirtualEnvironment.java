@@ -52,7 +52,7 @@ public final class VirtualEnvironment implements Environment {
   private static final long WALL_START_MILLIS = 1_767_225_600_000L;
 
   /** How many tasks and timers may run at one instant before an endless loop is assumed. */
-  private static final int MAX_STEPS_PER_INSTANT = 1_000_000;
+  private static final int MAX_TASKS_PER_INSTANT = 1_000_000;
 
   private static final int MAX_LISTED_TIMERS = 20;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -70,7 +70,7 @@ public final class VirtualEnvironment implements Environment {
   private long elapsedNanos;
   private long wallOffsetMillis;
   private long nextTimerNumber;
-  private @Nullable Thread driver;
+  private @Nullable Thread drivingThread;
 
   /**
    * Creates an environment.
@@ -227,7 +227,7 @@ public final class VirtualEnvironment implements Environment {
   public void run() {
     beginDriving();
     try {
-      drain(() -> false);
+      runReadyWorkUntil(() -> false);
     } finally {
       endDriving();
     }
@@ -249,7 +249,7 @@ public final class VirtualEnvironment implements Environment {
     try {
       long end = Math.addExact(elapsedNanos(), by.toNanos());
       do {
-        drain(() -> false);
+        runReadyWorkUntil(() -> false);
       } while (moveToNextTimer(end));
       moveClockTo(end);
     } finally {
@@ -272,7 +272,7 @@ public final class VirtualEnvironment implements Environment {
     try {
       long end = Math.addExact(elapsedNanos(), max.toNanos());
       do {
-        if (drain(condition)) {
+        if (runReadyWorkUntil(condition)) {
           return;
         }
       } while (moveToNextTimer(end));
@@ -309,7 +309,7 @@ public final class VirtualEnvironment implements Environment {
     beginDriving();
     try {
       long start = System.nanoTime();
-      while (!drain(condition)) {
+      while (!runReadyWorkUntil(condition)) {
         if (System.nanoTime() - start > realMax.toNanos()) {
           throw new AssertionError(
               "the condition was not met within " + realMax + " of real time: " + this);
@@ -343,13 +343,13 @@ public final class VirtualEnvironment implements Environment {
   private void beginDriving() {
     lock.lock();
     try {
-      if (driver != null) {
+      if (drivingThread != null) {
         throw new IllegalStateException(
-            driver == Thread.currentThread()
+            drivingThread == Thread.currentThread()
                 ? "a task or timer must not drive the environment that runs it"
-                : "another thread drives this environment: " + driver.getName());
+                : "another thread drives this environment: " + drivingThread.getName());
       }
-      driver = Thread.currentThread();
+      drivingThread = Thread.currentThread();
     } finally {
       lock.unlock();
     }
@@ -358,29 +358,29 @@ public final class VirtualEnvironment implements Environment {
   private void endDriving() {
     lock.lock();
     try {
-      driver = null;
+      drivingThread = null;
     } finally {
       lock.unlock();
     }
   }
 
   /** Runs ready work until none is left or the condition holds, and returns whether it holds. */
-  private boolean drain(BooleanSupplier condition) {
-    for (int steps = 0; steps < MAX_STEPS_PER_INSTANT; steps++) {
+  private boolean runReadyWorkUntil(BooleanSupplier condition) {
+    for (int steps = 0; steps < MAX_TASKS_PER_INSTANT; steps++) {
       if (condition.getAsBoolean()) {
         return true;
       }
-      Runnable next = pollReady();
+      Runnable next = pollReadyTask();
       if (next == null) {
         return false;
       }
       next.run();
     }
     throw new AssertionError(
-        MAX_STEPS_PER_INSTANT + " steps without time passing; probably an endless loop: " + this);
+        MAX_TASKS_PER_INSTANT + " steps without time passing; probably an endless loop: " + this);
   }
 
-  private @Nullable Runnable pollReady() {
+  private @Nullable Runnable pollReadyTask() {
     lock.lock();
     try {
       Runnable task = tasks.poll();
@@ -448,22 +448,22 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  private record PendingTimer(long dueNanos, long number, Runnable task)
+  private record PendingTimer(long dueNanos, long sequenceNumber, Runnable task)
       implements Comparable<PendingTimer> {
     @Override
     public int compareTo(PendingTimer other) {
       int byTime = Long.compare(dueNanos, other.dueNanos);
-      return byTime != 0 ? byTime : Long.compare(number, other.number);
+      return byTime != 0 ? byTime : Long.compare(sequenceNumber, other.sequenceNumber);
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof PendingTimer that && number == that.number;
+      return other instanceof PendingTimer that && sequenceNumber == that.sequenceNumber;
     }
 
     @Override
     public int hashCode() {
-      return Long.hashCode(number);
+      return Long.hashCode(sequenceNumber);
     }
   }
 }

@@ -43,16 +43,16 @@ public final class ScriptCatalog {
 
   /** Returns the keys of a lease: itself and its counter. */
   public static byte[][] leaseKeys(String name) {
-    return LeaseKeys.of(name);
+    return LeaseKeys.leaseAndCounterKeys(name);
   }
 
   /** Returns the keys of a lease by a majority: itself, the counters, the epoch. */
   public static byte[][] redlockKeys(String name) {
-    return RedlockKeys.of(name);
+    return RedlockKeys.forLock(name);
   }
 
   /** Returns the keys of a script that concerns a server of a group, but no lease. */
   public static byte[][] redlockServerKeys() {
-    return RedlockKeys.ofServer();
+    return RedlockKeys.forServerState();
   }
 }

@@ -48,7 +48,7 @@ final class CNumbersTest {
     "-5, -5"
   })
   void argument_number_hasSeventeenDigits(double number, String text) {
-    assertThat(CNumbers.formatArgument(number)).isEqualTo(text);
+    assertThat(CNumbers.formatRedisArgument(number)).isEqualTo(text);
   }
 
   @ParameterizedTest
@@ -144,6 +144,6 @@ final class CNumbersTest {
     LuaValue[] all = new LuaValue[args.length + 1];
     all[0] = text(format);
     System.arraycopy(args, 0, all, 1, args.length);
-    return CNumbers.latin1(CNumbers.format(LuaValue.varargsOf(all)));
+    return CNumbers.decodeLatin1(CNumbers.format(LuaValue.varargsOf(all)));
   }
 }

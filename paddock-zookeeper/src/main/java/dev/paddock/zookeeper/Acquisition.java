@@ -25,7 +25,7 @@ final class Acquisition {
    * starts when the reply arrives, while the holder measures the lease time from before it sent the
    * request. The holder therefore considers the lease expired before the node is deleted.
    */
-  private final String name;
+  private final String lockName;
   private final String owner;
   private final Session session;
   private final Environment environment;
@@ -41,12 +41,12 @@ final class Acquisition {
   private @Nullable CompletableFuture<Boolean> latestRelease;
 
   Acquisition(
-      String name,
+      String lockName,
       String owner,
       Session session,
       Environment environment,
       Consumer<Acquisition> onExpiry) {
-    this.name = name;
+    this.lockName = lockName;
     this.owner = owner;
     this.session = session;
     this.environment = environment;
@@ -57,8 +57,8 @@ final class Acquisition {
     return releaseRetryScheduled;
   }
 
-  String name() {
-    return name;
+  String lockName() {
+    return lockName;
   }
 
   String owner() {
@@ -114,14 +114,14 @@ final class Acquisition {
 
   private void scheduleExpiry() {
     try {
-      expiryTimer = environment.schedule(this::onTimer, expiryNanos - environment.nanoTime());
+      expiryTimer = environment.schedule(this::onExpiryTimer, expiryNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
       // Skip the expiry timer during shutdown. Closing the store cleans up held leases.
       expiryTimer = null;
     }
   }
 
-  private void onTimer() {
+  private void onExpiryTimer() {
     lock.lock();
     try {
       if (hasEnded) {

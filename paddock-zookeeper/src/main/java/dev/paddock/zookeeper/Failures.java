@@ -16,7 +16,7 @@ final class Failures {
     return Completions.unwrap(error) instanceof KeeperException known && known.code() == code;
   }
 
-  static StoreException of(String operation, String name, Throwable error) {
+  static StoreException toStoreException(String operation, String name, Throwable error) {
     Throwable cause = Completions.unwrap(error);
     if (cause instanceof StoreException known) {
       return known;
@@ -42,7 +42,7 @@ final class Failures {
     };
   }
 
-  static StoreException closed(String operation, String name) {
+  static StoreException storeClosed(String operation, String name) {
     return new StoreException(
         operation + " of the lease " + name + ": the store is closed", null, false);
   }

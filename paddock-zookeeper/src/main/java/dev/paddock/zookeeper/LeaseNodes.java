@@ -17,24 +17,24 @@ final class LeaseNodes {
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
   private final CuratorFramework client;
-  private final String parent;
+  private final String relativeParentPath;
 
   LeaseNodes(CuratorFramework client, String path) {
     this.client = client;
-    this.parent = path + "/paddock/leases";
+    this.relativeParentPath = path + "/paddock/leases";
   }
 
   /** Returns the parent of all lock nodes, relative to the Curator namespace. */
-  String parent() {
-    return parent;
+  String relativeParentPath() {
+    return relativeParentPath;
   }
 
-  String parentPath() throws Exception {
-    String child = path("x");
+  String absoluteParentPath() throws Exception {
+    String child = absolutePath("x");
     return child.substring(0, child.lastIndexOf('/'));
   }
 
-  String path(String name) throws Exception {
+  String absolutePath(String name) throws Exception {
     return createRequest(name, new byte[0]).getPath();
   }
 
@@ -46,7 +46,7 @@ final class LeaseNodes {
                 .transactionOp()
                 .create()
                 .withMode(CreateMode.EPHEMERAL)
-                .forPath(parent + "/" + percentEncode(name), data)
+                .forPath(relativeParentPath + "/" + percentEncode(name), data)
                 .get()
                 .toRequestRecord();
     // Undo any compression by Curator, because every process must be able to read the owner.

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Notifies a waiter when a lock's node is deleted. A ZooKeeper watch fires only once, so this class
  * sets it again after each event. If the node is missing by then, the waiter is notified too. The
- * client restores watches after a reconnect, but a new session needs another {@link #start}.
+ * client restores watches after a reconnect, but a new session needs another {@link
+ * #ensureWatching}.
  */
 final class ReleaseSubscription implements HintSubscription {
   private final Sessions sessions;
@@ -38,7 +39,7 @@ final class ReleaseSubscription implements HintSubscription {
 
   /** Sets the watch, unless it is already set in the current session. */
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
-  void start() {
+  void ensureWatching() {
     Session session = sessions.current();
     lock.lock();
     try {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class Session {
   private final ZooKeeper handle;
   private final long id;
-  private final Duration timeout;
+  private final Duration sessionTimeout;
   private final Environment environment;
   private final Duration commandTimeout;
   private final ReentrantLock lock = new ReentrantLock();
@@ -40,15 +40,15 @@ final class Session {
       ZooKeeper handle, Environment environment, Duration commandTimeout, long leaderContactNanos) {
     this.handle = handle;
     this.id = handle.getSessionId();
-    this.timeout = Duration.ofMillis(handle.getSessionTimeout());
+    this.sessionTimeout = Duration.ofMillis(handle.getSessionTimeout());
     this.environment = environment;
     this.commandTimeout = commandTimeout;
-    this.expiryTracker = new SessionExpiryTracker(timeout.toNanos(), leaderContactNanos);
+    this.expiryTracker = new SessionExpiryTracker(sessionTimeout.toNanos(), leaderContactNanos);
   }
 
-  record Node(String text, Stat stat) {
-    static Node of(byte @Nullable [] data, Stat stat) {
-      return new Node(data == null ? "" : new String(data, UTF_8), stat);
+  record NodeData(String text, Stat stat) {
+    static NodeData of(byte @Nullable [] data, Stat stat) {
+      return new NodeData(data == null ? "" : new String(data, UTF_8), stat);
     }
   }
 
@@ -65,11 +65,11 @@ final class Session {
   }
 
   /** Returns the session timeout that was negotiated with the server. */
-  Duration timeout() {
-    return timeout;
+  Duration sessionTimeout() {
+    return sessionTimeout;
   }
 
-  boolean owns(Stat stat) {
+  boolean ownsNode(Stat stat) {
     return stat.getEphemeralOwner() == id;
   }
 
@@ -91,7 +91,7 @@ final class Session {
               () -> result.completeExceptionally(timeoutException(operation, path)),
               commandTimeout.toNanos());
     } catch (RejectedExecutionException e) {
-      result.completeExceptionally(Failures.closed(operation, path));
+      result.completeExceptionally(Failures.storeClosed(operation, path));
       return result;
     }
     sender.send(
@@ -158,7 +158,7 @@ final class Session {
         .thenApply(stat -> recordWrite(stat, sentNanos));
   }
 
-  CompletableFuture<Node> read(String operation, String path) {
+  CompletableFuture<NodeData> read(String operation, String path) {
     return send(
         operation,
         path,
@@ -167,7 +167,7 @@ final class Session {
                 path,
                 false,
                 (code, asked, context, data, stat) ->
-                    answer.accept(code, asked, stat == null ? null : Node.of(data, stat)),
+                    answer.accept(code, asked, stat == null ? null : NodeData.of(data, stat)),
                 null));
   }
 
@@ -175,7 +175,7 @@ final class Session {
    * Reads a node after a no-op write. The write needs a quorum, so it proves that the data is
    * current and that the session is alive.
    */
-  CompletableFuture<WriteResult<Node>> readWithQuorum(String operation, String path) {
+  CompletableFuture<WriteResult<NodeData>> readWithQuorum(String operation, String path) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<List<?>> checked =
         send(
@@ -187,7 +187,7 @@ final class Session {
                     (code, asked, context, results) -> answer.accept(code, path, results),
                     null));
     // A session's requests run in order, so the read need not wait for the write's reply.
-    CompletableFuture<Node> read = read(operation, path);
+    CompletableFuture<NodeData> read = read(operation, path);
     return checked.thenCombine(read, (results, node) -> recordWrite(node, sentNanos));
   }
 

@@ -23,24 +23,24 @@ final class SessionExpiryTracker {
    * A process that was paused for most of T has sent no recent request, so it gets no guarantee
    * until it has been sending requests for another T/4.
    */
-  private static final int MAX_SAMPLES = 64;
+  private static final int MAX_REQUEST_TIMES = 64;
 
-  private final long timeoutNanos;
+  private final long sessionTimeoutNanos;
   private final ArrayDeque<Long> requestTimes = new ArrayDeque<>();
   private long leaderContactNanos;
 
   /** Tracks a session that last contacted the leader at {@code leaderContactNanos} or later. */
-  SessionExpiryTracker(long timeoutNanos, long leaderContactNanos) {
-    this.timeoutNanos = timeoutNanos;
+  SessionExpiryTracker(long sessionTimeoutNanos, long leaderContactNanos) {
+    this.sessionTimeoutNanos = sessionTimeoutNanos;
     this.leaderContactNanos = leaderContactNanos;
   }
 
   void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
     // Skip a request time close to the previous one, so that the queue spans the whole timeout.
-    if (last == null || sentNanos - last >= timeoutNanos / (MAX_SAMPLES / 2)) {
+    if (last == null || sentNanos - last >= sessionTimeoutNanos / (MAX_REQUEST_TIMES / 2)) {
       requestTimes.addLast(sentNanos);
-      if (requestTimes.size() > MAX_SAMPLES) {
+      if (requestTimes.size() > MAX_REQUEST_TIMES) {
         requestTimes.removeFirst();
       }
     }
@@ -48,13 +48,14 @@ final class SessionExpiryTracker {
 
   /** Records a successful write, and returns the earliest time at which the session can expire. */
   long recordWrite(long sentNanos) {
-    while (!requestTimes.isEmpty() && sentNanos - requestTimes.getFirst() >= timeoutNanos / 4) {
+    while (!requestTimes.isEmpty()
+        && sentNanos - requestTimes.getFirst() >= sessionTimeoutNanos / 4) {
       long heard = requestTimes.removeFirst();
       if (heard - leaderContactNanos > 0) {
         leaderContactNanos = heard;
       }
     }
     recordReply(sentNanos);
-    return leaderContactNanos + timeoutNanos;
+    return leaderContactNanos + sessionTimeoutNanos;
   }
 }

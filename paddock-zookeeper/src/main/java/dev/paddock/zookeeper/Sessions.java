@@ -97,7 +97,7 @@ final class Sessions {
   }
 
   /** Records the time of a session loss, as the earliest possible start of the next session. */
-  void onLost() {
+  void onSessionLost() {
     lock.lock();
     try {
       earliestStartNanos = environment.nanoTime();
@@ -110,7 +110,7 @@ final class Sessions {
     Session session = current();
     long nextNanos = DISCONNECTED_POLL_NANOS;
     if (session != null) {
-      nextNanos = session.timeout().toNanos() / HEARTBEATS_PER_TIMEOUT;
+      nextNanos = session.sessionTimeout().toNanos() / HEARTBEATS_PER_TIMEOUT;
       var unused = session.read("PING", heartbeatPath);
     }
     lock.lock();

@@ -51,7 +51,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(100);
   private static final int MAX_ROUND_TRIPS = 3;
-  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RELEASE_RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final CuratorFramework client;
   private final DetachableZooKeeper.@Nullable Factory ownedClientFactory;
@@ -60,7 +60,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private final Environment environment;
   private final Sessions sessions;
   private final Duration leaseTimeMax;
-  private final Map<String, Acquisition> acquisitions = new ConcurrentHashMap<>();
+  private final Map<String, Acquisition> acquisitionsByOwner = new ConcurrentHashMap<>();
   private final Set<ReleaseSubscription> subscriptions = ConcurrentHashMap.newKeySet();
   private final ConnectionStateListener listener = this::onConnectionState;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -102,7 +102,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             client,
             environment,
             options.commandTimeout(),
-            nodes.parentPath(),
+            nodes.absoluteParentPath(),
             ownFactory != null,
             startNanos);
     Session session = sessions.current();
@@ -120,7 +120,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             address,
             environment,
             sessions,
-            session.timeout().dividedBy(2));
+            session.sessionTimeout().dividedBy(2));
     client.getConnectionStateListenable().addListener(store.listener);
     sessions.startHeartbeat();
     return store;
@@ -154,7 +154,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
    * Returns how long after {@code sentNanos} the holder may rely on a lease. This is the lease
    * time, or less if the session could expire sooner, minus 1% and 2 ms for clock drift.
    */
-  static long validMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
+  static long leaseValidityMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
     long millis = Math.min(leaseMillis, TimeUnit.NANOSECONDS.toMillis(aliveUntilNanos - sentNanos));
     return millis - (millis + 99) / 100 - 2;
   }
@@ -171,7 +171,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           if (error == null) {
             result.complete(value);
           } else {
-            result.completeExceptionally(Failures.of(operation, name, error));
+            result.completeExceptionally(Failures.toStoreException(operation, name, error));
           }
         });
     return result;
@@ -181,7 +181,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     String name = request.name();
     if (closed.get()) {
-      return failed(Failures.closed("ACQUIRE", name));
+      return failed(Failures.storeClosed("ACQUIRE", name));
     }
     Session session = sessions.current();
     if (session == null) {
@@ -198,9 +198,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     Acquisition own =
         new Acquisition(name, request.owner(), session, environment, this::releaseInBackground);
-    Acquisition before = acquisitions.putIfAbsent(request.owner(), own);
+    Acquisition before = acquisitionsByOwner.putIfAbsent(request.owner(), own);
     return before == null
-        ? translateErrors("ACQUIRE", name, create(request, create, own, true))
+        ? translateErrors("ACQUIRE", name, createLockNode(request, create, own, true))
         : answerRepeatedAcquire(request, before);
   }
 
@@ -220,7 +220,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                     : new LeaseReply(LeaseReply.Status.HELD, 0, 0));
   }
 
-  private CompletableFuture<LeaseReply> create(
+  private CompletableFuture<LeaseReply> createLockNode(
       LeaseRequest request, CreateRequest create, Acquisition own, boolean mayCreateParents) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
@@ -229,16 +229,16 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         (written, error) -> {
           if (error == null) {
             try {
-              result.complete(onCreated(request, own, sentNanos, written));
+              result.complete(onNodeCreated(request, own, sentNanos, written));
             } catch (StoreException e) {
               result.completeExceptionally(e);
             }
           } else if (Failures.hasCode(error, KeeperException.Code.NODEEXISTS)) {
-            acquisitions.remove(request.owner(), own);
+            acquisitionsByOwner.remove(request.owner(), own);
             result.complete(new LeaseReply(LeaseReply.Status.HELD, 0, 0));
           } else if (mayCreateParents && Failures.hasCode(error, KeeperException.Code.NONODE)) {
             CompletionStage<LeaseReply> second =
-                createParents().thenCompose(made -> create(request, create, own, false));
+                createParents().thenCompose(made -> createLockNode(request, create, own, false));
             second.whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
@@ -249,9 +249,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                   }
                 });
           } else {
-            StoreException known = Failures.of("ACQUIRE", request.name(), error);
+            StoreException known = Failures.toStoreException("ACQUIRE", request.name(), error);
             if (!known.mayHaveHappened()) {
-              acquisitions.remove(request.owner(), own);
+              acquisitionsByOwner.remove(request.owner(), own);
             }
             // Leave the cleanup to LeaseLock, which sends a release if the node may exist.
             result.completeExceptionally(known);
@@ -260,10 +260,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  private LeaseReply onCreated(
+  private LeaseReply onNodeCreated(
       LeaseRequest request, Acquisition own, long sentNanos, Session.WriteResult<Stat> written) {
     long token = written.value().getCzxid();
-    long valid = validMillis(request.leaseMillis(), sentNanos, written.aliveUntilNanos());
+    long valid = leaseValidityMillis(request.leaseMillis(), sentNanos, written.aliveUntilNanos());
     long tookMillis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - sentNanos);
     if (tookMillis > request.validForMillis()) {
       releaseInBackground(own);
@@ -288,7 +288,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           .create()
           .creatingParentsIfNeeded()
           .inBackground((curator, event) -> made.complete(true))
-          .forPath(nodes.parent(), new byte[0]);
+          .forPath(nodes.relativeParentPath(), new byte[0]);
     } catch (Exception e) {
       made.completeExceptionally(e);
     }
@@ -299,10 +299,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
     if (closed.get()) {
-      return failed(Failures.closed("EXTEND", name));
+      return failed(Failures.storeClosed("EXTEND", name));
     }
-    Acquisition own = acquisitions.get(owner);
-    if (own == null || own.token() != token || !own.name().equals(name)) {
+    Acquisition own = acquisitionsByOwner.get(owner);
+    if (own == null || own.token() != token || !own.lockName().equals(name)) {
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     Session session = sessions.current();
@@ -322,12 +322,12 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                 found -> {
                   if (found == null
                       || found.value().stat().getCzxid() != token
-                      || !isOurs(session, owner, found.value())
+                      || !isHeldBy(session, owner, found.value())
                       || !own.extend(leaseMillis)) {
                     endLostLease(own);
                     return LeaseExtension.LOST;
                   }
-                  long valid = validMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
+                  long valid = leaseValidityMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
                   if (valid <= 0) {
                     throw Failures.stalledSession("EXTEND", name);
                   }
@@ -340,22 +340,22 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return one == other;
   }
 
-  private static boolean isOurs(Session session, String owner, Session.Node node) {
-    return session.owns(node.stat()) && LeaseNodes.parseOwner(node.text()).equals(owner);
+  private static boolean isHeldBy(Session session, String owner, Session.NodeData node) {
+    return session.ownsNode(node.stat()) && LeaseNodes.parseOwner(node.text()).equals(owner);
   }
 
   /** Reads a lock's node, confirmed by a quorum. Yields null if the node or session is gone. */
-  private CompletionStage<Session.@Nullable WriteResult<Session.Node>> readWithQuorum(
+  private CompletionStage<Session.@Nullable WriteResult<Session.NodeData>> readWithQuorum(
       String operation, Session session, String name) {
     String path;
     try {
-      path = nodes.path(name);
+      path = nodes.absolutePath(name);
     } catch (Exception e) {
       return failed(new StoreException(operation + " of the lease " + name + " failed", e, false));
     }
-    CompletableFuture<Session.@Nullable WriteResult<Session.Node>> result =
+    CompletableFuture<Session.@Nullable WriteResult<Session.NodeData>> result =
         new CompletableFuture<>();
-    CompletionStage<Session.WriteResult<Session.Node>> confirmed =
+    CompletionStage<Session.WriteResult<Session.NodeData>> confirmed =
         session.readWithQuorum(operation, path);
     confirmed.whenComplete(
         (found, error) -> {
@@ -381,9 +381,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     if (closed.get()) {
-      return failed(Failures.closed("RELEASE", name));
+      return failed(Failures.storeClosed("RELEASE", name));
     }
-    Acquisition own = acquisitions.get(owner);
+    Acquisition own = acquisitionsByOwner.get(owner);
     if (own != null) {
       return release(own);
     }
@@ -406,21 +406,23 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             }
           });
       if (!own.session().handle().getState().isAlive()) {
-        acquisitions.remove(own.owner(), own);
+        acquisitionsByOwner.remove(own.owner(), own);
         mine.complete(false);
       } else if (sessions.current() == null) {
         // Fail now, because a disconnected client would queue the request. The release is retried
         // later.
-        mine.completeExceptionally(Failures.notConnected("RELEASE", own.name()));
+        mine.completeExceptionally(Failures.notConnected("RELEASE", own.lockName()));
       } else {
-        CompletionStage<Boolean> freeing = deleteIfOwned(own.session(), own.name(), own.owner());
+        CompletionStage<Boolean> freeing =
+            deleteIfOwned(own.session(), own.lockName(), own.owner());
         freeing.whenComplete(
             (freed, error) -> {
               if (error == null) {
-                acquisitions.remove(own.owner(), own);
+                acquisitionsByOwner.remove(own.owner(), own);
                 mine.complete(freed);
               } else {
-                mine.completeExceptionally(Failures.of("RELEASE", own.name(), error));
+                mine.completeExceptionally(
+                    Failures.toStoreException("RELEASE", own.lockName(), error));
               }
             });
       }
@@ -437,7 +439,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return readWithQuorum("RELEASE", session, name)
         .thenCompose(
             found -> {
-              if (found == null || !isOurs(session, owner, found.value())) {
+              if (found == null || !isHeldBy(session, owner, found.value())) {
                 return CompletableFuture.completedFuture(false);
               }
               return deleteNode(session, name, found.value().stat().getVersion());
@@ -448,7 +450,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private CompletionStage<Boolean> deleteNode(Session session, String name, int version) {
     String path;
     try {
-      path = nodes.path(name);
+      path = nodes.absolutePath(name);
     } catch (Exception e) {
       return failed(new StoreException("RELEASE of the lease " + name + " failed", e, false));
     }
@@ -486,7 +488,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             own.releaseRetryScheduled().set(false);
             releaseInBackground(own);
           },
-          RETRY_DELAY_NANOS);
+          RELEASE_RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       // Skip the retry during shutdown, because close() cleans up the remaining leases.
       own.releaseRetryScheduled().set(false);
@@ -497,7 +499,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public HintSubscription subscribe(String name, Runnable onHint) {
     String path;
     try {
-      path = nodes.path(name);
+      path = nodes.absolutePath(name);
     } catch (Exception e) {
       return NoOpSubscription.INSTANCE;
     }
@@ -509,7 +511,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         new ReleaseSubscription(sessions, path, onHint, () -> subscriptions.remove(self[0]));
     self[0] = made;
     subscriptions.add(made);
-    made.start();
+    made.ensureWatching();
     if (closed.get()) {
       made.close();
     }
@@ -518,7 +520,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
-    Acquisition own = acquisitions.get(owner);
+    Acquisition own = acquisitionsByOwner.get(owner);
     if (own == null) {
       if (!closed.get()) {
         // The lease was lost between the grant and this call.
@@ -538,7 +540,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void watchNode(Acquisition own, AtomicBoolean ended) {
     String path;
     try {
-      path = nodes.path(own.name());
+      path = nodes.absolutePath(own.lockName());
     } catch (Exception e) {
       own.notifyWatchers(Signal.SUSPECT);
       return;
@@ -572,14 +574,15 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   private void onConnectionState(CuratorFramework curator, ConnectionState state) {
     switch (state) {
-      case SUSPENDED -> acquisitions.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
+      case SUSPENDED ->
+          acquisitionsByOwner.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
       case LOST -> {
-        sessions.onLost();
+        sessions.onSessionLost();
         endOldSessionLeases();
       }
       case CONNECTED, RECONNECTED -> {
         endOldSessionLeases();
-        subscriptions.forEach(ReleaseSubscription::start);
+        subscriptions.forEach(ReleaseSubscription::ensureWatching);
       }
       default -> {
         // Ignore READ_ONLY, because such a connection cannot acquire or extend a lease.
@@ -590,7 +593,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   /** Reports the leases of earlier sessions as lost, or all leases if there is no connection. */
   private void endOldSessionLeases() {
     Session now = sessions.current();
-    for (Acquisition own : acquisitions.values()) {
+    for (Acquisition own : acquisitionsByOwner.values()) {
       if (now == null || !isSameSession(now, own.session())) {
         endLostLease(own);
       }
@@ -600,7 +603,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
     if (closed.get()) {
-      return failed(Failures.closed("INSPECT", name));
+      return failed(Failures.storeClosed("INSPECT", name));
     }
     Session session = sessions.current();
     if (session == null) {
@@ -649,15 +652,15 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     sessions.close();
     List.copyOf(subscriptions).forEach(ReleaseSubscription::close);
     boolean holding = false;
-    for (Acquisition acquisition : acquisitions.values()) {
+    for (Acquisition acquisition : acquisitionsByOwner.values()) {
       long leftNanos = acquisition.remainingNanos();
       acquisition.markEnded();
       holding |= leftNanos > 0;
       if (ownedClientFactory == null) {
-        new OrphanedNode(nodes, acquisition).deleteAfter(leftNanos);
+        new OrphanedNodeDeleter(nodes, acquisition).deleteAfter(leftNanos);
       }
     }
-    acquisitions.clear();
+    acquisitionsByOwner.clear();
     if (ownedClientFactory != null && holding && !ownedClientFactory.isInUse()) {
       // Delay the close until the held leases have expired. A client from the application's
       // ZookeeperFactory cannot disconnect without ending its session, which frees the leases.

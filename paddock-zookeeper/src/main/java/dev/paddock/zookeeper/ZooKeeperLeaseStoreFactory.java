@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** Connects to ZooKeeper, creates the parent of the lock nodes, and creates the store. */
 final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(30);
-  private static final int MAX_RETRIES = 3;
+  private static final int MAX_CURATOR_RETRIES = 3;
   private static final int RETRY_DELAY_MILLIS = 100;
 
   private final @Nullable CuratorFramework applicationClient;
@@ -76,7 +76,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
             false);
       }
       LeaseNodes nodes = new LeaseNodes(client, uri == null ? "" : uri.path());
-      createParents(client, nodes.parent());
+      createParents(client, nodes.relativeParentPath());
       return ZooKeeperLeaseStore.open(
           client, own, nodes, String.valueOf(this), environment, options, startNanos);
     } catch (Exception e) {
@@ -125,14 +125,14 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
       ZooKeeperUris.Parsed target, StoreOptions options, DetachableZooKeeper.Factory factory) {
     CuratorFrameworkFactory.Builder builder =
         CuratorFrameworkFactory.builder()
-            .connectString(target.servers())
+            .connectString(target.connectString())
             .sessionTimeoutMs((int) SESSION_TIMEOUT.toMillis())
             .connectionTimeoutMs(
                 (int)
                     Math.min(
                         SESSION_TIMEOUT.toMillis(),
                         Math.max(1, options.connectTimeout().toMillis())))
-            .retryPolicy(new RetryNTimes(MAX_RETRIES, RETRY_DELAY_MILLIS))
+            .retryPolicy(new RetryNTimes(MAX_CURATOR_RETRIES, RETRY_DELAY_MILLIS))
             // Use the addresses in the URI, not those that the servers advertise.
             .ensembleTracker(false)
             .zookeeperFactory(factory);

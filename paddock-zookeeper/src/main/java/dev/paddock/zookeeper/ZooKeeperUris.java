@@ -26,19 +26,19 @@ final class ZooKeeperUris {
   private static final int DEFAULT_PORT = 2181;
 
   /** Matches a host and an optional port. Container host names can contain underscores. */
-  private static final Pattern SERVER =
+  private static final Pattern HOST_AND_PORT =
       Pattern.compile("([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}))?");
 
-  private static final Pattern PATH = Pattern.compile("(?:/[A-Za-z0-9._~-]+)*");
+  private static final Pattern VALID_PATH = Pattern.compile("(?:/[A-Za-z0-9._~-]+)*");
 
   private ZooKeeperUris() {}
 
   /** A parsed URI. The path is empty or like {@code /a/b}; credentials are user:password. */
-  record Parsed(String servers, String path, @Nullable String credentials) {
+  record Parsed(String connectString, String path, @Nullable String credentials) {
     /** Returns the servers and the path without the credentials, for use in messages. */
     @Override
     public String toString() {
-      return servers + path;
+      return connectString + path;
     }
   }
 
@@ -49,7 +49,7 @@ final class ZooKeeperUris {
   static Parsed parse(String uri) {
     requireNonNull(uri, "uri");
     if (!hasOurScheme(uri)) {
-      throw malformed("it does not begin with zookeeper://");
+      throw malformedUriException("it does not begin with zookeeper://");
     }
     String rest = uri.substring(SCHEME.length());
     String credentials = null;
@@ -57,7 +57,7 @@ final class ZooKeeperUris {
     if (at >= 0) {
       int separator = rest.indexOf(':');
       if (separator <= 0 || separator > at) {
-        throw malformed("the part before the '@' is not user:password");
+        throw malformedUriException("the part before the '@' is not user:password");
       }
       credentials =
           percentDecode(rest.substring(0, separator))
@@ -70,21 +70,21 @@ final class ZooKeeperUris {
     if (path.endsWith("/")) {
       path = path.substring(0, path.length() - 1);
     }
-    if (!PATH.matcher(path).matches()
+    if (!VALID_PATH.matcher(path).matches()
         || List.of(path.split("/")).contains("..")
         || List.of(path.split("/")).contains(".")) {
-      throw malformed("the path is malformed");
+      throw malformedUriException("the path is malformed");
     }
     List<String> servers = new ArrayList<>();
     for (String each : (slash < 0 ? rest : rest.substring(0, slash)).split(",", -1)) {
-      Matcher matcher = SERVER.matcher(each);
+      Matcher matcher = HOST_AND_PORT.matcher(each);
       if (!matcher.matches()) {
-        throw malformed("a host, or its port, is missing or malformed");
+        throw malformedUriException("a host, or its port, is missing or malformed");
       }
       String digits = matcher.group(2);
       int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
       if (port < 1 || port > 65_535) {
-        throw malformed("a port is not between 1 and 65535");
+        throw malformedUriException("a port is not between 1 and 65535");
       }
       servers.add(matcher.group(1) + ":" + port);
     }
@@ -97,11 +97,11 @@ final class ZooKeeperUris {
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       // The cause is dropped, because its message contains part of the password.
-      throw malformed("user or password is not percent-encoded");
+      throw malformedUriException("user or password is not percent-encoded");
     }
   }
 
-  private static IllegalArgumentException malformed(String what) {
+  private static IllegalArgumentException malformedUriException(String what) {
     return new IllegalArgumentException("malformed ZooKeeper URI: " + what + SYNTAX_HELP);
   }
 }

@@ -5,7 +5,7 @@
 package dev.paddock.zookeeper;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.testkit.internal.ScheduledJob;
+import dev.paddock.testkit.internal.ScheduledJobAssertions;
 import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,7 +17,7 @@ final class ZooKeeperBasicsIT {
   void job_startedEverywhereAtOnce_runsOnce() throws Exception {
     try (TestingServer zooKeeper = new TestingServer()) {
       String uri = "zookeeper://" + zooKeeper.getConnectString();
-      ScheduledJob.assertRunsOnce(() -> LeaseLock.connect(uri));
+      ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(uri));
     }
   }
 }

@@ -17,7 +17,7 @@ final class ZooKeeperUrisTest {
     ZooKeeperUris.Parsed parsed =
         ZooKeeperUris.parse("ZooKeeper://me:p%40ss+word@h1:2182,h_2,[::1]:2183/a/b-c/");
 
-    assertThat(parsed.servers()).isEqualTo("h1:2182,h_2:2181,[::1]:2183");
+    assertThat(parsed.connectString()).isEqualTo("h1:2182,h_2:2181,[::1]:2183");
     assertThat(parsed.path()).isEqualTo("/a/b-c");
     assertThat(parsed.credentials()).isEqualTo("me:p@ss+word");
     assertThat(parsed.toString()).doesNotContain("p@ss").doesNotContain("me");
@@ -27,7 +27,7 @@ final class ZooKeeperUrisTest {
   void parse_hostAlone_isEnough() {
     ZooKeeperUris.Parsed parsed = ZooKeeperUris.parse("zookeeper://host");
 
-    assertThat(parsed.servers()).isEqualTo("host:2181");
+    assertThat(parsed.connectString()).isEqualTo("host:2181");
     assertThat(parsed.path()).isEmpty();
     assertThat(parsed.credentials()).isNull();
   }

@@ -16,7 +16,7 @@ import dev.paddock.redis.lettuce.FencedWrites;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.ChildJvm;
-import dev.paddock.testkit.internal.ScheduledJob;
+import dev.paddock.testkit.internal.ScheduledJobAssertions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * What Paddock promises to a user who sets no option, on real servers. Do not tune these tests: a
  * scenario that needs a setting to pass has found a bad default. The etcd and ZooKeeper modules run
- * the same {@link ScheduledJob}.
+ * the same {@link ScheduledJobAssertions}.
  */
 @Timeout(120)
 final class BasicsIT {
@@ -84,7 +84,9 @@ final class BasicsIT {
     Cache<String, byte[]> prices = paddock.cache("prices", Codecs.bytes()).build();
     KeyLoader<String, byte[]> loader =
         key -> {
-          await().atMost(LIMIT).until(() -> Coordinator.of(prices).waits().waiting() == 7);
+          await()
+              .atMost(LIMIT)
+              .until(() -> Coordinator.of(prices).waitCounter().activeWaits() == 7);
           return new byte[] {100};
         };
 
@@ -132,12 +134,12 @@ final class BasicsIT {
 
   @Test
   void job_startedEverywhereAtOnce_runsOnceOnRedis() throws Exception {
-    ScheduledJob.assertRunsOnce(this::lock);
+    ScheduledJobAssertions.assertRunsOnce(this::lock);
   }
 
   @Test
   void job_startedEverywhereAtOnce_runsOnceOnRedisWithJedis() throws Exception {
-    ScheduledJob.assertRunsOnce(
+    ScheduledJobAssertions.assertRunsOnce(
         () -> LeaseLock.newBuilder().store(JedisRedis.connect(redis.uri()).leases()).build());
   }
 
@@ -145,7 +147,7 @@ final class BasicsIT {
   void job_startedEverywhereAtOnce_runsOnceOnRedlock() throws Exception {
     String uri = redlock(closing(RedisServerProcess.start()));
 
-    ScheduledJob.assertRunsOnce(() -> LeaseLock.connect(uri));
+    ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(uri));
   }
 
   @Test
@@ -154,7 +156,7 @@ final class BasicsIT {
     String uri = redlock(third);
     third.kill();
 
-    ScheduledJob.assertRunsOnce(() -> LeaseLock.connect(uri));
+    ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(uri));
   }
 
   @Test

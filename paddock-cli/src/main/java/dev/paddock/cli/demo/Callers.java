@@ -78,7 +78,7 @@ final class Callers {
 
   private void readSimultaneously() throws InterruptedException {
     WallClock.sleepUntil(round.startAtMicros());
-    long requestedMicros = WallClock.micros();
+    long requestedMicros = WallClock.nowMicros();
     if (startedCallers.incrementAndGet() == round.callers()) {
       messageSender.accept(new WorkerMessage.ReadsStarted(round.round()));
     }
@@ -86,7 +86,7 @@ final class Callers {
     for (int reads = 1;
         (round.untilStopped() || reads < round.reads()) && !stopped.get();
         reads++) {
-      readResults.add(read(WallClock.micros()));
+      readResults.add(read(WallClock.nowMicros()));
     }
   }
 
@@ -98,7 +98,7 @@ final class Callers {
         at < duration && !stopped.get();
         at += period) {
       WallClock.sleepUntil(round.startAtMicros() + at);
-      readResults.add(read(WallClock.micros()));
+      readResults.add(read(WallClock.nowMicros()));
     }
   }
 
@@ -109,7 +109,8 @@ final class Callers {
     Leaderboard value = null;
     String error = null;
     try {
-      value = reader.read(round.spec(), () -> !stopped.get() && WallClock.micros() < givesUpMicros);
+      value =
+          reader.read(round.spec(), () -> !stopped.get() && WallClock.nowMicros() < givesUpMicros);
     } catch (InterruptedException e) {
       throw e;
     } catch (Exception e) {
@@ -131,7 +132,7 @@ final class Callers {
       long requestedMicros, @Nullable Leaderboard value, @Nullable String error) {
     return new WorkerMessage.ReadResult(
         requestedMicros,
-        WallClock.micros(),
+        WallClock.nowMicros(),
         value == null ? 0 : value.version(),
         value == null ? 0 : value.loadStartMicros(),
         error);

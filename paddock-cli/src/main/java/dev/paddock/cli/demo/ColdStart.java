@@ -162,9 +162,9 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     int victim = most.getKey();
     int permits = most.getValue().intValue();
 
-    long killedMicros = WallClock.micros();
+    long killedMicros = WallClock.nowMicros();
     context.worker(victim).kill();
-    long deadMicros = WallClock.micros();
+    long deadMicros = WallClock.nowMicros();
     round.excludeProcess(victim);
     long backMicros = context.awaitLoadStart(spec, LOAD_LIMIT + permits).beganMicros();
     context.unblockLoads();

@@ -143,7 +143,7 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
     FaultEffects effects = FaultEffects.NONE;
     switch (fault) {
       case KILL -> {
-        effects = new FaultEffects(settings.callers(), WallClock.micros(), null);
+        effects = new FaultEffects(settings.callers(), WallClock.nowMicros(), null);
         context.worker(holder).kill();
         round.excludeProcess(holder);
         context.unblockLoads();
@@ -193,11 +193,11 @@ record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
   /** Describes the offset of the server's TIME, which shows whether its clock really jumped. */
   private static String describeClockOffset(ExperimentContext context) {
     long seconds = Long.parseLong(context.redis().time().get(0));
-    return "now " + (seconds - TimeUnit.MICROSECONDS.toSeconds(WallClock.micros())) + " s ahead";
+    return "now " + (seconds - TimeUnit.MICROSECONDS.toSeconds(WallClock.nowMicros())) + " s ahead";
   }
 
   private static void sleep(long millis) throws InterruptedException {
-    WallClock.sleepUntil(WallClock.micros() + TimeUnit.MILLISECONDS.toMicros(millis));
+    WallClock.sleepUntil(WallClock.nowMicros() + TimeUnit.MILLISECONDS.toMicros(millis));
   }
 
   private RunResult finishAndEvaluate(

@@ -33,7 +33,7 @@ final class Demo implements AutoCloseable {
   private final Duration timeout;
   private final PrintStream progress;
   private final Journal journal;
-  private final String prefix = "paddock-demo:" + Long.toString(WallClock.micros(), 36) + ":";
+  private final String prefix = "paddock-demo:" + Long.toString(WallClock.nowMicros(), 36) + ":";
   private final ReentrantLock closeLock = new ReentrantLock();
   private final Deque<AutoCloseable> toClose = new ArrayDeque<>();
   private final Thread shutdownHook = new Thread(this::closeAtExit, "paddock-demo-exit");
@@ -297,7 +297,7 @@ final class Demo implements AutoCloseable {
             servers,
             prefix,
             null,
-            "-" + WallClock.micros());
+            "-" + WallClock.nowMicros());
     journal.startPhase("the warm-up", STARTUP_TIMEOUT);
     context.warmUp(warmUps);
   }

@@ -239,7 +239,7 @@ final class ExperimentContext {
       long timeoutMillis,
       Instruction.@Nullable FixedRate steady) {
     long id = ++lastRoundId;
-    long startAtMicros = WallClock.micros() + START_DELAY_MICROS;
+    long startAtMicros = WallClock.nowMicros() + START_DELAY_MICROS;
     broadcast(
         new Instruction.StartRound(
             id,
@@ -295,13 +295,13 @@ final class ExperimentContext {
 
   /** Waits until every worker can reach the server that holds the cache's key. */
   void awaitReconnect(CacheSpec spec) throws InterruptedException {
-    long givesUpMicros = WallClock.micros() + RECONNECT_TIMEOUT_MICROS;
+    long givesUpMicros = WallClock.nowMicros() + RECONNECT_TIMEOUT_MICROS;
     for (int process = 0; process < settings.processes(); process++) {
       while (storedVersion(process, spec) == WorkerMessage.StoredVersion.UNREACHABLE) {
-        if (WallClock.micros() > givesUpMicros) {
+        if (WallClock.nowMicros() > givesUpMicros) {
           throw new DemoException("process " + process + " did not reconnect to Redis");
         }
-        WallClock.sleepUntil(WallClock.micros() + RECONNECT_POLL_MICROS);
+        WallClock.sleepUntil(WallClock.nowMicros() + RECONNECT_POLL_MICROS);
       }
     }
   }
@@ -366,7 +366,7 @@ final class ExperimentContext {
   }
 
   List<Load> loads(CacheSpec spec) {
-    return loads(spec, WallClock.micros());
+    return loads(spec, WallClock.nowMicros());
   }
 
   List<Load> loads(CacheSpec spec, long cutOffMicros) {

@@ -317,7 +317,7 @@ abstract class HandWrittenReader implements CacheReader {
     public @Nullable Leaderboard read(CacheSpec spec, Deadline deadline) throws Exception {
       String token = UUID.randomUUID().toString();
       while (deadline.hasTimeLeft()) {
-        long requestedMicros = WallClock.micros();
+        long requestedMicros = WallClock.nowMicros();
         if (tryLock(spec, token)) {
           try {
             return database.load(spec, requestedMicros);

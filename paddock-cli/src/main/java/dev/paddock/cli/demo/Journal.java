@@ -77,7 +77,7 @@ final class Journal {
    * @param lane the row of the timeline
    */
   void addToTimeline(int process, String lane, String kind, @Nullable String detail) {
-    addToTimeline(process, lane, kind, WallClock.micros(), detail);
+    addToTimeline(process, lane, kind, WallClock.nowMicros(), detail);
   }
 
   void addToTimeline(

@@ -44,7 +44,7 @@ final class KilledHolder implements Experiment {
     Round round = context.readOnce(Strategy.PADDOCK_FRESH, spec);
     int holder = context.awaitLoadStart(spec, 1).process();
     round.awaitReadsStarted();
-    long killedMicros = WallClock.micros();
+    long killedMicros = WallClock.nowMicros();
     context.worker(holder).kill();
     round.excludeProcess(holder);
     context.unblockLoads();

@@ -57,9 +57,9 @@ final class KilledMaster implements Experiment {
       context.addToTimeline(ExperimentContext.SERVERS_LANE, "Killed", "master " + killed);
       servers.awaitFailover();
       context.addToTimeline(ExperimentContext.SERVERS_LANE, "Promoted", "a replica was promoted");
-      long replacedMicros = WallClock.micros();
+      long replacedMicros = WallClock.nowMicros();
       context.awaitReconnect(spec);
-      long awayMillis = TimeUnit.MICROSECONDS.toMillis(WallClock.micros() - replacedMicros);
+      long awayMillis = TimeUnit.MICROSECONDS.toMillis(WallClock.nowMicros() - replacedMicros);
       context.unblockLoads();
       Round.Result during = round.await();
       List<Load> loads = context.loads(spec);

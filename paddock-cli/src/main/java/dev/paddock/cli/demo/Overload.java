@@ -111,7 +111,7 @@ record Overload(boolean control) implements SteadyTraffic {
           database.startQuery(load);
         }
       }
-      long now = WallClock.micros();
+      long now = WallClock.nowMicros();
       if (stalled && now >= resumedMicros) {
         stalled = false;
         context.addToTimeline(TIMELINE_LANE, "Resumed", "the stall is over");

@@ -51,8 +51,8 @@ final class RepeatedInvalidation implements Experiment {
       context.announceInvalidation(context.invalidate(process, Strategy.PADDOCK_FRESH, spec));
       process = (process + 1) % settings.processes();
       WallClock.sleepUntil(
-          WallClock.micros() + TimeUnit.MILLISECONDS.toMicros(settings.loadMillis()) / 4);
-      if (!stopped && WallClock.micros() > stopMicros) {
+          WallClock.nowMicros() + TimeUnit.MILLISECONDS.toMicros(settings.loadMillis()) / 4);
+      if (!stopped && WallClock.nowMicros() > stopMicros) {
         round.stop();
         stopped = true;
       }

@@ -68,7 +68,7 @@ final class SimulatedDatabase {
   /** Adds a hand-written recipe's action to the lab's timeline. */
   void addToTimeline(CacheSpec spec, String kind, @Nullable String detail) {
     timeline.accept(
-        new WorkerMessage.TimelineEvent(spec.name(), kind, WallClock.micros(), 0, 0, detail));
+        new WorkerMessage.TimelineEvent(spec.name(), kind, WallClock.nowMicros(), 0, 0, detail));
   }
 
   void configure(Instruction.ConfigureSource newConfig) {
@@ -122,11 +122,11 @@ final class SimulatedDatabase {
 
   /** Creates a value to seed the cache with, without running or reporting a load. */
   Leaderboard seedValue() {
-    return leaderboard(nextVersion(), WallClock.micros());
+    return leaderboard(nextVersion(), WallClock.nowMicros());
   }
 
   Leaderboard load(CacheSpec spec) throws QueryException, InterruptedException {
-    return load(spec, WallClock.micros());
+    return load(spec, WallClock.nowMicros());
   }
 
   Leaderboard load(CacheSpec spec, long requestedMicros)
@@ -164,21 +164,21 @@ final class SimulatedDatabase {
   private Leaderboard query(CacheSpec spec, long requestedMicros)
       throws QueryException, InterruptedException {
     long version = nextVersion();
-    long beganMicros = WallClock.micros();
+    long beganMicros = WallClock.nowMicros();
     boolean failed = true;
     messageSender.accept(
         new WorkerMessage.LoadBegan(spec.name(), version, requestedMicros, beganMicros));
     try {
       Instruction.EndLoad end = awaitUnblocked(version);
       if (end == null) {
-        WallClock.sleepUntil(WallClock.micros() + durationMicros(version));
+        WallClock.sleepUntil(WallClock.nowMicros() + durationMicros(version));
       } else if (end.timedOut()) {
         throw new QueryException(new TimeoutException());
       }
       failed = awaitInvalidation(beganMicros).failing();
     } finally {
       messageSender.accept(
-          new WorkerMessage.LoadEnded(spec.name(), version, WallClock.micros(), failed));
+          new WorkerMessage.LoadEnded(spec.name(), version, WallClock.nowMicros(), failed));
     }
     if (failed) {
       throw new QueryException();

@@ -116,7 +116,7 @@ public final class WorkerCommand implements Callable<Integer> {
     if (watched
         && !event.cache().equals(StallMeter.CACHE_NAME)
         && !event.cache().equals(cacheBeingSeeded.get())) {
-      WorkerMessage.TimelineEvent mark = TimelineEvents.of(event, WallClock.micros());
+      WorkerMessage.TimelineEvent mark = TimelineEvents.of(event, WallClock.nowMicros());
       if (mark != null) {
         send(output, mark);
       }
@@ -293,11 +293,12 @@ public final class WorkerCommand implements Callable<Integer> {
     }
 
     private void invalidate(Instruction.Invalidate invalidate) {
-      long beganMicros = WallClock.micros();
+      long beganMicros = WallClock.nowMicros();
       reader(invalidate.strategy()).invalidate(invalidate.spec());
       send(
           output,
-          new WorkerMessage.Invalidated(invalidate.spec().name(), beganMicros, WallClock.micros()));
+          new WorkerMessage.Invalidated(
+              invalidate.spec().name(), beganMicros, WallClock.nowMicros()));
     }
 
     private void inBackground(Task task) {

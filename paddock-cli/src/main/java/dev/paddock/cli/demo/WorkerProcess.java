@@ -71,7 +71,7 @@ final class WorkerProcess {
   }
 
   void kill() throws InterruptedException {
-    long atMicros = WallClock.micros();
+    long atMicros = WallClock.nowMicros();
     process.kill();
     journal.addToTimeline(number, "", "Killed", atMicros, "SIGKILL");
   }

@@ -35,28 +35,28 @@ final class AdoptedRefreshes implements Refreshes {
         byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
   }
 
-  private record RefreshClaim(CompletableFuture<Answer> answer, CompletableFuture<?> waiting)
+  private record RefreshClaim(CompletableFuture<Answer> answer, CompletableFuture<?> whenWaitStarts)
       implements Claim {}
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final int HITS_BEFORE_WARNING = 100;
+  private static final int HITS_BEFORE_TRANSACTION_WARNING = 100;
   private static final Object UNKNOWN_METHOD = "the loader";
 
   private final Environment env;
   private final long maxLoadNanos;
   private final String cacheName;
-  private final RunningRefreshes running;
+  private final RunningRefreshes runningRefreshes;
   private final RefreshSchedule schedule;
   private final SelfReadDetector selfReadDetector = new SelfReadDetector();
   private final RefreshRequester requester;
 
   /** Per method, the hits left until we warn that it is only ever called inside transactions. */
-  private final Map<Object, AtomicInteger> hitsUntilWarning = new ConcurrentHashMap<>();
+  private final Map<Object, AtomicInteger> hitsUntilTransactionWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(
       EngineContext engine, CacheConfiguration<?, ?> config, RefreshRequester requester) {
     this.env = engine.env();
-    this.running = engine.refreshes();
+    this.runningRefreshes = engine.refreshes();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
     this.cacheName = config.name();
     this.schedule = new RefreshSchedule(env, config);
@@ -69,15 +69,16 @@ final class AdoptedRefreshes implements Refreshes {
     warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, UNKNOWN_METHOD), inTransaction);
     return schedule.onHit(state)
         && !inTransaction
-        && running.hasRoom()
-        && schedule.tryStartCheck(state);
+        && runningRefreshes.hasRoom()
+        && schedule.tryStartRefreshCheck(state);
   }
 
   private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
-    AtomicInteger left = hitsUntilWarning.get(method);
+    AtomicInteger left = hitsUntilTransactionWarning.get(method);
     if (left == null) {
       left =
-          hitsUntilWarning.computeIfAbsent(method, first -> new AtomicInteger(HITS_BEFORE_WARNING));
+          hitsUntilTransactionWarning.computeIfAbsent(
+              method, first -> new AtomicInteger(HITS_BEFORE_TRANSACTION_WARNING));
     }
     if (left.get() <= 0) {
       return;
@@ -107,7 +108,7 @@ final class AdoptedRefreshes implements Refreshes {
           CompletableFuture.completedFuture(new Claim.Unstored(null)), new CompletableFuture<>());
     }
     Refresh refresh = new Refresh(state, hit, blocking);
-    running.add(refresh);
+    runningRefreshes.add(refresh);
     Claim claim = requester.requestLease(key, due, blocking, claimant, refresh);
     // Use a separate future, so that the schedule is updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
@@ -117,20 +118,20 @@ final class AdoptedRefreshes implements Refreshes {
             .whenComplete(
                 (found, failure) -> {
                   if (found instanceof Grant grant) {
-                    refresh.begin();
+                    refresh.onLeaseGranted();
                     if (!answer.complete(grant)) {
                       var ignored = grant.giveUp();
                     }
                   } else {
-                    running.remove(refresh);
-                    onNotGranted(state, found, ttl);
+                    runningRefreshes.remove(refresh);
+                    onLeaseNotGranted(state, found, ttl);
                     answer.complete(new Claim.Unstored(null));
                   }
                 });
-    return new RefreshClaim(answer, claim.waiting());
+    return new RefreshClaim(answer, claim.whenWaitStarts());
   }
 
-  private void onNotGranted(KeyState state, Claim.@Nullable Answer answer, long ttlNanos) {
+  private void onLeaseNotGranted(KeyState state, Claim.@Nullable Answer answer, long ttlNanos) {
     AcquireReply reply = answer instanceof Claim.Unstored unstored ? unstored.reply() : null;
     if (reply != null && reply.status() == AcquireReply.Status.HIT) {
       schedule.recordRemainingTtl(
@@ -138,7 +139,7 @@ final class AdoptedRefreshes implements Refreshes {
     } else if (reply != null && reply.status() == AcquireReply.Status.FRESH) {
       schedule.onRefreshedElsewhere(state, ttlNanos);
     } else {
-      schedule.postpone(state);
+      schedule.postponeRefresh(state);
     }
   }
 
@@ -149,14 +150,14 @@ final class AdoptedRefreshes implements Refreshes {
   }
 
   /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
-  GrantObserver onMiss(byte[] key) {
+  GrantObserver resetAndObserveLoad(byte[] key) {
     KeyState state = schedule.stateOf(key);
     schedule.resetKey(state);
     return new GrantObserver() {
       private volatile boolean loaded;
 
       @Override
-      public boolean accepts(byte[] bytes) {
+      public boolean mayStore(byte[] bytes) {
         loaded = true;
         return true;
       }
@@ -164,7 +165,7 @@ final class AdoptedRefreshes implements Refreshes {
       @Override
       public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
         if (loaded) {
-          selfReadDetector.onMiss(state, loadNanos);
+          selfReadDetector.recordMissLoadTime(state, loadNanos);
         }
         if (stored) {
           schedule.onStored(state, toTtlNanos(timeToLive), loadNanos);
@@ -175,16 +176,16 @@ final class AdoptedRefreshes implements Refreshes {
 
   private final class Refresh implements GrantObserver, RunningRefreshes.Refresh {
     private final KeyState state;
-    private final byte[] oldBytes;
+    private final byte[] oldValueBytes;
     private final boolean blocking;
     private final long startNanos = env.nanoTime();
     private final @Nullable KnownExpiry oldExpiry;
-    private volatile long grantedNanos;
+    private volatile long leaseGrantedAtNanos;
 
-    Refresh(KeyState state, byte[] oldBytes, boolean blocking) {
+    Refresh(KeyState state, byte[] oldValueBytes, boolean blocking) {
       this.blocking = blocking;
       this.state = state;
-      this.oldBytes = oldBytes;
+      this.oldValueBytes = oldValueBytes;
       this.oldExpiry = state.expiry;
     }
 
@@ -198,27 +199,27 @@ final class AdoptedRefreshes implements Refreshes {
       return !blocking && env.nanoTime() - startNanos > maxLoadNanos;
     }
 
-    void begin() {
-      grantedNanos = env.nanoTime();
-      selfReadDetector.onRoundTrip(grantedNanos - startNanos);
-      schedule.onGranted(state);
+    void onLeaseGranted() {
+      leaseGrantedAtNanos = env.nanoTime();
+      selfReadDetector.recordRoundTripTime(leaseGrantedAtNanos - startNanos);
+      schedule.onLeaseGranted(state);
       state.refreshing = true;
     }
 
     @Override
-    public boolean accepts(byte[] bytes) {
+    public boolean mayStore(byte[] bytes) {
       long now = env.nanoTime();
-      if (Arrays.equals(bytes, oldBytes)
-          && selfReadDetector.isSelfRead(state, now - grantedNanos, now)) {
+      if (Arrays.equals(bytes, oldValueBytes)
+          && selfReadDetector.isSelfRead(state, now - leaseGrantedAtNanos, now)) {
         return false;
       }
-      state.selfReadUntil = null;
+      state.selfReadSuspectedUntil = null;
       return true;
     }
 
     @Override
     public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-      running.remove(this);
+      runningRefreshes.remove(this);
       state.refreshing = false;
       if (stored) {
         schedule.onStored(state, toTtlNanos(timeToLive), loadNanos);

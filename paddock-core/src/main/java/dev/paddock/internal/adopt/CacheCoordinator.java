@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 public final class CacheCoordinator<K, V> implements Coordinator {
-  private static final byte[] PERMIT_ONLY_KEY = NO_KEY.getBytes(UTF_8);
+  private static final byte[] PERMIT_ONLY_KEY = PLACEHOLDER_KEY.getBytes(UTF_8);
 
   private final CacheParts<K, V> cache;
   private final FlightTable<K, V> flights;
@@ -75,7 +75,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.observation = new Observation(() -> cache.engine().env().nanoTime());
     this.refreshes =
         cache.earlyRefresh().isOn() && cache.config().keyFormat() instanceof RawValues
-            ? new AdoptedRefreshes(cache.engine(), cache.config(), this::refresh)
+            ? new AdoptedRefreshes(cache.engine(), cache.config(), this::requestRefreshLease)
             : null;
   }
 
@@ -83,12 +83,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
     if (unreadable == null) {
-      return startClaim(key, blocking, null, claimant, onMiss(key));
+      return startClaim(key, blocking, null, claimant, resetAndObserveLoad(key));
     }
     StoreKey storeKey = storeKey(key);
-    boolean holdsValue = !KeyRange.key(key).isSignal();
+    boolean holdsValue = !KeyRange.key(key).hasSignalPrefix();
     if (holdsValue) {
-      cache.events().unreadable(storeKey, "the application's cache could not read it");
+      cache.events().valueUnreadable(storeKey, "the application's cache could not read it");
     }
     boolean bypassed = unreadableKeys.isBypassed(storeKey);
     long startNanos = cache.engine().env().nanoTime();
@@ -98,7 +98,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
             blocking,
             holdsValue ? unreadable : null,
             bypassed ? claimant.withoutWaiting() : claimant,
-            unreadableKeys.observe(storeKey, bypassed, onMiss(key)));
+            unreadableKeys.observeReplacement(storeKey, bypassed, resetAndObserveLoad(key)));
     var unused =
         claim
             .answer()
@@ -114,11 +114,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim claimInPlaceOf(byte[] key, boolean blocking, byte[] outdated, Claimant claimant) {
-    return startClaim(key, blocking, outdated, claimant, onMiss(key));
+    return startClaim(key, blocking, outdated, claimant, resetAndObserveLoad(key));
   }
 
-  private GrantObserver onMiss(byte[] key) {
-    return refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
+  private GrantObserver resetAndObserveLoad(byte[] key) {
+    return refreshes == null ? GrantObserver.NONE : refreshes.resetAndObserveLoad(key);
   }
 
   private Claim startClaim(
@@ -131,7 +131,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     if (replaced != null) {
       call.nextAttempt.markForReplacement(RawValues.asStoredEntry(replaced));
     }
-    if (admit(call)) {
+    if (tryAdmitClaim(call)) {
       flights.joinOrStart(List.of(call), false);
     }
     return call;
@@ -144,7 +144,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     if (outage) {
       readsAreFailing = true;
     }
-    if (admit(call)) {
+    if (tryAdmitClaim(call)) {
       flights.joinOrStart(List.of(call), false);
     }
     return call;
@@ -160,11 +160,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     return refreshes;
   }
 
-  private Claim refresh(
+  private Claim requestRefreshLease(
       byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
-    if (admit(call)) {
-      flights.refreshAlone(call, due);
+    if (tryAdmitClaim(call)) {
+      flights.startUnsharedRefresh(call, due);
     }
     return call;
   }
@@ -191,7 +191,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
             GrantObserver.NONE);
     if (!enabled.getAsBoolean()) {
       call.answer().complete(new Claim.Unstored(null));
-    } else if (admit(call)) {
+    } else if (tryAdmitClaim(call)) {
       flights.loadPrivately(call);
     }
     return call;
@@ -219,7 +219,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void releaseWaiters() {
     if (bypass != null) {
-      pendingClaims.forEach(ClaimCall::release);
+      pendingClaims.forEach(ClaimCall::stopWaiting);
     }
   }
 
@@ -234,13 +234,13 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public WaitCounter waits() {
-    return flights.waits;
+  public WaitCounter waitCounter() {
+    return flights.waitCounter;
   }
 
   @Override
   public void reservePermits() {
-    flights.reservePermits();
+    flights.reserveConnectionHolderPermits();
   }
 
   @Override
@@ -251,7 +251,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void setUnseenDeleteAdvice(Supplier<String> setting) {
-    flights.keysInDoubt.setSuggestedSetting(setting);
+    flights.keysInDoubt.setConfirmAlwaysSetting(setting);
   }
 
   @Override
@@ -281,7 +281,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
         observer);
   }
 
-  private boolean admit(ClaimCall<K, V> call) {
+  private boolean tryAdmitClaim(ClaimCall<K, V> call) {
     // Add the call before checking the bypass field, or a concurrent releaseWaiters() may miss it.
     pendingClaims.add(call);
     var unused =
@@ -290,14 +290,15 @@ public final class CacheCoordinator<K, V> implements Coordinator {
                 (answer, failure) -> {
                   pendingClaims.remove(call);
                   if (failure instanceof CancellationException) {
-                    call.release();
+                    call.stopWaiting();
                   }
                 });
     if (bypass != null) {
       call.answer().complete(new Claim.Unstored(null));
       return false;
     }
-    return call.blocks() || cache.engine().admit(cache.config().name(), call.answer(), 1);
+    return call.blocksCallerThread()
+        || cache.engine().tryAdmitAsyncCall(cache.config().name(), call.answer(), 1);
   }
 
   private StoreKey storeKey(byte[] key) {
@@ -330,7 +331,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void onLoadAvoided(Claim claim) {
     if (claim.answer().join() instanceof GrantedLoad<?, ?> unused) {
-      unused.markAvoided();
+      unused.markLoadAvoided();
     }
     ClaimCall<?, ?> call = (ClaimCall<?, ?>) claim;
     cache.events().loadAvoided(call.storeKey, call.waited);
@@ -359,13 +360,13 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     };
   }
 
-  public int queuedReplays() {
+  public int queuedReplayCount() {
     OrderedWrites known = writes.get();
-    return known == null ? 0 : known.queuedReplays();
+    return known == null ? 0 : known.queuedReplayCount();
   }
 
   /** Replays the failed writes. The future completes when replays and running writes have ended. */
-  public CompletableFuture<?> drain() {
+  public CompletableFuture<?> drainWrites() {
     OrderedWrites known = writes.get();
     return known == null ? completedFuture(true) : known.drain();
   }

@@ -18,9 +18,9 @@ final class KeyWrite {
     /** Readers do not wait, because the write has not returned to its caller yet. */
     NONE,
     /** Readers wait a short time, and then take what the store has. */
-    WAIT,
+    WAIT_THEN_READ,
     /** Readers wait, and ignore the stored value unless the write succeeds in time. */
-    DISTRUST
+    MISS_UNLESS_CONFIRMED
   }
 
   final KeyRange key;
@@ -31,7 +31,7 @@ final class KeyWrite {
   /** Whether a reader started this eviction because an unconfirmed clear covers the key. */
   boolean startedByReader;
 
-  ReadGuard guard = ReadGuard.NONE;
+  ReadGuard readGuard = ReadGuard.NONE;
 
   boolean supersededEarlierWrite;
 
@@ -41,10 +41,10 @@ final class KeyWrite {
    * The digest of a failed put's value. The put may still have reached Redis, so its replay deletes
    * the key only if Redis holds a different value.
    */
-  @Nullable String digest;
+  @Nullable String failedPutDigest;
 
   /** The result of the latest attempt. Each retry replaces this future. */
-  volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+  volatile CompletableFuture<Boolean> attemptSucceeded = new CompletableFuture<>();
 
   long attemptStartNanos;
 
@@ -56,7 +56,7 @@ final class KeyWrite {
     this.attemptStartNanos = startNanos;
   }
 
-  void guardAtLeast(ReadGuard least) {
-    guard = least.compareTo(guard) > 0 ? least : guard;
+  void raiseReadGuardTo(ReadGuard least) {
+    readGuard = least.compareTo(readGuard) > 0 ? least : readGuard;
   }
 }

@@ -44,42 +44,43 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // UnconfirmedWrites records the failures.
 final class OrderedWrites implements Writes {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final CompletableFuture<Boolean> DONE = completedFuture(true);
+  private static final CompletableFuture<Boolean> COMPLETED_FUTURE = completedFuture(true);
 
   private final CacheParts<?, ?> cache;
   private final Executor executor;
-  private final UnconfirmedWrites unconfirmed;
+  private final UnconfirmedWrites unconfirmedWrites;
   private final Revocations revocations;
 
   /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
-  private final Duration longestLoad;
+  private final Duration maxTimeUntilFill;
 
   OrderedWrites(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
     this.cache = cache;
     this.executor = executor;
-    this.longestLoad = cache.config().maxLoadTime().multipliedBy(2);
-    this.unconfirmed = new UnconfirmedWrites(cache, this::replay);
-    this.revocations = new Revocations(cache, flights, unconfirmed);
+    this.maxTimeUntilFill = cache.config().maxLoadTime().multipliedBy(2);
+    this.unconfirmedWrites = new UnconfirmedWrites(cache, this::replay);
+    this.revocations = new Revocations(cache, flights, unconfirmedWrites);
   }
 
   @Override
-  public boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
+  public boolean putMustRevokeLeases(
+      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
     boolean shortLived =
         timeToLive != null
             && timeToLive.compareTo(Duration.ZERO) > 0
-            && timeToLive.compareTo(longestLoad) < 0;
+            && timeToLive.compareTo(maxTimeUntilFill) < 0;
     return shortLived || !own.isEmpty() || deleter.hasSignalledLoads();
   }
 
   @Override
   public void stopSharingLoads(KeyRange key) {
-    revocations.detachInProcess(key);
-    revocations.detach(key);
+    revocations.detachInProcessLoads(key);
+    revocations.detachLoads(key);
   }
 
   @Override
   public Write begin(Change change) {
-    revocations.detachInProcess(change.range());
+    revocations.detachInProcessLoads(change.range());
     return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
   }
 
@@ -90,11 +91,11 @@ final class OrderedWrites implements Writes {
     Object result = null;
     try {
       if (command == null) {
-        awaitStep(sender.start(write::remove));
+        awaitCommand(sender.runStep(write::revokeAndDelete));
       } else {
-        CompletableFuture<?> revoked = sender.start(write::revoke);
-        awaitStep(revoked.isDone() ? revoked : DONE);
-        sender.await(write.whenReadyToSend());
+        CompletableFuture<?> revoked = sender.runStep(write::revoke);
+        awaitCommand(revoked.isDone() ? revoked : COMPLETED_FUTURE);
+        sender.awaitEarlierCommands(write.whenReadyToSend());
         result = command.send();
       }
     } catch (Throwable e) {
@@ -110,7 +111,7 @@ final class OrderedWrites implements Writes {
   }
 
   /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
-  private static void awaitStep(CompletableFuture<?> step) {
+  private static void awaitCommand(CompletableFuture<?> step) {
     try {
       step.get();
     } catch (ExecutionException e) {
@@ -129,7 +130,8 @@ final class OrderedWrites implements Writes {
 
     ForegroundWrite(Change change) {
       this.change = change;
-      this.write = unconfirmed.add(change.range(), change.deleter(), change.value() != null, false);
+      this.write =
+          unconfirmedWrites.add(change.range(), change.deleter(), change.value() != null, false);
     }
 
     @Override
@@ -139,14 +141,14 @@ final class OrderedWrites implements Writes {
 
     @Override
     public CompletableFuture<?> whenReadyToSend() {
-      CompletableFuture<?> busy = unconfirmed.runningCommands(write.key);
+      CompletableFuture<?> busy = unconfirmedWrites.whenRunningCommandsEnd(write.key);
       return busy.isDone() ? busy : new WriteAttempt(cache.engine(), busy).settled();
     }
 
     @Override
-    public CompletableFuture<?> remove() {
+    public CompletableFuture<?> revokeAndDelete() {
       return revocations.canEvictInOneCommand(change) && whenReadyToSend().isDone()
-          ? revocations.evict(change)
+          ? revocations.evictInOneCommand(change)
           : revoke()
               .thenCompose(revoked -> whenReadyToSend())
               .thenCompose(turn -> write.deleter.delete(write.key.bytes(), null));
@@ -189,7 +191,7 @@ final class OrderedWrites implements Writes {
     }
 
     @Override
-    public CompletableFuture<?> remove() {
+    public CompletableFuture<?> revokeAndDelete() {
       return revoke()
           .thenCompose(revoked -> whenReadyToSend())
           .thenCompose(
@@ -203,8 +205,8 @@ final class OrderedWrites implements Writes {
 
     @Override
     public void abandoned() {
-      unconfirmed.forget(clear);
-      clear.attempt.complete(false);
+      unconfirmedWrites.forget(clear);
+      clear.attemptSucceeded.complete(false);
     }
 
     @Override
@@ -215,18 +217,19 @@ final class OrderedWrites implements Writes {
 
   @Override
   public void put(Change change, Supplier<CompletionStage<?>> send) {
-    revocations.detachInProcess(change.range());
-    revokeThenSend(unconfirmed.add(change.range(), change.deleter(), true, true), change, send);
+    revocations.detachInProcessLoads(change.range());
+    revokeThenSend(
+        unconfirmedWrites.add(change.range(), change.deleter(), true, true), change, send);
   }
 
   @Override
   public void evict(Change change) {
-    revocations.detachInProcess(change.range());
+    revocations.detachInProcessLoads(change.range());
     if (!change.range().isPattern()) {
-      KeyWrite write = unconfirmed.add(change.range(), change.deleter(), false, true);
+      KeyWrite write = unconfirmedWrites.add(change.range(), change.deleter(), false, true);
       if (revocations.canEvictInOneCommand(change)
-          && unconfirmed.decideSend(write) instanceof SendDecision.Send) {
-        sendNow(write, null, () -> revocations.evict(change));
+          && unconfirmedWrites.decideSend(write) instanceof SendDecision.Send) {
+        sendNow(write, null, () -> revocations.evictInOneCommand(change));
       } else {
         startEviction(write, change.ownGrants());
       }
@@ -244,16 +247,17 @@ final class OrderedWrites implements Writes {
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return unconfirmed.withLock(
+    return unconfirmedWrites.withLock(
         () -> {
-          PendingClear clear = unconfirmed.add(change.range(), change.deleter(), state);
-          Set<KeyRange> keys = new LinkedHashSet<>(unconfirmed.putsWithin(clear));
+          PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
+          Set<KeyRange> keys =
+              new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
           if (state == State.BACKGROUND) {
             keys.addAll(revocations.keysLoadedByCaller(change, clear));
           }
           for (KeyRange key : keys) {
-            KeyWrite write = unconfirmed.add(key, change.deleter(), false, true);
-            evictions.add(write.attempt);
+            KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
+            evictions.add(write.attemptSucceeded);
             steps.add(() -> startEviction(write, change.ownGrants()));
           }
           return clear;
@@ -268,12 +272,12 @@ final class OrderedWrites implements Writes {
     revokeThenSend(
         write,
         new Change(write.key, null, revoker, own),
-        () -> write.deleter.delete(write.key.bytes(), write.digest));
+        () -> write.deleter.delete(write.key.bytes(), write.failedPutDigest));
   }
 
   private void revokeThenSend(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
     List<GrantedLoad<?, ?>> own = revocations.callerLoadsOfKey(change);
-    own.forEach(load -> load.fillAfter(write.attempt));
+    own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
     CompletableFuture<?> revoked = revocations.revoke(change);
     // Send a put on the executor, because connecting could block the Redis client's I/O thread.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
@@ -283,7 +287,7 @@ final class OrderedWrites implements Writes {
           // a put (only a result that the application stores itself can). A put from the key's own
           // loader is the exception, and counts as failed.
           if (failure == null || (change.value() != null && own.isEmpty())) {
-            send(write, change.value(), command);
+            sendUnlessSuperseded(write, change.value(), command);
           } else {
             recordOutcome(write, change.value(), failure);
           }
@@ -291,12 +295,14 @@ final class OrderedWrites implements Writes {
         next);
   }
 
-  private void send(KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    SendDecision decision = unconfirmed.decideSend(write);
+  private void sendUnlessSuperseded(
+      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    SendDecision decision = unconfirmedWrites.decideSend(write);
     if (decision instanceof SendDecision.Skip skip) {
-      skip.outcome().thenAccept(write.attempt::complete);
+      skip.laterWriteSucceeded().thenAccept(write.attemptSucceeded::complete);
     } else if (decision instanceof SendDecision.Wait wait) {
-      wait.commandsEnded().thenRunAsync(() -> send(write, value, command), executor);
+      wait.commandsEnded()
+          .thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
     } else {
       sendNow(write, value, command);
     }
@@ -307,7 +313,7 @@ final class OrderedWrites implements Writes {
     WriteAttempt.startCommand(command)
         .whenComplete(
             (ignored, failure) -> {
-              unconfirmed.onCommandEnded(write);
+              unconfirmedWrites.onCommandEnded(write);
               recordOutcome(write, value, failure);
             });
   }
@@ -317,42 +323,46 @@ final class OrderedWrites implements Writes {
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      unconfirmed.recordSuccess(write);
+      unconfirmedWrites.recordSuccess(write);
     } else {
       queued =
-          unconfirmed.recordFailure(write, value == null ? null : RawValues.digest(value), failure)
-              || handleFullQueue(write.key, write.deleter, () -> unconfirmed.forget(write));
+          unconfirmedWrites.recordFailure(
+                  write, value == null ? null : RawValues.digest(value), failure)
+              || queueClearOrDrop(write.key, write.deleter, () -> unconfirmedWrites.forget(write));
     }
-    write.attempt.complete(failure == null);
+    write.attemptSucceeded.complete(failure == null);
     return queued;
   }
 
-  private Deleter.Sweep batchesOf(PendingClear clear) {
+  private Deleter.Sweep newBatchTracker(PendingClear clear) {
     return new Deleter.Sweep() {
       @Override
       public List<byte[]> beginBatch(List<byte[]> found) {
-        return unconfirmed.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
+        return unconfirmedWrites
+            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
+            .stream()
             .map(KeyRange::bytes)
             .toList();
       }
 
       @Override
       public void endBatch() {
-        unconfirmed.endBatch(clear);
+        unconfirmedWrites.endDeleteBatch(clear);
       }
     };
   }
 
   private void runClear(PendingClear clear, CompletableFuture<?> revoked) {
-    Deleter.Sweep sweep = batchesOf(clear);
+    Deleter.Sweep sweep = newBatchTracker(clear);
     revoked
         .thenCompose(
             ignored ->
-                clear.deleter.isDirect() || unconfirmed.beginUnfilteredClear(clear)
+                clear.deleter.storesUnderEngineKeys()
+                        || unconfirmedWrites.tryBeginUnfilteredClear(clear)
                     ? WriteAttempt.startCommand(
                             () -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)
-                    : DONE)
+                    : COMPLETED_FUTURE)
         .whenComplete(
             (ignored, failure) -> {
               sweep.endBatch();
@@ -363,19 +373,21 @@ final class OrderedWrites implements Writes {
   private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
-      unconfirmed.recordSuccess(clear);
+      unconfirmedWrites.recordSuccess(clear);
     } else {
       queued =
-          unconfirmed.recordFailure(clear, failure)
-              || handleFullQueue(clear.range, clear.deleter, () -> unconfirmed.forget(clear));
+          unconfirmedWrites.recordFailure(clear, failure)
+              || queueClearOrDrop(
+                  clear.range, clear.deleter, () -> unconfirmedWrites.forget(clear));
     }
-    clear.attempt.complete(failure == null);
+    clear.attemptSucceeded.complete(failure == null);
     return queued;
   }
 
-  private boolean handleFullQueue(KeyRange range, Deleter deleter, Runnable forget) {
+  private boolean queueClearOrDrop(KeyRange range, Deleter deleter, Runnable forget) {
     return !cache.engine().isClosed()
-        && unconfirmed.handleFullQueue(range, deleter, deleter.scopeOf(range), forget);
+        && unconfirmedWrites.queueClearOrDrop(
+            range, deleter, deleter.cachePatternOf(range), forget);
   }
 
   @Override
@@ -385,17 +397,17 @@ final class OrderedWrites implements Writes {
 
   @Override
   public boolean isIdle() {
-    return unconfirmed.isEmpty() && revocations.isEmpty();
+    return unconfirmedWrites.isEmpty() && revocations.isEmpty();
   }
 
   @Override
   public boolean hasBackgroundPut(KeyRange range) {
-    return !unconfirmed.isEmpty() && unconfirmed.hasBackgroundPut(range);
+    return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasBackgroundPut(range);
   }
 
   @Override
   public boolean hasUnfinishedWrite(KeyRange key) {
-    return !unconfirmed.isEmpty() && unconfirmed.hasUnfinishedWrite(key);
+    return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasUnfinishedWrite(key);
   }
 
   @Override
@@ -405,30 +417,30 @@ final class OrderedWrites implements Writes {
     }
     KeyRange key = KeyRange.key(bytes);
     WriteAttempt fence = revocations.revocationToAwait(key);
-    KeyWrite repair = unconfirmed.evictIfCleared(key);
+    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
     }
-    KeyWrite write = repair != null ? repair : unconfirmed.latest(key);
-    if (write == null || unconfirmed.withLock(() -> write.guard == ReadGuard.NONE)) {
+    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
+    if (write == null || unconfirmedWrites.withLock(() -> write.readGuard == ReadGuard.NONE)) {
       return fence;
     }
     WriteAttempt attempt = retryIfFailed(write, write.deleter);
-    return fence == null ? attempt : attempt.and(fence);
+    return fence == null ? attempt : attempt.alsoWaitingFor(fence);
   }
 
   private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
-    if (unconfirmed.tryBeginRetry(write)) {
+    if (unconfirmedWrites.tryBeginRetry(write)) {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return unconfirmed.withLock(
+    return unconfirmedWrites.withLock(
         () ->
             new WriteAttempt(
                 cache.engine(),
-                write.attempt,
+                write.attemptSucceeded,
                 write.attemptStartNanos,
-                write.guard != ReadGuard.DISTRUST));
+                write.readGuard != ReadGuard.MISS_UNLESS_CONFIRMED));
   }
 
   private CompletionStage<?> replay(KeyRange range) {
@@ -436,66 +448,73 @@ final class OrderedWrites implements Writes {
     if (range.isPattern()) {
       attempt = replayClear(range);
     } else {
-      KeyWrite write = unconfirmed.latest(range);
-      attempt = write == null ? DONE : retryIfFailed(write, write.deleter.forReplay()).outcome();
+      KeyWrite write = unconfirmedWrites.latestWrite(range);
+      attempt =
+          write == null
+              ? COMPLETED_FUTURE
+              : retryIfFailed(write, write.deleter.forReplay()).outcome();
     }
     // Fail if a write is still pending, so that the replay queue tries again.
     return attempt.thenCompose(
         ignored ->
-            (range.isPattern() ? unconfirmed.queuedClear(range) : unconfirmed.latest(range)) == null
-                ? DONE
+            (range.isPattern()
+                        ? unconfirmedWrites.queuedClear(range)
+                        : unconfirmedWrites.latestWrite(range))
+                    == null
+                ? COMPLETED_FUTURE
                 : CompletableFuture.failedFuture(new CancellationException()));
   }
 
   private CompletableFuture<?> replayClear(KeyRange range) {
-    PendingClear clear = unconfirmed.queuedClear(range);
+    PendingClear clear = unconfirmedWrites.queuedClear(range);
     if (clear == null) {
-      return DONE;
+      return COMPLETED_FUTURE;
     }
-    if (unconfirmed.tryBeginRetry(clear)) {
+    if (unconfirmedWrites.tryBeginRetry(clear)) {
       runClear(
           clear,
-          WriteAttempt.startCommand(clear.deleter::checkShards)
+          WriteAttempt.startCommand(clear.deleter::failIfShardDown)
               .thenCompose(up -> revocations.revokeAll(clear)));
     }
-    return clear.attempt;
+    return clear.attemptSucceeded;
   }
 
   @Override
   public CompletableFuture<?> resendUnconfirmed(Deleter spare) {
     List<CompletionStage<?>> all = new ArrayList<>();
-    for (KeyWrite write : unconfirmed.unconfirmedKeys()) {
+    for (KeyWrite write : unconfirmedWrites.resendableWrites()) {
       byte[] key = write.key.bytes();
       all.add(
           spare
               .revoke(List.of(write.key, write.key.toggleSignalPrefix()))
-              .thenCompose(revoked -> spare.delete(key, write.digest))
+              .thenCompose(revoked -> spare.delete(key, write.failedPutDigest))
               .thenRun(() -> recordOutcome(write, null, null)));
     }
-    for (PendingClear clear : unconfirmed.unconfirmedClears()) {
+    for (PendingClear clear : unconfirmedWrites.resendableClears()) {
       byte[] pattern = clear.range.bytes();
       all.add(
           spare
               .revokeAll(pattern, key -> false)
-              .thenCompose(revoked -> spare.deleteAll(pattern, batchesOf(clear)))
+              .thenCompose(revoked -> spare.deleteAll(pattern, newBatchTracker(clear)))
               .thenRun(() -> recordOutcome(clear, null)));
     }
     return CompletableFuture.allOf(
         all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
   }
 
-  int queuedReplays() {
-    return unconfirmed.queue.size();
+  int queuedReplayCount() {
+    return unconfirmedWrites.replayQueue.size();
   }
 
   /** Replays the queue now, and again when the running writes have ended, as they may fail too. */
   CompletableFuture<?> drain() {
-    return CompletableFuture.allOf(unconfirmed.queue.flush(), unconfirmed.whenAttemptsEnd())
-        .thenCompose(ended -> unconfirmed.queue.flush());
+    return CompletableFuture.allOf(
+            unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenAttemptsEnd())
+        .thenCompose(ended -> unconfirmedWrites.replayQueue.flush());
   }
 
   void close() {
-    int lost = unconfirmed.queue.close();
+    int lost = unconfirmedWrites.replayQueue.close();
     if (lost > 0) {
       LOGGER.log(
           System.Logger.Level.WARNING,

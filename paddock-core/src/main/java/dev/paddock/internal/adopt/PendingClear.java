@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  * Guarded by the lock of its {@link UnconfirmedWrites}.
  */
 final class PendingClear {
-  private static final int FILTER_INDEX_BITS = 22;
+  private static final int BLOOM_FILTER_INDEX_BITS = 22;
 
   enum State {
     /** The clear has not returned to its caller yet, so readers need not wait for it. */
     FOREGROUND,
     /** The first attempt is running in the background. */
     BACKGROUND,
-    QUEUED,
+    QUEUED_FOR_REPLAY,
     /** The clear will not be replayed. This process deletes each covered key before reading it. */
     DROPPED,
-    REVOKING
+    REVOKING_LEASES_ONLY
   }
 
   final KeyRange range;
@@ -48,10 +48,10 @@ final class PendingClear {
   boolean hasLaterPut;
 
   /** Null if the clear covers all keys that match its pattern. */
-  @Nullable BitSet keyFilter;
+  @Nullable BitSet coveredKeysBloomFilter;
 
   /** The result of the latest attempt. Each retry replaces this future. */
-  volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+  volatile CompletableFuture<Boolean> attemptSucceeded = new CompletableFuture<>();
 
   /** The keys that are being deleted, until {@link #batchEnded} completes. */
   Predicate<KeyRange> inCurrentBatch = key -> false;
@@ -66,40 +66,40 @@ final class PendingClear {
     this.matcher = range.matcher();
   }
 
-  boolean matches(KeyRange key) {
+  boolean matchesPattern(KeyRange key) {
     return matcher.test(key);
   }
 
   boolean covers(KeyRange key) {
-    return matches(key)
+    return matchesPattern(key)
         && !exemptKeys.containsKey(key)
-        && (keyFilter == null || keyFilter.get(hash(key)));
+        && (coveredKeysBloomFilter == null || coveredKeysBloomFilter.get(bloomFilterIndex(key)));
   }
 
-  boolean guardsReads() {
-    return state != State.FOREGROUND && state != State.REVOKING;
+  boolean hidesValuesFromReaders() {
+    return state != State.FOREGROUND && state != State.REVOKING_LEASES_ONLY;
   }
 
   boolean isRunning() {
-    return !attempt.isDone();
+    return !attemptSucceeded.isDone();
   }
 
   /** Makes this {@code DROPPED} clear cover a key, or all of its keys if given a pattern. */
-  void addDropped(KeyRange dropped, long asOf) {
+  void coverDroppedWrite(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {
-      keyFilter = null;
+      coveredKeysBloomFilter = null;
       exemptKeys.clear();
     } else {
       exemptKeys.remove(dropped);
-      if (keyFilter != null) {
-        keyFilter.set(hash(dropped));
+      if (coveredKeysBloomFilter != null) {
+        coveredKeysBloomFilter.set(bloomFilterIndex(dropped));
       }
     }
   }
 
   /** Returns a key's bit in the filter. Fibonacci hashing spreads similar keys apart. */
-  private static int hash(KeyRange key) {
-    return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - FILTER_INDEX_BITS);
+  private static int bloomFilterIndex(KeyRange key) {
+    return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - BLOOM_FILTER_INDEX_BITS);
   }
 }

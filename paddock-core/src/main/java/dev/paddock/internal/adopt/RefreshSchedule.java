@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
-  private static final long MIN_WINDOW_NANOS = SECOND_NANOS / 10;
+  private static final long MIN_REFRESH_WINDOW_NANOS = SECOND_NANOS / 10;
   private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
-  private static final long ROUNDING_MILLIS = 2;
-  private static final int WINDOW_LOAD_TIME_FACTOR = 3;
+  private static final long TTL_ROUNDING_MARGIN_MILLIS = 2;
+  private static final int LOAD_TIMES_PER_WINDOW = 3;
   private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
   /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
@@ -36,10 +36,10 @@ final class RefreshSchedule {
 
   private final Environment env;
   private final double earlyRefreshFactor;
-  private final double refreshFraction;
+  private final double refreshAtTtlFraction;
   private final long minBackoffNanos;
   private final long maxLoadNanos;
-  private final RefreshTable keys = new RefreshTable();
+  private final RefreshTable keyStates = new RefreshTable();
   private final LoadTimes loadTimes = new LoadTimes();
 
   /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
@@ -48,7 +48,7 @@ final class RefreshSchedule {
   RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.earlyRefreshFactor = config.earlyRefresh();
-    this.refreshFraction = config.earlyRefreshAt();
+    this.refreshAtTtlFraction = config.earlyRefreshAt();
     this.minBackoffNanos = Math.max(SECOND_NANOS, config.coolDown().toNanos());
     this.maxLoadNanos = config.maxLoadTime().toNanos();
   }
@@ -58,12 +58,12 @@ final class RefreshSchedule {
   }
 
   KeyState stateOf(byte[] key) {
-    return keys.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
+    return keyStates.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
   }
 
   /** Returns the initial delay before a refresh check of a key whose expiry is unknown. */
   private long firstCheckDelayNanos() {
-    return (long) ((double) lastTtlNanos * refreshFraction);
+    return (long) ((double) lastTtlNanos * refreshAtTtlFraction);
   }
 
   /**
@@ -75,37 +75,40 @@ final class RefreshSchedule {
   boolean onHit(KeyState key) {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
-      if (earlyRefreshFactor > 0 && lastTtlNanos > 0 && now - key.hitsSinceNanos > lastTtlNanos) {
+      if (earlyRefreshFactor > 0
+          && lastTtlNanos > 0
+          && now - key.hitCountStartNanos > lastTtlNanos) {
         resetKey(key);
       }
       key.hits++;
     }
     boolean hot = key.hits >= RefreshTable.HOT_KEY_MIN_HITS;
-    return now - key.nextCheckNanos.get() >= 0
+    return now - key.nextRefreshCheckNanos.get() >= 0
         ? hot || earlyRefreshFactor == 0
-        : hot && !key.checkScheduled;
+        : hot && !key.refreshCheckScheduled;
   }
 
   /** Returns whether this caller wins the race to request the refresh of a key that is due. */
-  boolean tryStartCheck(KeyState key) {
+  boolean tryStartRefreshCheck(KeyState key) {
     long now = env.nanoTime();
-    long check = key.nextCheckNanos.get();
-    if (key.checkScheduled && now - check < 0) {
+    long check = key.nextRefreshCheckNanos.get();
+    if (key.refreshCheckScheduled && now - check < 0) {
       return false;
     }
-    boolean taken = key.nextCheckNanos.compareAndSet(check, now + SECOND_NANOS);
-    key.checkScheduled = true;
+    boolean taken = key.nextRefreshCheckNanos.compareAndSet(check, now + SECOND_NANOS);
+    key.refreshCheckScheduled = true;
     return taken;
   }
 
   /** Returns how long before its expiry a value becomes due for a refresh. */
-  private long windowNanos(KeyState key, long ttlNanos) {
+  private long refreshWindowNanos(KeyState key, long ttlNanos) {
     if (earlyRefreshFactor == 0) {
-      return (long) ((double) ttlNanos * (1 - refreshFraction));
+      return (long) ((double) ttlNanos * (1 - refreshAtTtlFraction));
     }
-    long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loadTimes.usualMillis()));
+    long load = Math.max(key.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
     long window =
-        Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOAD_TIME_FACTOR * load);
+        Math.max(
+            MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : LOAD_TIMES_PER_WINDOW * load);
     return Math.min(ttlNanos / 2, (long) (earlyRefreshFactor * (double) window));
   }
 
@@ -114,9 +117,9 @@ final class RefreshSchedule {
     if (ttlNanos > 0) {
       lastTtlNanos = ttlNanos;
     }
-    key.failures = 0;
+    key.consecutiveFailedRefreshes = 0;
     key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
-    scheduleCheck(
+    scheduleRefreshCheck(
         key,
         leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : nanosUntilRefresh(key, leftNanos, ttlNanos));
   }
@@ -130,9 +133,9 @@ final class RefreshSchedule {
         earlyRefreshFactor > 0
             ? (double) leftNanos / 2
             : Math.min(
-                (double) ttlNanos * refreshFraction,
-                (double) leftNanos * Math.max(refreshFraction, 0.5));
-    return Math.max(leftNanos - windowNanos(key, ttlNanos), (long) asNew);
+                (double) ttlNanos * refreshAtTtlFraction,
+                (double) leftNanos * Math.max(refreshAtTtlFraction, 0.5));
+    return Math.max(leftNanos - refreshWindowNanos(key, ttlNanos), (long) asNew);
   }
 
   /**
@@ -150,23 +153,23 @@ final class RefreshSchedule {
     long age = seen == null ? 0 : env.nanoTime() - seen.observedAtNanos();
     long left = seen == null ? 0 : seen.remainingTtlNanos() - age;
     if (left <= 0) {
-      return RawValues.withTimeLeft(2, 1);
+      return RawValues.placeholderWithTtlRange(2, 1);
     }
-    long early = left - windowNanos(key, ttlNanos);
+    long early = left - refreshWindowNanos(key, ttlNanos);
     if (early > 0) {
-      scheduleCheck(key, early);
+      scheduleRefreshCheck(key, early);
       return null;
     }
     // Widen the range for latency and clock drift, but not enough to match a newer value's expiry.
     long slack = SECOND_NANOS + age / 1_000;
-    return RawValues.withTimeLeft(
+    return RawValues.placeholderWithTtlRange(
         NANOSECONDS.toMillis(Math.max(0, left - slack)),
-        NANOSECONDS.toMillis(left + Math.min(slack, age / 2)) + ROUNDING_MILLIS);
+        NANOSECONDS.toMillis(left + Math.min(slack, age / 2)) + TTL_ROUNDING_MARGIN_MILLIS);
   }
 
   void onStored(KeyState key, long ttlNanos, long loadNanos) {
     loadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
-    key.loadNanos = loadNanos;
+    key.lastLoadNanos = loadNanos;
     onNewValue(key, ttlNanos);
   }
 
@@ -178,36 +181,36 @@ final class RefreshSchedule {
 
   private void onNewValue(KeyState key, long ttlNanos) {
     key.hits = 0;
-    key.hitsSinceNanos = env.nanoTime();
+    key.hitCountStartNanos = env.nanoTime();
     recordRemainingTtl(key, ttlNanos, ttlNanos);
   }
 
-  void onGranted(KeyState key) {
-    scheduleCheck(key, maxLoadNanos);
+  void onLeaseGranted(KeyState key) {
+    scheduleRefreshCheck(key, maxLoadNanos);
   }
 
-  void postpone(KeyState key) {
-    scheduleCheck(key, minBackoffNanos);
+  void postponeRefresh(KeyState key) {
+    scheduleRefreshCheck(key, minBackoffNanos);
   }
 
   /** Backs off exponentially, up to a limit, after a refresh that stored nothing. */
   void backOff(KeyState key, long loadNanos) {
-    int failures = key.failures;
-    key.failures = Math.min(MAX_BACKOFF_DOUBLINGS, failures + 1);
-    scheduleCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
+    int failures = key.consecutiveFailedRefreshes;
+    key.consecutiveFailedRefreshes = Math.min(MAX_BACKOFF_DOUBLINGS, failures + 1);
+    scheduleRefreshCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
   void resetKey(KeyState key) {
     long now = env.nanoTime();
     key.hits = 0;
-    key.hitsSinceNanos = now;
-    key.checkScheduled = false;
+    key.hitCountStartNanos = now;
+    key.refreshCheckScheduled = false;
     key.expiry = null;
-    key.nextCheckNanos.set(now + firstCheckDelayNanos());
+    key.nextRefreshCheckNanos.set(now + firstCheckDelayNanos());
   }
 
-  private void scheduleCheck(KeyState key, long nanos) {
-    key.nextCheckNanos.set(env.nanoTime() + nanos);
-    key.checkScheduled = true;
+  private void scheduleRefreshCheck(KeyState key, long nanos) {
+    key.nextRefreshCheckNanos.set(env.nanoTime() + nanos);
+    key.refreshCheckScheduled = true;
   }
 }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class RefreshTable {
   static final int HOT_KEY_MIN_HITS = 8;
 
-  private static final int SLOTS = 16_384;
-  private static final int SLOTS_PER_SET = 4;
+  private static final int SLOT_COUNT = 16_384;
+  private static final int SLOTS_PER_BUCKET = 4;
 
   record KnownExpiry(long observedAtNanos, long remainingTtlNanos) {
     boolean hasExpired(long nowNanos) {
@@ -27,18 +27,18 @@ final class RefreshTable {
   static final class KeyState {
     private final long hash;
 
-    final AtomicLong nextCheckNanos;
+    final AtomicLong nextRefreshCheckNanos;
 
-    /** If false, a hot key can request a refresh before {@link #nextCheckNanos}. */
-    volatile boolean checkScheduled;
+    /** If false, a hot key can request a refresh before {@link #nextRefreshCheckNanos}. */
+    volatile boolean refreshCheckScheduled;
 
-    /** The hits since {@link #hitsSinceNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
+    /** The hits since {@link #hitCountStartNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
     volatile int hits;
 
-    volatile long hitsSinceNanos;
+    volatile long hitCountStartNanos;
     volatile @Nullable KnownExpiry expiry;
-    volatile long loadNanos;
-    volatile int failures;
+    volatile long lastLoadNanos;
+    volatile int consecutiveFailedRefreshes;
 
     volatile boolean refreshing;
 
@@ -46,16 +46,17 @@ final class RefreshTable {
     volatile long missLoadNanos;
 
     /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
-    volatile @Nullable KnownExpiry selfReadUntil;
+    volatile @Nullable KnownExpiry selfReadSuspectedUntil;
 
     private KeyState(long hash, long nowNanos, long nextCheckNanos) {
       this.hash = hash;
-      this.hitsSinceNanos = nowNanos;
-      this.nextCheckNanos = new AtomicLong(nextCheckNanos);
+      this.hitCountStartNanos = nowNanos;
+      this.nextRefreshCheckNanos = new AtomicLong(nextCheckNanos);
     }
   }
 
-  private final AtomicReferenceArray<@Nullable KeyState> slots = new AtomicReferenceArray<>(SLOTS);
+  private final AtomicReferenceArray<@Nullable KeyState> slots =
+      new AtomicReferenceArray<>(SLOT_COUNT);
 
   /** FNV-1a, followed by a mixing step so that every bit depends on the last byte. */
   static long hash(byte[] key) {
@@ -75,10 +76,10 @@ final class RefreshTable {
    */
   KeyState getOrCreate(byte[] key, long nowNanos, long firstCheckNanos) {
     long hash = hash(key);
-    int first = (int) hash & (SLOTS - SLOTS_PER_SET);
+    int first = (int) hash & (SLOT_COUNT - SLOTS_PER_BUCKET);
     int coldest = first;
     int lowest = Integer.MAX_VALUE;
-    for (int slot = first; slot < first + SLOTS_PER_SET; slot++) {
+    for (int slot = first; slot < first + SLOTS_PER_BUCKET; slot++) {
       KeyState found = slots.get(slot);
       if (found != null && found.hash == hash) {
         return found;
@@ -99,7 +100,7 @@ final class RefreshTable {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;
     }
-    long overdue = nowNanos - key.nextCheckNanos.get();
-    return overdue > key.nextCheckNanos.get() - key.hitsSinceNanos ? 0 : key.hits;
+    long overdue = nowNanos - key.nextRefreshCheckNanos.get();
+    return overdue > key.nextRefreshCheckNanos.get() - key.hitCountStartNanos ? 0 : key.hits;
   }
 }

@@ -42,18 +42,19 @@ final class Revocations {
 
   private final CacheParts<?, ?> cache;
   private final FlightTable<?, ?> flights;
-  private final UnconfirmedWrites unconfirmed;
+  private final UnconfirmedWrites unconfirmedWrites;
 
-  private final Map<KeyRange, WriteAttempt> running = new ConcurrentHashMap<>();
+  private final Map<KeyRange, WriteAttempt> runningRevocationsByKey = new ConcurrentHashMap<>();
 
-  Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites unconfirmed) {
+  Revocations(
+      CacheParts<?, ?> cache, FlightTable<?, ?> flights, UnconfirmedWrites unconfirmedWrites) {
     this.cache = cache;
     this.flights = flights;
-    this.unconfirmed = unconfirmed;
+    this.unconfirmedWrites = unconfirmedWrites;
   }
 
   boolean isEmpty() {
-    return running.isEmpty();
+    return runningRevocationsByKey.isEmpty();
   }
 
   /**
@@ -62,17 +63,17 @@ final class Revocations {
    */
   @Nullable WriteAttempt revocationToAwait(KeyRange key) {
     Runnable own =
-        unconfirmed.<@Nullable Runnable>withLock(
+        unconfirmedWrites.<@Nullable Runnable>withLock(
             () -> {
-              Deleter deleter = unconfirmed.takeOverRevocation(key);
+              Deleter deleter = unconfirmedWrites.takeOverRevocation(key);
               return deleter == null
                   ? null
-                  : register(List.of(key), deleter, List.of(), new CompletableFuture<>());
+                  : registerRevocation(List.of(key), deleter, List.of(), new CompletableFuture<>());
             });
     if (own != null) {
       own.run();
     }
-    return running.get(key.withSignalPrefixLike(KeyRange.ALL));
+    return runningRevocationsByKey.get(key.withSignalPrefixLike(KeyRange.ALL));
   }
 
   /**
@@ -80,24 +81,24 @@ final class Revocations {
    * calls this, because detaching on every retry would keep callers from sharing loads for the
    * whole outage.
    */
-  void detachInProcess(KeyRange changed) {
-    if (flights.inProcessKeys().isEmpty()) {
+  void detachInProcessLoads(KeyRange changed) {
+    if (flights.inProcessFlightKeys().isEmpty()) {
       return;
     }
     if (changed.isPattern()) {
       Predicate<KeyRange> matcher = changed.matcher();
       flights
-          .inProcessKeys()
+          .inProcessFlightKeys()
           .removeIf(key -> matcher.test(toKeyRange(key).withSignalPrefixLike(changed)));
     } else {
       valueAndSignalKeys(changed)
-          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));
+          .forEach(key -> flights.inProcessFlightKeys().remove(unconfirmedWrites.toStoreKey(key)));
     }
   }
 
   /** Revokes leases. Batches run concurrently, so that loads have less time to store old values. */
   Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
-    ranges.forEach(this::detachInProcess);
+    ranges.forEach(this::detachInProcessLoads);
     List<CompletableFuture<?>> commands = new ArrayList<>();
     List<KeyRange> keys = ranges.stream().filter(range -> !range.isPattern()).toList();
     Map<KeyRange, List<Grant>> ownByKey =
@@ -111,39 +112,42 @@ final class Revocations {
               .flatMap(Revocations::valueAndSignalKeys)
               .flatMap(key -> ownByKey.getOrDefault(key, List.of()).stream())
               .toList();
-      register(batch, deleter, ownOfBatch, done).run();
+      registerRevocation(batch, deleter, ownOfBatch, done).run();
     }
     for (KeyRange pattern : ranges.stream().filter(KeyRange::isPattern).toList()) {
-      PendingClear clear = unconfirmed.add(pattern, deleter, State.REVOKING);
-      commands.add(clear.attempt);
+      PendingClear clear = unconfirmedWrites.add(pattern, deleter, State.REVOKING_LEASES_ONLY);
+      commands.add(clear.attemptSucceeded);
       revoke(new Change(pattern, null, deleter, own), clear)
           .whenComplete(
               (ignored, failure) -> {
-                unconfirmed.forget(clear);
-                clear.attempt.complete(true);
+                unconfirmedWrites.forget(clear);
+                clear.attemptSucceeded.complete(true);
               });
     }
-    return new WriteAttempt.Series(cache.engine(), commands);
+    return new WriteAttempt.PendingCommands(cache.engine(), commands);
   }
 
   /** Registers a revocation for readers of these keys to await. Returns the task that sends it. */
-  private Runnable register(
+  private Runnable registerRevocation(
       List<KeyRange> keys, Deleter deleter, List<Grant> own, CompletableFuture<Boolean> done) {
     WriteAttempt attempt = new WriteAttempt(cache.engine(), done);
-    keys.forEach(key -> running.put(key.withSignalPrefixLike(KeyRange.ALL), attempt));
+    keys.forEach(
+        key -> runningRevocationsByKey.put(key.withSignalPrefixLike(KeyRange.ALL), attempt));
     return () ->
         revoke(keys, null, deleter, own)
             .whenComplete(
                 (ignored, failure) -> {
                   keys.forEach(
-                      key -> running.remove(key.withSignalPrefixLike(KeyRange.ALL), attempt));
+                      key ->
+                          runningRevocationsByKey.remove(
+                              key.withSignalPrefixLike(KeyRange.ALL), attempt));
                   done.complete(true);
                 });
   }
 
   CompletableFuture<?> revoke(Change change) {
     if (!change.revokesLeases()) {
-      detach(change.range());
+      detachLoads(change.range());
       return CompletableFuture.completedFuture(true);
     }
     return revoke(List.of(change.range()), change.value(), change.deleter(), change.ownGrants());
@@ -157,17 +161,19 @@ final class Revocations {
     for (KeyRange key : keys.stream().flatMap(Revocations::valueAndSignalKeys).toList()) {
       GrantedLoad<?, ?> own = callerLoadsOfKey(grants, key).findAny().orElse(null);
       detach.add(
-          own == null ? () -> flights.detach(unconfirmed.toStoreKey(key)) : own::detachOthers);
-      String owner = own == null ? null : own.owner();
+          own == null
+              ? () -> flights.detachLoads(unconfirmedWrites.toStoreKey(key))
+              : own::detachOtherLoads);
+      String owner = own == null ? null : own.leaseOwner();
       if (own != null && owner != null) {
         String replaces = value == null ? null : RawValues.digest(value);
-        commands.add(() -> deleter.revokeOthers(key, owner, own.epoch(), replaces));
+        commands.add(() -> deleter.revokeOthers(key, owner, own.leaseEpoch(), replaces));
       } else {
         batch.add(key);
       }
     }
     commands.add(() -> deleter.revoke(batch));
-    return detachAround(
+    return detachBeforeAndAfter(
         () -> detach.forEach(Runnable::run),
         () ->
             CompletableFuture.allOf(
@@ -177,20 +183,21 @@ final class Revocations {
   }
 
   boolean canEvictInOneCommand(Change change) {
-    return change.deleter().isDirect() && callerLoadsOfKey(change).isEmpty();
+    return change.deleter().storesUnderEngineKeys() && callerLoadsOfKey(change).isEmpty();
   }
 
-  CompletableFuture<?> evict(Change change) {
-    return detachAround(() -> detach(change.range()), () -> change.deleter().evict(change.range()));
+  CompletableFuture<?> evictInOneCommand(Change change) {
+    return detachBeforeAndAfter(
+        () -> detachLoads(change.range()), () -> change.deleter().evict(change.range()));
   }
 
-  void detach(KeyRange key) {
-    flights.detach(unconfirmed.toStoreKey(key));
-    flights.detach(unconfirmed.toStoreKey(key.toggleSignalPrefix()));
+  void detachLoads(KeyRange key) {
+    flights.detachLoads(unconfirmedWrites.toStoreKey(key));
+    flights.detachLoads(unconfirmedWrites.toStoreKey(key.toggleSignalPrefix()));
   }
 
   /** Detaches a second time to catch the loads that began while the command was running. */
-  private static CompletableFuture<?> detachAround(
+  private static CompletableFuture<?> detachBeforeAndAfter(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
     return WriteAttempt.startCommand(command).whenComplete((ignored, failure) -> detach.run());
@@ -199,8 +206,8 @@ final class Revocations {
   CompletableFuture<?> revoke(Change change, PendingClear clear) {
     List<KeyRange> own = keysLoadedByCaller(change, clear);
     CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.ownGrants());
-    if (clear.state == State.REVOKING) {
-      own.forEach(key -> unconfirmed.withLock(() -> clear.exemptKeys.put(key, true)));
+    if (clear.state == State.REVOKING_LEASES_ONLY) {
+      own.forEach(key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
     // A foreground clear also deletes keys written after it began, so revoke their leases too.
@@ -210,25 +217,27 @@ final class Revocations {
   /** Revokes the leases that a clear covers, except those that a later write has revoked. */
   CompletableFuture<?> revokeAll(PendingClear clear) {
     return revokeAll(
-        clear, key -> unconfirmed.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
+        clear, key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
   }
 
   private CompletableFuture<?> revokeAll(PendingClear clear, Predicate<KeyRange> exempt) {
-    Predicate<KeyRange> due = key -> clear.matches(key) && !exempt.test(key);
-    return detachAround(
-        () -> flights.detachAll(key -> due.test(toKeyRange(key).withSignalPrefixLike(clear.range))),
+    Predicate<KeyRange> due = key -> clear.matchesPattern(key) && !exempt.test(key);
+    return detachBeforeAndAfter(
+        () ->
+            flights.detachMatchingLoads(
+                key -> due.test(toKeyRange(key).withSignalPrefixLike(clear.range))),
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
   /** Returns the caller's running loads, except those outdated by another write in this process. */
-  private Stream<GrantedLoad<?, ?>> ownLoads(List<Grant> grants) {
+  private Stream<GrantedLoad<?, ?>> currentCallerLoads(List<Grant> grants) {
     return grants.stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)
-        .filter(load -> load.isOpenIn(cache) && load.isCurrent());
+        .filter(load -> load.isRunningInEngine(cache) && load.isKeyUnchanged());
   }
 
   private Stream<GrantedLoad<?, ?>> callerLoadsOfKey(List<Grant> grants, KeyRange key) {
-    return ownLoads(grants).filter(load -> load.key().equals(key));
+    return currentCallerLoads(grants).filter(load -> load.key().equals(key));
   }
 
   /** Returns the loads of the changed key that the writing caller is itself running. */
@@ -241,9 +250,9 @@ final class Revocations {
   }
 
   List<KeyRange> keysLoadedByCaller(Change change, PendingClear clear) {
-    return ownLoads(change.ownGrants())
+    return currentCallerLoads(change.ownGrants())
         .map(load -> load.key().withSignalPrefixLike(clear.range))
-        .filter(clear::matches)
+        .filter(clear::matchesPattern)
         .toList();
   }
 

@@ -17,10 +17,10 @@ import dev.paddock.internal.load.LoadTimes;
  */
 final class SelfReadDetector {
   /** A refresh is suspect if loading after a miss takes more than this many times as long. */
-  private static final int SUSPICIOUS_SPEEDUP = 4;
+  private static final int SUSPICIOUS_SPEEDUP_FACTOR = 4;
 
   /** The round trips allowed for a cache read: one, plus a margin for decoding and noise. */
-  private static final int READ_ROUND_TRIPS = 3;
+  private static final int ROUND_TRIPS_PER_READ = 3;
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
 
@@ -29,15 +29,16 @@ final class SelfReadDetector {
 
   private volatile long maxCacheReadNanos;
 
-  void onMiss(KeyState key, long loadNanos) {
+  void recordMissLoadTime(KeyState key, long loadNanos) {
     missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
     key.missLoadNanos = Math.max(1, loadNanos);
-    key.selfReadUntil = null;
+    key.selfReadSuspectedUntil = null;
   }
 
   /** Estimates the read time from the faster of the last two round trips, to ignore an outlier. */
-  void onRoundTrip(long nanos) {
-    maxCacheReadNanos = READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
+  void recordRoundTripTime(long nanos) {
+    maxCacheReadNanos =
+        ROUND_TRIPS_PER_READ * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
     lastRoundTripNanos = nanos;
   }
 
@@ -47,12 +48,12 @@ final class SelfReadDetector {
    * one would eventually be slow by chance, and would store the old value again.
    */
   boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
-    KnownExpiry suspectedSelfRead = key.selfReadUntil;
+    KnownExpiry suspectedSelfRead = key.selfReadSuspectedUntil;
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
     }
     boolean quick = isSuspiciouslyFast(key, loadNanos);
-    key.selfReadUntil = quick ? key.expiry : null;
+    key.selfReadSuspectedUntil = quick ? key.expiry : null;
     return quick;
   }
 
@@ -62,10 +63,10 @@ final class SelfReadDetector {
     long missNanos =
         key.missLoadNanos > maxCacheReadNanos
             ? key.missLoadNanos
-            : MILLISECONDS.toNanos(missLoadTimes.usualMillis());
+            : MILLISECONDS.toNanos(missLoadTimes.usualLoadMillis());
     if (missNanos == 0) {
       return loadNanos <= maxCacheReadNanos;
     }
-    return missNanos > maxCacheReadNanos && loadNanos * SUSPICIOUS_SPEEDUP < missNanos;
+    return missNanos > maxCacheReadNanos && loadNanos * SUSPICIOUS_SPEEDUP_FACTOR < missNanos;
   }
 }

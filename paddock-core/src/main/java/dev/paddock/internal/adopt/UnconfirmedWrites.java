@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only as public API.
 final class UnconfirmedWrites {
-  private static final int MAX_CLEARS = 1_000;
+  private static final int MAX_TRACKED_CLEARS = 1_000;
   private static final int MAX_EXEMPT_KEYS = 100_000;
-  private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
+  private static final CompletableFuture<Boolean> COMPLETED_FUTURE = completedFuture(true);
 
   sealed interface SendDecision {
     /** Send the command, and call {@link #onCommandEnded} when it has succeeded or failed. */
@@ -49,32 +49,32 @@ final class UnconfirmedWrites {
     record Wait(CompletableFuture<?> commandsEnded) implements SendDecision {}
 
     /** Send nothing, because a later write has superseded this one. */
-    record Skip(CompletableFuture<Boolean> outcome) implements SendDecision {}
+    record Skip(CompletableFuture<Boolean> laterWriteSucceeded) implements SendDecision {}
   }
 
   private final CacheParts<?, ?> cache;
-  private final Function<KeyRange, CompletionStage<?>> replay;
+  private final Function<KeyRange, CompletionStage<?>> replayAction;
   private final int maxQueuedKeys;
-  final ReplayQueue<KeyRange> queue;
+  final ReplayQueue<KeyRange> replayQueue;
 
   private final ShortLock lock = new ShortLock();
   private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
-  private final List<PendingClear> clears = new CopyOnWriteArrayList<>();
+  private final List<PendingClear> pendingClears = new CopyOnWriteArrayList<>();
 
   /** For each key, a future that completes when its running background put or delete ends. */
   private final Map<KeyRange, CompletableFuture<Boolean>> commandsInFlight = new HashMap<>();
 
-  private long sequence;
+  private long nextSequence;
 
-  UnconfirmedWrites(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replay) {
+  UnconfirmedWrites(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replayAction) {
     this.cache = cache;
-    this.replay = replay;
+    this.replayAction = replayAction;
     this.maxQueuedKeys = cache.config().maxQueuedInvalidations();
     // Retry clears and key evictions separately, as a server may refuse one and accept the other.
-    this.queue =
+    this.replayQueue =
         new ReplayQueue<>(
             cache.engine().env(),
-            (int) Math.min(Integer.MAX_VALUE, (long) maxQueuedKeys + MAX_CLEARS),
+            (int) Math.min(Integer.MAX_VALUE, (long) maxQueuedKeys + MAX_TRACKED_CLEARS),
             KeyRange::isPattern);
   }
 
@@ -87,7 +87,7 @@ final class UnconfirmedWrites {
     }
   }
 
-  private void runLocked(Runnable steps) {
+  private void runWithLock(Runnable steps) {
     lock.lock();
     try {
       steps.run();
@@ -97,7 +97,7 @@ final class UnconfirmedWrites {
   }
 
   boolean isEmpty() {
-    return latestWrites.isEmpty() && clears.isEmpty();
+    return latestWrites.isEmpty() && pendingClears.isEmpty();
   }
 
   CompletableFuture<?> whenAttemptsEnd() {
@@ -105,42 +105,47 @@ final class UnconfirmedWrites {
         () ->
             CompletableFuture.allOf(
                 Stream.concat(
-                        latestWrites.values().stream().map(write -> write.attempt),
-                        clears.stream().map(clear -> clear.attempt))
+                        latestWrites.values().stream().map(write -> write.attemptSucceeded),
+                        pendingClears.stream().map(clear -> clear.attemptSucceeded))
                     .toArray(CompletableFuture[]::new)));
   }
 
   /** Returns the background and failed writes, except those that use a custom cache writer. */
-  List<KeyWrite> unconfirmedKeys() {
+  List<KeyWrite> resendableWrites() {
     return withLock(
         () ->
             latestWrites.values().stream()
-                .filter(write -> write.guard != ReadGuard.NONE && write.deleter.isDirect())
+                .filter(
+                    write ->
+                        write.readGuard != ReadGuard.NONE && write.deleter.storesUnderEngineKeys())
                 .toList());
   }
 
   /** Returns the background and queued clears, except those that use a custom cache writer. */
-  List<PendingClear> unconfirmedClears() {
+  List<PendingClear> resendableClears() {
     return withLock(
         () ->
-            clears.stream()
-                .filter(clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED)
-                .filter(clear -> clear.deleter.isDirect())
+            pendingClears.stream()
+                .filter(
+                    clear ->
+                        clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
+                .filter(clear -> clear.deleter.storesUnderEngineKeys())
                 .toList());
   }
 
   KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
     return withLock(
         () -> {
-          KeyWrite write = supersede(key, deleter, isPut);
+          KeyWrite write = registerLatestWrite(key, deleter, isPut);
           if (background) {
-            write.guardAtLeast(isPut ? ReadGuard.WAIT : ReadGuard.DISTRUST);
+            write.raiseReadGuardTo(
+                isPut ? ReadGuard.WAIT_THEN_READ : ReadGuard.MISS_UNLESS_CONFIRMED);
           }
           if (isCoveredByPendingClear(key)) {
-            write.guard = ReadGuard.DISTRUST;
+            write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
           }
-          for (PendingClear clear : clears) {
-            if (clear.state != State.REVOKING && clear.matches(key)) {
+          for (PendingClear clear : pendingClears) {
+            if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
               clear.hasLaterPut |= isPut;
               exemptKey(clear, key, !isPut);
             }
@@ -149,18 +154,19 @@ final class UnconfirmedWrites {
         });
   }
 
-  private KeyWrite supersede(KeyRange key, Deleter deleter, boolean isPut) {
-    KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
+  private KeyWrite registerLatestWrite(KeyRange key, Deleter deleter, boolean isPut) {
+    KeyWrite write = new KeyWrite(key, deleter, isPut, nextSequence++, nowNanos());
     KeyWrite before = latestWrites.put(key, write);
     write.supersededEarlierWrite = before != null;
-    write.guard = before == null ? ReadGuard.NONE : before.guard;
+    write.readGuard = before == null ? ReadGuard.NONE : before.readGuard;
     return write;
   }
 
   /** Returns whether a key is covered by a clear that has returned but is still unconfirmed. */
   private boolean isCoveredByPendingClear(KeyRange key) {
-    return !clears.isEmpty()
-        && clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
+    return !pendingClears.isEmpty()
+        && pendingClears.stream()
+            .anyMatch(clear -> clear.hidesValuesFromReaders() && clear.covers(key));
   }
 
   /** Exempts a key from a clear. A clear with too many exemptions is no longer tracked. */
@@ -169,25 +175,25 @@ final class UnconfirmedWrites {
       clear.exemptKeys.put(key, revoked);
     }
     if (clear.exemptKeys.size() > MAX_EXEMPT_KEYS) {
-      clears.remove(clear);
-      if (clear.state == State.QUEUED) {
+      pendingClears.remove(clear);
+      if (clear.state == State.QUEUED_FOR_REPLAY) {
         dropClear(clear);
       }
     }
   }
 
   /** Returns an eviction for the caller to send, or null if no pending clear requires one. */
-  @Nullable KeyWrite evictIfCleared(KeyRange key) {
+  @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
     return withLock(
         () -> {
           KeyWrite current = latestWrites.get(key);
-          for (PendingClear clear : clears) {
-            if (clear.guardsReads()
+          for (PendingClear clear : pendingClears) {
+            if (clear.hidesValuesFromReaders()
                 && clear.covers(key)
                 && (current == null || current.sequence < clear.sequence)) {
-              KeyWrite write = supersede(key, clear.deleter, false);
+              KeyWrite write = registerLatestWrite(key, clear.deleter, false);
               write.startedByReader = true;
-              write.guard = ReadGuard.DISTRUST;
+              write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
               return write;
             }
           }
@@ -204,8 +210,8 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           Deleter found = null;
-          for (PendingClear clear : clears) {
-            if (clear.state == State.REVOKING && clear.covers(key)) {
+          for (PendingClear clear : pendingClears) {
+            if (clear.state == State.REVOKING_LEASES_ONLY && clear.covers(key)) {
               exemptKey(clear, key, true);
               found = clear.deleter;
             }
@@ -214,17 +220,17 @@ final class UnconfirmedWrites {
         });
   }
 
-  @Nullable KeyWrite latest(KeyRange key) {
+  @Nullable KeyWrite latestWrite(KeyRange key) {
     return latestWrites.get(key);
   }
 
   boolean tryBeginRetry(KeyWrite write) {
     return withLock(
         () -> {
-          boolean due = write.failed && write.attempt.isDone();
+          boolean due = write.failed && write.attemptSucceeded.isDone();
           if (due) {
-            write.attempt = new CompletableFuture<>();
-            write.attemptStartNanos = now();
+            write.attemptSucceeded = new CompletableFuture<>();
+            write.attemptStartNanos = nowNanos();
           }
           return due;
         });
@@ -239,12 +245,12 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           KeyWrite latest = latestWrites.get(write.key);
-          CompletableFuture<?> busy = runningCommands(write.key);
+          CompletableFuture<?> busy = whenRunningCommandsEnd(write.key);
           if (latest == null) {
             return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
           }
           if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
-            return new SendDecision.Skip(latest.attempt);
+            return new SendDecision.Skip(latest.attemptSucceeded);
           }
           if (!busy.isDone()) {
             return new SendDecision.Wait(busy);
@@ -258,11 +264,11 @@ final class UnconfirmedWrites {
     requireNonNull(withLock(() -> commandsInFlight.remove(write.key))).complete(true);
   }
 
-  CompletableFuture<?> runningCommands(KeyRange key) {
+  CompletableFuture<?> whenRunningCommandsEnd(KeyRange key) {
     return withLock(
         () -> {
-          CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, IDLE);
-          for (PendingClear clear : clears) {
+          CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
+          for (PendingClear clear : pendingClears) {
             if (clear.inCurrentBatch.test(key)) {
               busy = CompletableFuture.allOf(busy, clear.batchEnded);
             }
@@ -272,15 +278,15 @@ final class UnconfirmedWrites {
   }
 
   void recordSuccess(KeyWrite write) {
-    runLocked(
+    runWithLock(
         () -> {
           if (latestWrites.remove(write.key, write)) {
             if (write.startedByReader) {
-              clears.stream()
+              pendingClears.stream()
                   .filter(clear -> clear.sequence < write.sequence)
                   .forEach(clear -> exemptKey(clear, write.key, true));
             }
-            dequeue(write.key, true);
+            dequeueReplay(write.key, true);
           }
         });
   }
@@ -291,7 +297,7 @@ final class UnconfirmedWrites {
         () -> {
           KeyWrite latest = latestWrites.get(write.key);
           if (latest != null) {
-            latest.guard = ReadGuard.DISTRUST;
+            latest.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
           }
           if (latest != write || write.failed) {
             return true;
@@ -301,32 +307,36 @@ final class UnconfirmedWrites {
             return true;
           }
           write.failed = true;
-          write.digest = digest;
-          return (queue.contains(write.key) || queue.size() < maxQueuedKeys)
-              && enqueue(write.key, failure);
+          write.failedPutDigest = digest;
+          return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
+              && enqueueReplay(write.key, failure);
         });
   }
 
-  /** Creates a clear, and tracks it unless {@link #MAX_CLEARS} clears are already tracked. */
+  /**
+   * Creates a clear, and tracks it unless {@link #MAX_TRACKED_CLEARS} clears are already tracked.
+   */
   PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
         () -> {
-          PendingClear clear = new PendingClear(range, deleter, sequence++, state);
-          if (clears.size() < MAX_CLEARS) {
-            clears.add(clear);
+          PendingClear clear = new PendingClear(range, deleter, nextSequence++, state);
+          if (pendingClears.size() < MAX_TRACKED_CLEARS) {
+            pendingClears.add(clear);
           }
           return clear;
         });
   }
 
   /** Returns the keys whose background or failed puts could reach Redis after the clear. */
-  List<KeyRange> putsWithin(PendingClear clear) {
+  List<KeyRange> keysWithUnconfirmedPuts(PendingClear clear) {
     return withLock(
         () ->
             latestWrites.values().stream()
                 .filter(
                     write ->
-                        write.isPut && write.guard != ReadGuard.NONE && clear.matches(write.key))
+                        write.isPut
+                            && write.readGuard != ReadGuard.NONE
+                            && clear.matchesPattern(write.key))
                 .map(write -> write.key)
                 .toList());
   }
@@ -341,8 +351,8 @@ final class UnconfirmedWrites {
                 .anyMatch(
                     write ->
                         write.isPut
-                            && write.guard != ReadGuard.NONE
-                            && !write.attempt.isDone()
+                            && write.readGuard != ReadGuard.NONE
+                            && !write.attemptSucceeded.isDone()
                             && covered.test(write.key)));
   }
 
@@ -350,12 +360,13 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           KeyWrite latest = latestWrites.get(key);
-          return (latest != null && latest.guard != ReadGuard.NONE) || isCoveredByPendingClear(key);
+          return (latest != null && latest.readGuard != ReadGuard.NONE)
+              || isCoveredByPendingClear(key);
         });
   }
 
   @Nullable PendingClear queuedClear(KeyRange range) {
-    return withLock(() -> latestClear(range, State.QUEUED));
+    return withLock(() -> latestClear(range, State.QUEUED_FOR_REPLAY));
   }
 
   boolean tryBeginRetry(PendingClear clear) {
@@ -363,7 +374,7 @@ final class UnconfirmedWrites {
         () -> {
           boolean due = !clear.isRunning();
           if (due) {
-            clear.attempt = new CompletableFuture<>();
+            clear.attemptSucceeded = new CompletableFuture<>();
           }
           return due;
         });
@@ -371,14 +382,14 @@ final class UnconfirmedWrites {
 
   private @Nullable PendingClear latestClear(KeyRange range, State state) {
     PendingClear found = null;
-    for (PendingClear clear : clears) {
+    for (PendingClear clear : pendingClears) {
       found = clear.state == state && clear.range.equals(range) ? clear : found;
     }
     return found;
   }
 
   /** Begins a batch of deletes. Returns the scanned keys that the clear may still delete. */
-  List<KeyRange> beginBatch(PendingClear clear, List<KeyRange> found) {
+  List<KeyRange> beginDeleteBatch(PendingClear clear, List<KeyRange> found) {
     return withLock(
         () -> {
           boolean givenUp = clear.state == State.DROPPED;
@@ -394,20 +405,20 @@ final class UnconfirmedWrites {
    * Begins a clear whose cache writer cannot skip keys. If a matching key has been put since the
    * clear was requested, drops the clear to keep that value, and returns false.
    */
-  boolean beginUnfilteredClear(PendingClear clear) {
+  boolean tryBeginUnfilteredClear(PendingClear clear) {
     return withLock(
         () -> {
           if (clear.hasLaterPut) {
             dropClear(clear);
             return false;
           }
-          clear.inCurrentBatch = clear::matches;
+          clear.inCurrentBatch = clear::matchesPattern;
           clear.batchEnded = new CompletableFuture<>();
           return true;
         });
   }
 
-  void endBatch(PendingClear clear) {
+  void endDeleteBatch(PendingClear clear) {
     withLock(
             () -> {
               clear.inCurrentBatch = key -> false;
@@ -418,31 +429,31 @@ final class UnconfirmedWrites {
 
   private void dropClear(PendingClear clear) {
     clear.state = State.DROPPED;
-    if (latestClear(clear.range, State.QUEUED) == null) {
-      dequeue(clear.range, false);
+    if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
+      dequeueReplay(clear.range, false);
     }
     cache.events().invalidationOverflow(toStoreKey(clear.range), false);
   }
 
   void recordSuccess(PendingClear clear) {
-    runLocked(
+    runWithLock(
         () -> {
           if (clear.state == State.DROPPED) {
             return;
           }
-          clears.remove(clear);
-          removeCoveredBy(clear);
-          if (latestClear(clear.range, State.QUEUED) == null) {
-            dequeue(clear.range, true);
+          pendingClears.remove(clear);
+          removeClearsSupersededBy(clear);
+          if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
+            dequeueReplay(clear.range, true);
           }
-          if (clears.stream().noneMatch(other -> other.state == State.DROPPED)) {
+          if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
             cache.events().droppedKeysCleared();
           }
         });
   }
 
-  private void removeCoveredBy(PendingClear clear) {
-    clears.removeIf(
+  private void removeClearsSupersededBy(PendingClear clear) {
+    pendingClears.removeIf(
         other ->
             other.range.equals(clear.range)
                 && other.sequence < clear.sequence
@@ -453,29 +464,29 @@ final class UnconfirmedWrites {
   boolean recordFailure(PendingClear clear, Throwable failure) {
     return withLock(
         () -> {
-          if (clear.state == State.QUEUED || clear.state == State.DROPPED) {
+          if (clear.state == State.QUEUED_FOR_REPLAY || clear.state == State.DROPPED) {
             return true;
           }
-          PendingClear other = latestClear(clear.range, State.QUEUED);
+          PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
           if (other != null && other.sequence > clear.sequence) {
-            clears.remove(clear);
+            pendingClears.remove(clear);
             return true;
           }
-          if (!clears.contains(clear) || !enqueue(clear.range, failure)) {
+          if (!pendingClears.contains(clear) || !enqueueReplay(clear.range, failure)) {
             return false;
           }
-          clear.state = State.QUEUED;
+          clear.state = State.QUEUED_FOR_REPLAY;
           // The clear skips keys with later writes, so their readers must wait for those writes.
           latestWrites.values().stream()
-              .filter(write -> clear.matches(write.key))
-              .forEach(write -> write.guard = ReadGuard.DISTRUST);
-          removeCoveredBy(clear);
+              .filter(write -> clear.matchesPattern(write.key))
+              .forEach(write -> write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED);
+          removeClearsSupersededBy(clear);
           return true;
         });
   }
 
-  private boolean enqueue(KeyRange range, Throwable failure) {
-    if (!queue.add(range, () -> replay.apply(range))) {
+  private boolean enqueueReplay(KeyRange range, Throwable failure) {
+    if (!replayQueue.add(range, () -> replayAction.apply(range))) {
       return false;
     }
     Throwable root = failure;
@@ -493,13 +504,13 @@ final class UnconfirmedWrites {
     return true;
   }
 
-  private void dequeue(KeyRange range, boolean replayed) {
-    if (queue.contains(range)) {
-      queue.supersede(range).run();
+  private void dequeueReplay(KeyRange range, boolean replayed) {
+    if (replayQueue.contains(range)) {
+      replayQueue.supersede(range).run();
       if (replayed) {
         cache.events().invalidationReplayed(toStoreKey(range));
       }
-      if (queue.isEmpty()) {
+      if (replayQueue.isEmpty()) {
         cache.events().replayQueueEmpty();
       }
     }
@@ -510,8 +521,8 @@ final class UnconfirmedWrites {
    * data outside this cache or cannot be queued, this process treats the failed write's keys as
    * misses instead. Returns whether a clear was queued.
    */
-  boolean handleFullQueue(
-      KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {
+  boolean queueClearOrDrop(
+      KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {
     return withLock(
         () -> {
           boolean cleared =
@@ -519,7 +530,9 @@ final class UnconfirmedWrites {
           if (!cleared) {
             trackAsDropped(
                 range,
-                scope == null || clears.size() >= MAX_CLEARS ? KeyRange.ALL : scope.range(),
+                scope == null || pendingClears.size() >= MAX_TRACKED_CLEARS
+                    ? KeyRange.ALL
+                    : scope.range(),
                 deleter);
           }
           forget.run();
@@ -529,25 +542,25 @@ final class UnconfirmedWrites {
   }
 
   private boolean queueClear(KeyRange range, Deleter deleter) {
-    PendingClear clear = add(range, deleter, State.QUEUED);
-    clear.attempt.complete(false);
-    if (clears.contains(clear) && queue.add(range, () -> replay.apply(range))) {
-      removeCoveredBy(clear);
+    PendingClear clear = add(range, deleter, State.QUEUED_FOR_REPLAY);
+    clear.attemptSucceeded.complete(false);
+    if (pendingClears.contains(clear) && replayQueue.add(range, () -> replayAction.apply(range))) {
+      removeClearsSupersededBy(clear);
       return true;
     }
-    clears.remove(clear);
+    pendingClears.remove(clear);
     return false;
   }
 
   private void trackAsDropped(KeyRange range, KeyRange scope, Deleter deleter) {
     PendingClear dropped = latestClear(scope, State.DROPPED);
     if (dropped == null) {
-      dropped = new PendingClear(scope, deleter, sequence++, State.DROPPED);
-      dropped.keyFilter = new BitSet();
-      dropped.attempt.complete(false);
-      clears.add(dropped);
+      dropped = new PendingClear(scope, deleter, nextSequence++, State.DROPPED);
+      dropped.coveredKeysBloomFilter = new BitSet();
+      dropped.attemptSucceeded.complete(false);
+      pendingClears.add(dropped);
     }
-    dropped.addDropped(range, sequence++);
+    dropped.coverDroppedWrite(range, nextSequence++);
   }
 
   void forget(KeyWrite write) {
@@ -555,14 +568,14 @@ final class UnconfirmedWrites {
   }
 
   void forget(PendingClear clear) {
-    clears.remove(clear);
+    pendingClears.remove(clear);
   }
 
   StoreKey toStoreKey(KeyRange range) {
     return StoreKey.of(cache.space().prefix(), range.bytes());
   }
 
-  private long now() {
+  private long nowNanos() {
     return cache.engine().env().nanoTime();
   }
 }

@@ -19,10 +19,13 @@ import java.util.function.Supplier;
  * passed since it began, but allows it at least another 50 ms.
  *
  * @param outcome completes with false if the command fails
- * @param trustedOnTimeout whether a reader whose wait times out may trust the stored value
+ * @param trustValueOnTimeout whether a reader whose wait times out may trust the stored value
  */
 record WriteAttempt(
-    EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedOnTimeout)
+    EngineContext engine,
+    CompletableFuture<?> outcome,
+    long startNanos,
+    boolean trustValueOnTimeout)
     implements Writes.Pending {
   private static final long MIN_WAIT_NANOS = 50_000_000L;
 
@@ -39,7 +42,7 @@ record WriteAttempt(
   }
 
   /** Waits for several commands in order, with a separate timeout for each. */
-  record Series(EngineContext engine, List<CompletableFuture<?>> commands)
+  record PendingCommands(EngineContext engine, List<CompletableFuture<?>> commands)
       implements Writes.Pending {
     @Override
     public boolean isDone() {
@@ -59,12 +62,12 @@ record WriteAttempt(
     }
   }
 
-  WriteAttempt and(WriteAttempt other) {
+  WriteAttempt alsoWaitingFor(WriteAttempt other) {
     return new WriteAttempt(
         engine,
         outcome.thenCombine(other.outcome, (mine, ignored) -> mine),
         startNanos,
-        trustedOnTimeout);
+        trustValueOnTimeout);
   }
 
   @Override
@@ -77,7 +80,7 @@ record WriteAttempt(
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
     if (engine.isClosed()) {
       // Also end the wait when the engine stops, because the timer below may never fire.
-      var unused = engine.stopped().thenRun(() -> settled.complete(trustedOnTimeout));
+      var unused = engine.whenStopped().thenRun(() -> settled.complete(trustValueOnTimeout));
     }
     if (settled.isDone()) {
       return settled;
@@ -85,7 +88,8 @@ record WriteAttempt(
     long left =
         engine.gateway().timeoutMillis() * 500_000L - (engine.env().nanoTime() - startNanos);
     Environment.Timer timer =
-        engine.schedule(() -> settled.complete(trustedOnTimeout), Math.max(left, MIN_WAIT_NANOS));
+        engine.schedule(
+            () -> settled.complete(trustValueOnTimeout), Math.max(left, MIN_WAIT_NANOS));
     var unused = settled.thenRun(timer::cancel);
     return settled;
   }

@@ -8,7 +8,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.LoadFailedException;
-import dev.paddock.internal.aside.AsideKey.Unavailable;
+import dev.paddock.internal.aside.AsideKey.StoreUnavailableException;
 import dev.paddock.internal.aside.AsideKey.WriteTiming;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
@@ -36,7 +36,7 @@ final class AsideRead<V, E extends Exception> {
    * Whether the first read was a real miss rather than an error. After an error, the loaded value
    * is not written, because hand-written code would not write it either.
    */
-  private boolean missed;
+  private boolean firstReadMissed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {
     this.key = key;
@@ -45,11 +45,11 @@ final class AsideRead<V, E extends Exception> {
   }
 
   @Nullable V get() throws E {
-    V found = OpenLoad.isReplacing(key::id) ? null : read();
+    V found = OpenLoad.isReloadingKey(key::id) ? null : readUnlessUnavailable();
     boolean hit = key.isHit(found);
     coordinator.onRead(key.engineKey(), hit);
     if (found != null && hit) {
-      AppKey.Hit<V> due = hitToRefresh(found);
+      AppKey.Hit<V> due = hitIfRefreshDue(found);
       return due == null ? found : loadOrWait(due);
     }
     key.rejectedValue = found;
@@ -57,20 +57,20 @@ final class AsideRead<V, E extends Exception> {
     if (isLoadingOnThisThread()) {
       return key.load(loader);
     }
-    missed = key.sharingScope == SharingScope.FLEET;
+    firstReadMissed = key.sharingScope == SharingScope.FLEET;
     if (OpenLoad.skipsProtection(key.engine())) {
       return storeWithoutLease(loader.load());
     }
-    if (missed ? !mayTakeLease() : !key.isDirect()) {
+    if (firstReadMissed ? !mayTakeLease() : !key.isDirect()) {
       key.sharingScope = SharingScope.CALLER;
     } else {
-      key.dropFillAtCommit();
+      key.cancelFillAtCommit();
     }
     return loadOrWait(null);
   }
 
   private @Nullable V storeWithoutLease(@Nullable V value) {
-    AsideValue<V> result = missed ? key.toStorable(value) : null;
+    AsideValue<V> result = firstReadMissed ? key.toStorable(value) : null;
     if (result != null) {
       UncommittedLoad.beforePlainPut(key);
       result.write();
@@ -81,14 +81,14 @@ final class AsideRead<V, E extends Exception> {
   private boolean mayTakeLease() {
     WriteTiming timing = key.writeTiming();
     return timing == WriteTiming.IMMEDIATE
-        || (timing == WriteTiming.AT_COMMIT && !key.holdsTooManyFills());
+        || (timing == WriteTiming.AT_COMMIT && !key.hasMaxDeferredFills());
   }
 
   private boolean isLoadingOnThisThread() {
-    return OpenLoad.find(key.id(), OpenLoad.current()) != null;
+    return OpenLoad.findEnclosingLoad(key.id(), OpenLoad.current()) != null;
   }
 
-  private AppKey.@Nullable Hit<V> hitToRefresh(V hit) {
+  private AppKey.@Nullable Hit<V> hitIfRefreshDue(V hit) {
     Refreshes refreshes = coordinator.refreshes();
     if (refreshes == null
         || !key.isDirect()
@@ -106,14 +106,14 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  private @Nullable V read() {
+  private @Nullable V readUnlessUnavailable() {
     try {
       return key.<@Nullable V>withCircuitBreaker(
           () -> {
             awaitOwnWrites();
             return key.read();
           });
-    } catch (Unavailable e) {
+    } catch (StoreUnavailableException e) {
       key.sharingScope = SharingScope.OUTAGE;
       coordinator.suspectOutage();
       return null;
@@ -134,7 +134,7 @@ final class AsideRead<V, E extends Exception> {
       throw outage;
     }
     if (pending != null && !pending.settled().join()) {
-      throw new Unavailable();
+      throw new StoreUnavailableException();
     }
   }
 
@@ -143,7 +143,7 @@ final class AsideRead<V, E extends Exception> {
     // The loader's class identifies the call site. Its arguments are unknown, so pass none.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
-      return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::load);
+      return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::loadAndStore);
     } catch (ClaimLoop.SharedFailureException passed) {
       Duration backoff = key.engine().configuration().coolDown();
       if (passed.failure() instanceof RuntimeException
@@ -155,7 +155,7 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  private @Nullable V load(OpenLoad load) throws E {
+  private @Nullable V loadAndStore(OpenLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
     load.markReturned();
     AsideValue<V> result = key.toStorable(value);
@@ -164,7 +164,8 @@ final class AsideRead<V, E extends Exception> {
     }
     if (!load.isGranted()) {
       load.skip();
-      if (missed && (key.sharingScope == SharingScope.CALLER || key.bypass() != null)) {
+      if (firstReadMissed
+          && (key.sharingScope == SharingScope.CALLER || key.activeBypass() != null)) {
         result.write();
       }
     } else if (load.followsEviction() && key.writeTiming() == WriteTiming.AT_COMMIT) {
@@ -179,7 +180,7 @@ final class AsideRead<V, E extends Exception> {
       fill(load, result);
     } else {
       // Overwrite an older load's value only if this transaction may have changed the row.
-      load.writeAndNotify(load.grant().isInDoubt() ? result::replace : result::writeIfAbsent);
+      load.writeAndNotify(load.grant().isInDoubt() ? result::tryOverwrite : result::writeIfAbsent);
     }
     return value;
   }
@@ -191,8 +192,8 @@ final class AsideRead<V, E extends Exception> {
     }
     Supplier<Fill> fill =
         () -> load.fill(bytes, result.timeToLive(), completedFuture(true), true).join();
-    if (missed && key.writeTiming() == WriteTiming.AT_COMMIT) {
-      load.defer();
+    if (firstReadMissed && key.writeTiming() == WriteTiming.AT_COMMIT) {
+      load.deferUntilCommit();
       key.fillAtCommit(
           load,
           () -> {
@@ -201,11 +202,11 @@ final class AsideRead<V, E extends Exception> {
       return;
     }
     Fill outcome = fill.get();
-    if (missed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
+    if (firstReadMissed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
       // The load got no lease, perhaps because of an ACL, so write with the application's client.
       result.writeIfAbsent();
-    } else if (missed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
-      key.runIgnoringOutage(key::checkType);
+    } else if (firstReadMissed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
+      key.runIgnoringOutage(key::checkRedisType);
     }
   }
 }

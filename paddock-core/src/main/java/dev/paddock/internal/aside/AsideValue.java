@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.aside;
 
-import dev.paddock.internal.aside.AsideKey.Unavailable;
+import dev.paddock.internal.aside.AsideKey.StoreUnavailableException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -15,7 +15,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   /** The counts are static, because an application may create a cache-aside for each call. */
-  private static final ClassValue<AtomicLong> FAILURES =
+  private static final ClassValue<AtomicLong> SERIALIZATION_FAILURE_COUNTS =
       new ClassValue<>() {
         @Override
         protected AtomicLong computeValue(Class<?> type) {
@@ -28,7 +28,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     try {
       return key.encode(value);
     } catch (RuntimeException e) {
-      long count = FAILURES.get(value.getClass()).incrementAndGet();
+      long count = SERIALIZATION_FAILURE_COUNTS.get(value.getClass()).incrementAndGet();
       if (Long.toString(count).matches("10*")) {
         LOGGER.log(
             System.Logger.Level.WARNING,
@@ -45,18 +45,18 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   }
 
   void write() {
-    writeIfSerializable(this::set);
+    writeIfSerializable(this::sendSetCommand);
   }
 
-  boolean replace() {
-    return writeUnlessUnavailable(this::set);
+  boolean tryOverwrite() {
+    return writeUnlessUnavailable(this::sendSetCommand);
   }
 
   boolean writeIfAbsent() {
     return writeUnlessUnavailable(() -> key.writeIfAbsent(value, timeToLive));
   }
 
-  private boolean set() {
+  private boolean sendSetCommand() {
     key.writer().write(value, timeToLive);
     return true;
   }
@@ -64,7 +64,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   private boolean writeUnlessUnavailable(BooleanSupplier write) {
     try {
       return key.withCircuitBreaker(() -> writeIfSerializable(write));
-    } catch (Unavailable e) {
+    } catch (StoreUnavailableException e) {
       return false;
     }
   }

@@ -35,22 +35,22 @@ final class BatchDelete<V> {
     boolean replayed = firstKey.hasEngine();
     if (replayed) {
       keys.forEach(key -> OpenLoad.markKeyChanged(key.id()));
-      List<KeyRange> ranges = keys.stream().map(BatchDelete::range).toList();
-      replayed = !new AsideWrite<>(firstKey, writer).prepareUntrackedWrite(ranges, true);
+      List<KeyRange> ranges = keys.stream().map(BatchDelete::toKeyRange).toList();
+      replayed = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedWrite(ranges, true);
     }
     for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
       if (!replayed) {
-        delete(batch);
+        sendPlainDelete(batch);
         continue;
       }
       List<Write> writes = new ArrayList<>();
       try {
-        send(batch, writes);
+        deleteTracked(batch, writes);
       } catch (RuntimeException | Error e) {
         // Fail the remaining batches unsent, so that the caller waits for only one timeout.
         keys.subList(from + writes.size(), keys.size())
-            .forEach(key -> writes.add(begin(key, writer.deleter())));
+            .forEach(key -> writes.add(registerDelete(key, writer.deleter())));
         boolean queued = true;
         for (Write write : writes) {
           queued &= write.failed(e);
@@ -64,13 +64,13 @@ final class BatchDelete<V> {
     }
   }
 
-  private void send(List<AsideKey<V>> batch, List<Write> writes) {
+  private void deleteTracked(List<AsideKey<V>> batch, List<Write> writes) {
     // In a transaction, use the application's delete, which may be deferred until the commit.
     boolean own = firstKey.isInTransaction();
     Function<Deleter, CompletableFuture<?>> start =
         deleter -> {
-          batch.forEach(key -> writes.add(begin(key, deleter)));
-          return runOnAll(writes, own ? Write::revoke : Write::remove);
+          batch.forEach(key -> writes.add(registerDelete(key, deleter)));
+          return runOnAll(writes, own ? Write::revoke : Write::revokeAndDelete);
         };
     try {
       firstKey.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
@@ -81,21 +81,21 @@ final class BatchDelete<V> {
     }
     if (own) {
       runOnAll(writes, Write::whenReadyToSend).join();
-      delete(batch);
+      sendPlainDelete(batch);
     }
   }
 
-  private void delete(List<AsideKey<V>> batch) {
+  private void sendPlainDelete(List<AsideKey<V>> batch) {
     writer.delete(batch.stream().map(AsideKey::writer).toList());
   }
 
-  private Write begin(AsideKey<V> key, Deleter deleter) {
+  private Write registerDelete(AsideKey<V> key, Deleter deleter) {
     return Coordinator.of(firstKey.engine())
         .writes()
-        .begin(new Change(range(key), null, deleter, OpenLoad.grants()));
+        .begin(new Change(toKeyRange(key), null, deleter, OpenLoad.grantsOfCurrentThread()));
   }
 
-  private static KeyRange range(AsideKey<?> key) {
+  private static KeyRange toKeyRange(AsideKey<?> key) {
     return KeyRange.key(key.engineKey());
   }
 

@@ -53,7 +53,7 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
     AsideKey<V> access = asideKey(key);
     access.policy = (ValuePolicy<V>) policy;
     access.requestedTtl = timeToLive;
-    Bypass bypass = access.bypass();
+    Bypass bypass = access.activeBypass();
     return (T)
         (bypass == null
             ? new AsideRead<V, E>(access, loader).get()

@@ -43,7 +43,7 @@ public interface KeyWriter<V> {
    *
    * @param revokes false to skip the revocation, for a put that needs none
    */
-  default boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
+  default boolean revokeIfReplayUnsafe(List<KeyRange> ranges, boolean revokes) {
     return false;
   }
 

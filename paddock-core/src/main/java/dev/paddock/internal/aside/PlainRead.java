@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record PlainRead<V, E extends Exception>(
     AsideKey<V> key, ValueLoader<? extends V, E> loader, @Nullable Observation observation) {
   @Nullable V get() throws E {
-    V value = observation == null ? readHit() : observation.<V>read(this::readHit);
+    V value = observation == null ? readHit() : observation.<V>readAndCount(this::readHit);
     if (value != null) {
       return value;
     }

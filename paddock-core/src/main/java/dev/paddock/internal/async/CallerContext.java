@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class CallerContext {
   public static final CallerContext NONE = new CallerContext(null);
 
-  private static final ThreadLocal<@Nullable Runnable> TASK = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Runnable> PENDING_TASK = new ThreadLocal<>();
 
   private final @Nullable Runnable decoratedRunner;
-  private final Thread caller = Thread.currentThread();
+  private final Thread callerThread = Thread.currentThread();
   private volatile @Nullable Thread threadInContext;
 
   private CallerContext(@Nullable Runnable decoratedRunner) {
@@ -31,12 +31,12 @@ public final class CallerContext {
         ? NONE
         : new CallerContext(
             requireNonNull(
-                decorator.apply(CallerContext::runTask), "the taskDecorator returned null"));
+                decorator.apply(CallerContext::runPendingTask), "the taskDecorator returned null"));
   }
 
-  private static void runTask() {
-    Runnable task = TASK.get();
-    TASK.remove();
+  private static void runPendingTask() {
+    Runnable task = PENDING_TASK.get();
+    PENDING_TASK.remove();
     if (task != null) {
       task.run();
     }
@@ -48,17 +48,17 @@ public final class CallerContext {
       task.run();
       return;
     }
-    TASK.set(task);
+    PENDING_TASK.set(task);
     try {
       decoratedRunner.run();
-      if (TASK.get() != null) {
+      if (PENDING_TASK.get() != null) {
         throw new IllegalStateException("the taskDecorator must run its task on the same thread");
       }
     } catch (Throwable e) {
-      if (TASK.get() == null) {
+      if (PENDING_TASK.get() == null) {
         throw e;
       }
-      TASK.remove();
+      PENDING_TASK.remove();
       notRun.accept(e);
     }
   }
@@ -69,7 +69,7 @@ public final class CallerContext {
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();
-    if (decoratedRunner == null || thread.equals(caller) || thread.equals(threadInContext)) {
+    if (decoratedRunner == null || thread.equals(callerThread) || thread.equals(threadInContext)) {
       return task.get();
     }
     AtomicReference<Supplier<T>> result = new AtomicReference<>();
@@ -90,7 +90,7 @@ public final class CallerContext {
           notRun ->
               result.set(
                   () -> {
-                    throw unchecked(notRun);
+                    throw toUncheckedException(notRun);
                   }));
     } finally {
       threadInContext = null;
@@ -98,7 +98,7 @@ public final class CallerContext {
     return requireNonNull(result.get(), "the taskDecorator swallowed an error").get();
   }
 
-  private static RuntimeException unchecked(Throwable failure) {
+  private static RuntimeException toUncheckedException(Throwable failure) {
     if (failure instanceof Error error) {
       throw error;
     }

@@ -19,28 +19,28 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   private static final Object CALLER_LEFT = new Object();
 
-  private final BulkRead<K, V> read;
+  private final BulkRead<K, V> bulkRead;
 
   /** A {@link Lookup}, a {@link Failed} or {@link #CALLER_LEFT}; null until the call ends. */
   private final AtomicReference<@Nullable Object> outcome = new AtomicReference<>();
 
-  private final AtomicBoolean loaded = new AtomicBoolean();
+  private final AtomicBoolean loadDoneReported = new AtomicBoolean();
 
   BulkCall(
-      BulkRead<K, V> read,
+      BulkRead<K, V> bulkRead,
       K key,
       StoreKey storeKey,
       Loader<K, V> loader,
       CallOptions<K, V> options,
       long startNanos) {
     super(key, storeKey, loader, options, startNanos, false);
-    this.read = read;
+    this.bulkRead = bulkRead;
   }
 
   @Override
   public boolean execute(Step step) {
     return !hasEnded()
-        && read.execute(
+        && bulkRead.tryScheduleStep(
             new Step() {
               @Override
               public void run() {
@@ -65,36 +65,36 @@ final class BulkCall<K, V> extends Call<K, V> {
 
   @Override
   public void answer(Lookup<V> result) {
-    end(result);
+    completeWith(result);
   }
 
   @Override
   public void fail(Throwable failure) {
-    end(new Failed(failure));
+    completeWith(new Failed(failure));
   }
 
-  private void end(Object result) {
+  private void completeWith(Object result) {
     if (outcome.compareAndSet(null, result)) {
-      onLoadDone();
-      read.onAnswered(this);
+      onLoaderReturned();
+      bulkRead.onAnswered(this);
     }
   }
 
   @Override
-  public void onLoadDone() {
-    if (loaded.compareAndSet(false, true)) {
-      read.onKeyLoaded();
+  public void onLoaderReturned() {
+    if (loadDoneReported.compareAndSet(false, true)) {
+      bulkRead.onKeyLoaded();
     }
   }
 
   @Override
   public void onWaitStarted() {
-    read.stopWaitingFor(this);
+    bulkRead.stopWaitingFor(this);
   }
 
   @Override
   public Loader<K, V> backgroundLoader() {
-    return read.backgroundLoader(this);
+    return bulkRead.addToBackgroundRefresh(this);
   }
 
   @Override
@@ -103,11 +103,11 @@ final class BulkCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public boolean blocks() {
-    return read.blocks();
+  public boolean blocksCallerThread() {
+    return bulkRead.blocks();
   }
 
-  void leave() {
+  void onCallerLeft() {
     outcome.compareAndSet(null, CALLER_LEFT);
   }
 

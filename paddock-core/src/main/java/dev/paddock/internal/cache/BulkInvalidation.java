@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Invalidates several keys, chunk by chunk, each chunk in one pipeline. */
 final class BulkInvalidation {
-  private static final int MAX_SUPPRESSED = 8;
+  private static final int MAX_SUPPRESSED_EXCEPTIONS = 8;
 
-  private final String cache;
+  private final String cacheName;
   private final List<StoreKey> keys;
   private final int chunkSize;
   private final Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey;
-  private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> completion = new CompletableFuture<>();
 
   /** The failures so far. The list needs no lock, because chunks run one at a time. */
   private final List<Throwable> failures = new ArrayList<>();
@@ -32,22 +32,22 @@ final class BulkInvalidation {
    * @param invalidateKey invalidates one key, and completes on the executor
    */
   BulkInvalidation(
-      String cache,
+      String cacheName,
       List<StoreKey> keys,
       int chunkSize,
       Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey) {
-    this.cache = cache;
+    this.cacheName = cacheName;
     this.keys = keys;
     this.chunkSize = chunkSize;
     this.invalidateKey = invalidateKey;
   }
 
-  CompletableFuture<@Nullable Void> begin() {
-    send(0);
-    return done;
+  CompletableFuture<@Nullable Void> start() {
+    sendChunk(0);
+    return completion;
   }
 
-  private void send(int from) {
+  private void sendChunk(int from) {
     List<CompletableFuture<@Nullable Void>> chunk = new ArrayList<>();
     int to = Math.min(keys.size(), from + chunkSize);
     for (StoreKey key : keys.subList(from, to)) {
@@ -69,15 +69,15 @@ final class BulkInvalidation {
           });
     }
     if (to < keys.size()) {
-      send(to);
+      sendChunk(to);
     } else if (failures.isEmpty()) {
-      done.complete(null);
+      completion.complete(null);
     } else {
-      done.completeExceptionally(failure());
+      completion.completeExceptionally(combinedFailure());
     }
   }
 
-  private StoreException failure() {
+  private StoreException combinedFailure() {
     Throwable first = failures.get(0);
     StoreException all =
         new StoreException(
@@ -86,14 +86,14 @@ final class BulkInvalidation {
                 + " of "
                 + keys.size()
                 + " keys of cache "
-                + cache
+                + cacheName
                 + " failed, starting with: "
                 + first.getMessage(),
             first,
             failures.stream()
                 .anyMatch(
                     each -> !(each instanceof StoreException known) || known.mayHaveHappened()));
-    failures.stream().skip(1).limit(MAX_SUPPRESSED).forEach(all::addSuppressed);
+    failures.stream().skip(1).limit(MAX_SUPPRESSED_EXCEPTIONS).forEach(all::addSuppressed);
     return all;
   }
 }

@@ -50,10 +50,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class BulkRead<K, V> {
   private final CacheParts<K, V> cache;
-  private final ReadPath<K, V> reads;
-  private final boolean nestedInBatch;
+  private final ReadPath<K, V> readPath;
+  private final boolean calledFromBatchLoader;
 
-  private final Set<StoreKey> recursiveKeys = new LinkedHashSet<>();
+  private final Set<StoreKey> keysLoadingOnCaller = new LinkedHashSet<>();
 
   private final EngineContext engine;
   private final CallOptions<K, V> options;
@@ -67,34 +67,34 @@ final class BulkRead<K, V> {
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
   private final Map<StoreKey, BulkCall<K, V>> calls = new ConcurrentHashMap<>();
-  private final BulkLoad<K, V> foreground;
-  private final BulkLoad<K, V> background;
-  private final Serial serial = new Serial(this::onInternalFailure);
+  private final BulkLoad<K, V> foregroundLoad;
+  private final BulkLoad<K, V> backgroundRefresh;
+  private final Serial serialExecutor = new Serial(this::onInternalFailure);
 
-  /** The number of keys whose calls have started. Accessed only through {@link #serial}. */
-  private int startedKeys;
+  /** The number of keys whose calls have started. Accessed only through {@link #serialExecutor}. */
+  private int startedKeyCount;
 
-  private final AtomicInteger unansweredKeys;
-  private final AtomicInteger keysStillLoading;
+  private final AtomicInteger unansweredKeyCount;
+  private final AtomicInteger loadingKeyCount;
 
   /** Runs loaders and decoding on the calling thread; null for an asynchronous read. */
-  private final @Nullable BlockingCall<K, V> caller;
+  private final @Nullable BlockingCall<K, V> blockingCall;
 
-  private final CompletableFuture<BulkResult<K, V>> done = new CompletableFuture<>();
+  private final CompletableFuture<BulkResult<K, V>> completion = new CompletableFuture<>();
   private volatile boolean callerLeft;
 
   /** Prepares a read of at least one key. A blocking read must be awaited on this thread. */
   BulkRead(
       CacheParts<K, V> cache,
-      ReadPath<K, V> reads,
+      ReadPath<K, V> readPath,
       List<K> keys,
       List<StoreKey> storeKeys,
       BulkLoader<K, V> loader,
       CallOptions<K, V> options,
       boolean blocking) {
     this.cache = cache;
-    this.reads = reads;
-    this.nestedInBatch = LoadStack.isInBatch(cache.space());
+    this.readPath = readPath;
+    this.calledFromBatchLoader = LoadStack.isInBulkLoader(cache.space());
     this.engine = cache.engine();
     this.options = options;
     this.keys = keys;
@@ -103,69 +103,73 @@ final class BulkRead<K, V> {
       userKeys.putIfAbsent(storeKeys.get(i), keys.get(i));
     }
     this.distinctKeys = List.copyOf(userKeys.keySet());
-    this.unansweredKeys = new AtomicInteger(distinctKeys.size());
-    this.keysStillLoading = new AtomicInteger(distinctKeys.size());
+    this.unansweredKeyCount = new AtomicInteger(distinctKeys.size());
+    this.loadingKeyCount = new AtomicInteger(distinctKeys.size());
     BulkLoad.StepExecutor onExecutor = step -> engine.execute(step::run);
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
-        .forEach(recursiveKeys::add);
+        .forEach(keysLoadingOnCaller::add);
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());
-    this.foreground =
+    this.foregroundLoad =
         new BulkLoad<>(
             cache,
             loader,
             blocking && !cache.loadsOnExecutor() ? CallerContext.NONE : context,
-            cache.loadsOnExecutor() ? onExecutor : this::execute,
+            cache.loadsOnExecutor() ? onExecutor : this::tryScheduleStep,
             this::onKeysCollected,
-            this::onIdle);
-    this.background =
-        new BulkLoad<>(cache, loader, context, reads.flights::refreshBatch, () -> {}, () -> {});
-    this.caller =
+            this::onForegroundLoadIdle);
+    this.backgroundRefresh =
+        new BulkLoad<>(
+            cache, loader, context, readPath.flights::trySubmitRefreshBatch, () -> {}, () -> {});
+    this.blockingCall =
         blocking
             ? new BlockingCall<>(
                 keys.get(0), distinctKeys.get(0), null, options, engine.env().nanoTime())
             : null;
   }
 
-  /** Starts the first chunk. {@link #serial} prevents recursion if chunks finish immediately. */
-  void begin() {
+  /**
+   * Starts the first chunk. {@link #serialExecutor} prevents recursion if chunks finish
+   * immediately.
+   */
+  void start() {
     int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
-    if (blocks() || engine.admit(cache.config().name(), done, chunk)) {
-      serial.execute(this::beginChunk);
+    if (blocks() || engine.tryAdmitAsyncCall(cache.config().name(), completion, chunk)) {
+      serialExecutor.execute(this::startNextChunk);
     }
   }
 
-  private void beginChunk() {
-    int from = startedKeys;
+  private void startNextChunk() {
+    int from = startedKeyCount;
     int to = Math.min(distinctKeys.size(), from + cache.config().maxBulkSize());
     // Pause before reading callerLeft. In the opposite order, abandon() could resume the background
     // refresh in between, and this pause would then never end.
-    background.pause();
+    backgroundRefresh.pause();
     if (callerLeft || from == to) {
-      background.resume();
+      backgroundRefresh.resume();
       return;
     }
-    startedKeys = to;
+    startedKeyCount = to;
     long now = engine.env().nanoTime();
     List<Call<K, V>> chunk = new ArrayList<>(to - from);
     for (StoreKey storeKey : distinctKeys.subList(from, to)) {
       K key = requireNonNull(userKeys.get(storeKey));
-      BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foreground, options, now);
-      call.setNesting(nestedInBatch, recursiveKeys.contains(storeKey));
+      BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foregroundLoad, options, now);
+      call.setNesting(calledFromBatchLoader, keysLoadingOnCaller.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }
-    foreground.expect(chunk);
-    reads.startBatch(chunk);
+    foregroundLoad.expectKeysOf(chunk);
+    readPath.startBatch(chunk);
   }
 
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
   private void onKeysCollected() {
-    background.resume();
+    backgroundRefresh.resume();
   }
 
-  private void onIdle() {
-    serial.execute(this::beginChunk);
+  private void onForegroundLoadIdle() {
+    serialExecutor.execute(this::startNextChunk);
   }
 
   private void onInternalFailure(Throwable bug) {
@@ -176,10 +180,10 @@ final class BulkRead<K, V> {
                 + " failed inside Paddock: please report this",
             bug,
             Duration.ZERO);
-    if (caller != null) {
-      caller.fail(failure);
+    if (blockingCall != null) {
+      blockingCall.fail(failure);
     } else {
-      done.completeExceptionally(failure);
+      completion.completeExceptionally(failure);
     }
     abandon();
   }
@@ -188,16 +192,16 @@ final class BulkRead<K, V> {
    * Schedules a step on the blocked caller's thread, or on the executor for an asynchronous read.
    * Returns false if the caller no longer waits or the executor rejects the step.
    */
-  boolean execute(Call.Step step) {
+  boolean tryScheduleStep(Call.Step step) {
     if (callerLeft) {
       return false;
     }
-    if (caller != null) {
-      return caller.execute(step);
+    if (blockingCall != null) {
+      return blockingCall.execute(step);
     }
     boolean accepted = engine.execute(step::run);
     if (!accepted) {
-      done.completeExceptionally(
+      completion.completeExceptionally(
           new PaddockClosedException(
               "closed while reading keys of cache " + cache.config().name()));
     }
@@ -205,34 +209,34 @@ final class BulkRead<K, V> {
   }
 
   boolean blocks() {
-    return caller != null;
+    return blockingCall != null;
   }
 
   /** Lets the batch start without a key that is waiting for another load or for a permit. */
   void stopWaitingFor(BulkCall<K, V> call) {
-    foreground.stopWaitingFor(call.storeKey);
+    foregroundLoad.stopWaitingFor(call.storeKey);
   }
 
-  Loader<K, V> backgroundLoader(BulkCall<K, V> call) {
-    background.expect(List.of(call));
-    return background;
+  Loader<K, V> addToBackgroundRefresh(BulkCall<K, V> call) {
+    backgroundRefresh.expectKeysOf(List.of(call));
+    return backgroundRefresh;
   }
 
   void onKeyLoaded() {
-    if (keysStillLoading.decrementAndGet() == 0 && caller != null) {
-      caller.onLoadDone();
+    if (loadingKeyCount.decrementAndGet() == 0 && blockingCall != null) {
+      blockingCall.onLoaderReturned();
     }
   }
 
   void onAnswered(BulkCall<K, V> call) {
-    foreground.stopWaitingFor(call.storeKey);
-    if (unansweredKeys.decrementAndGet() > 0) {
+    foregroundLoad.stopWaitingFor(call.storeKey);
+    if (unansweredKeyCount.decrementAndGet() > 0) {
       return;
     }
-    if (caller != null) {
-      caller.answer(new Lookup<>(Lookup.State.MISSING, null, false));
+    if (blockingCall != null) {
+      blockingCall.answer(new Lookup<>(Lookup.State.MISSING, null, false));
     } else {
-      Runnable end = foreground.inCallerScope(this::complete);
+      Runnable end = foregroundLoad.inCallerScope(this::complete);
       if (!engine.execute(end)) {
         end.run();
       }
@@ -241,9 +245,9 @@ final class BulkRead<K, V> {
 
   private void abandon() {
     callerLeft = true;
-    calls.values().forEach(BulkCall::leave);
-    foreground.leave();
-    background.resume();
+    calls.values().forEach(BulkCall::onCallerLeft);
+    foregroundLoad.onCallerLeft();
+    backgroundRefresh.resume();
   }
 
   /**
@@ -253,7 +257,7 @@ final class BulkRead<K, V> {
    * @throws PaddockClosedException if the Paddock closes
    */
   BulkResult<K, V> await() {
-    BlockingCall<K, V> mine = requireNonNull(caller);
+    BlockingCall<K, V> mine = requireNonNull(blockingCall);
     try {
       mine.await();
     } catch (PaddockInterruptedException e) {
@@ -261,7 +265,7 @@ final class BulkRead<K, V> {
     } finally {
       abandon();
     }
-    BulkResult<K, V> result = result();
+    BulkResult<K, V> result = collectResult();
     for (Throwable failure : result.failures().values()) {
       if (failure instanceof PaddockInterruptedException) {
         throw interruptedException(failure);
@@ -294,13 +298,13 @@ final class BulkRead<K, V> {
 
   private void complete() {
     try {
-      done.complete(throwIfClosed(result()));
+      completion.complete(throwIfClosed(collectResult()));
     } catch (RuntimeException | Error e) {
-      done.completeExceptionally(e);
+      completion.completeExceptionally(e);
     }
   }
 
-  private BulkResult<K, V> result() {
+  private BulkResult<K, V> collectResult() {
     Map<K, V> values = new LinkedHashMap<>();
     Set<K> absent = new LinkedHashSet<>();
     Map<K, Throwable> failures = new LinkedHashMap<>();
@@ -328,7 +332,7 @@ final class BulkRead<K, V> {
   /** Returns the future for the application. Cancelling it ends the read. */
   <R> CompletableFuture<R> resultFuture(Function<BulkResult<K, V>, R> mapper) {
     CompletableFuture<R> view = new CompletableFuture<>();
-    CompletionStage<BulkResult<K, V>> ended = done;
+    CompletionStage<BulkResult<K, V>> ended = completion;
     ended.whenComplete(
         (result, error) -> {
           if (error != null) {
@@ -345,7 +349,7 @@ final class BulkRead<K, V> {
     taken.whenComplete(
         (result, error) -> {
           if (view.isCancelled()) {
-            done.cancel(false);
+            completion.cancel(false);
             abandon();
           }
         });

@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
 final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
-  private final CallOptions<K, V> defaults;
+  private final CallOptions<K, V> defaultOptions;
   final CacheParts<K, V> parts;
-  final ReadPath<K, V> reads;
+  final ReadPath<K, V> readPath;
   final WritePath writePath;
   private final CacheCoordinator<K, V> coordinator;
 
@@ -56,11 +56,12 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   CacheEngine(CacheParts<K, V> parts, LoadGate gate) {
     this.engine = parts.engine();
     this.config = parts.config();
-    this.defaults = CallOptions.of(config);
+    this.defaultOptions = CallOptions.of(config);
     this.parts = parts;
-    this.reads = new ReadPath<>(parts, gate);
-    this.coordinator = new CacheCoordinator<>(parts, reads.flights, defaults, () -> reads.enabled);
-    this.writePath = new WritePath(parts, reads.flights, coordinator);
+    this.readPath = new ReadPath<>(parts, gate);
+    this.coordinator =
+        new CacheCoordinator<>(parts, readPath.flights, defaultOptions, () -> readPath.enabled);
+    this.writePath = new WritePath(parts, readPath.flights, coordinator);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();
     this.coalescingLoader = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
   }
@@ -77,12 +78,12 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public CallOptions<K, V> options() {
-    return defaults;
+    return defaultOptions;
   }
 
   @Override
   public int queuedInvalidations() {
-    return writePath.invalidations.queuedCount() + coordinator.queuedReplays();
+    return writePath.invalidations.queuedCount() + coordinator.queuedReplayCount();
   }
 
   @Override
@@ -92,24 +93,24 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public boolean isEnabled() {
-    return reads.enabled;
+    return readPath.enabled;
   }
 
   @Override
   public void setEnabled(boolean on) {
-    reads.enabled = on;
+    readPath.enabled = on;
   }
 
   @Override
   public @Nullable V get(K key) {
-    return get(key, defaultLoader(), defaults);
+    return get(key, defaultLoader(), defaultOptions);
   }
 
   @Override
   public @Nullable V get(K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    checkTags(options);
-    Lookup<V> kept = reads.nearValue(key, options);
+    rejectTagsUnlessEnabled(options);
+    Lookup<V> kept = readPath.readNearCache(key, options);
     return kept != null ? kept.value() : getFromStore(key, loader, options);
   }
 
@@ -117,8 +118,8 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   @Override
   public @Nullable V get(K key, KeyLoader<? super K, ? extends V> loader) {
     requireNonNull(loader, "loader");
-    Lookup<V> kept = reads.nearValue(key, defaults);
-    return kept != null ? kept.value() : getFromStore(key, Loader.of(loader), defaults);
+    Lookup<V> kept = readPath.readNearCache(key, defaultOptions);
+    return kept != null ? kept.value() : getFromStore(key, Loader.of(loader), defaultOptions);
   }
 
   private @Nullable V getFromStore(K key, Loader<K, V> loader, CallOptions<K, V> options) {
@@ -126,21 +127,21 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
     BlockingCall<K, V> call =
         new BlockingCall<>(key, storeKey, loader, options, engine.env().nanoTime());
-    prepare(call);
-    reads.start(call);
+    captureNestingAndContext(call);
+    readPath.start(call);
     return call.await().value();
   }
 
   @Override
   public CompletableFuture<@Nullable V> getAsync(K key) {
-    return getAsync(key, defaultLoader(), defaults);
+    return getAsync(key, defaultLoader(), defaultOptions);
   }
 
   @Override
   public CompletableFuture<@Nullable V> getAsync(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return startAsync(key, loader, options, false).resultFuture();
+    return startAsyncRead(key, loader, options, false).resultFuture();
   }
 
   @Override
@@ -150,14 +151,14 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   @Override
   public CompletableFuture<@Nullable V> refresh(K key, Loader<K, V> loader) {
-    return refresh(key, loader, defaults);
+    return refresh(key, loader, defaultOptions);
   }
 
   @Override
   public CompletableFuture<@Nullable V> refresh(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     requireNonNull(loader, "loader");
-    return startAsync(key, loader, options, true).resultFuture();
+    return startAsyncRead(key, loader, options, true).resultFuture();
   }
 
   @Override
@@ -188,25 +189,25 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   @Override
   public Lookup<V> lookup(K key) {
     BlockingCall<K, V> call =
-        new BlockingCall<>(key, storeKey(key), null, defaults, engine.env().nanoTime());
-    prepare(call);
-    reads.start(call);
+        new BlockingCall<>(key, storeKey(key), null, defaultOptions, engine.env().nanoTime());
+    captureNestingAndContext(call);
+    readPath.start(call);
     return call.await();
   }
 
   @Override
   public CompletableFuture<Lookup<V>> lookupAsync(K key) {
-    return startAsync(key, null, defaults, false).future;
+    return startAsyncRead(key, null, defaultOptions, false).future;
   }
 
   @Override
   public Map<K, V> getAll(Collection<? extends K> keys) {
-    return getAll(keys, defaultBulkLoader(), defaults);
+    return getAll(keys, defaultBulkLoader(), defaultOptions);
   }
 
   @Override
   public CompletableFuture<Map<K, V>> getAllAsync(Collection<? extends K> keys) {
-    return getAllAsync(keys, defaultBulkLoader(), defaults);
+    return getAllAsync(keys, defaultBulkLoader(), defaultOptions);
   }
 
   @Override
@@ -218,43 +219,43 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   @Override
   public CompletableFuture<Map<K, V>> getAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
-    BulkRead<K, V> read = bulkRead(keys, loader, options, false);
+    BulkRead<K, V> read = newBulkRead(keys, loader, options, false);
     if (read == null) {
       return CompletableFuture.completedFuture(BulkRead.<K, V>emptyResult().values());
     }
-    read.begin();
+    read.start();
     return read.resultFuture(result -> BulkRead.valuesOrThrow(name(), keys, result));
   }
 
   @Override
   public BulkResult<K, V> tryGetAll(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
-    BulkRead<K, V> read = bulkRead(keys, loader, options, true);
+    BulkRead<K, V> read = newBulkRead(keys, loader, options, true);
     if (read == null) {
       return BulkRead.emptyResult();
     }
-    read.begin();
+    read.start();
     return read.await();
   }
 
   @Override
   public CompletableFuture<BulkResult<K, V>> tryGetAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options) {
-    BulkRead<K, V> read = bulkRead(keys, loader, options, false);
+    BulkRead<K, V> read = newBulkRead(keys, loader, options, false);
     if (read == null) {
       return CompletableFuture.completedFuture(BulkRead.emptyResult());
     }
-    read.begin();
+    read.start();
     return read.resultFuture(result -> result);
   }
 
-  private @Nullable BulkRead<K, V> bulkRead(
+  private @Nullable BulkRead<K, V> newBulkRead(
       Collection<? extends K> keys,
       BulkLoader<K, V> loader,
       CallOptions<K, V> options,
       boolean blocking) {
     requireNonNull(loader, "loader");
-    checkTags(requireNonNull(options, "options"));
+    rejectTagsUnlessEnabled(requireNonNull(options, "options"));
     List<K> asked = new ArrayList<>(keys);
     List<StoreKey> storeKeys = new ArrayList<>(asked.size());
     for (K key : asked) {
@@ -262,15 +263,15 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
       storeKeys.add(storeKey);
     }
-    LoadStack.checkRecursion(parts.space(), storeKeys);
+    LoadStack.rejectRecursiveLoad(parts.space(), storeKeys);
     return asked.isEmpty()
         ? null
-        : new BulkRead<>(parts, reads, asked, storeKeys, loader, options, blocking);
+        : new BulkRead<>(parts, readPath, asked, storeKeys, loader, options, blocking);
   }
 
-  private AsyncCall<K, V> startAsync(
+  private AsyncCall<K, V> startAsyncRead(
       K key, @Nullable Loader<K, V> loader, CallOptions<K, V> options, boolean refresh) {
-    checkTags(options);
+    rejectTagsUnlessEnabled(options);
     StoreKey storeKey = storeKey(key);
 
     AsyncCall<K, V> call =
@@ -282,22 +283,23 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
             engine.env().nanoTime(),
             refresh,
             engine.env().executor());
-    prepare(call);
-    if (engine.admit(name(), call.future, 1)) {
-      reads.start(call);
+    captureNestingAndContext(call);
+    if (engine.tryAdmitAsyncCall(name(), call.future, 1)) {
+      readPath.start(call);
     }
     return call;
   }
 
   /** Captures the calling thread's context for the loader, and rejects recursive loads. */
-  private void prepare(Call<K, V> call) {
+  private void captureNestingAndContext(Call<K, V> call) {
     if (call.loader == null) {
       return;
     }
-    if (call.nested) {
-      LoadStack.checkRecursion(parts.space(), List.of(call.storeKey));
+    if (call.insideLoader) {
+      LoadStack.rejectRecursiveLoad(parts.space(), List.of(call.storeKey));
       call.setNesting(
-          LoadStack.isInBatch(parts.space()), LoadStack.isLoading(parts.space(), call.storeKey));
+          LoadStack.isInBulkLoader(parts.space()),
+          LoadStack.isLoading(parts.space(), call.storeKey));
     }
     call.setContext(CallerContext.capture(config.taskDecorator()));
   }
@@ -344,13 +346,13 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     return parts.space().key(bytes);
   }
 
-  private void checkTags(CallOptions<K, V> options) {
+  private void rejectTagsUnlessEnabled(CallOptions<K, V> options) {
     if (parts.barriers() == null && !options.tags().isEmpty()) {
-      throw tagsNotEnabled("the tags " + options.tags());
+      throw tagsNotEnabledException("the tags " + options.tags());
     }
   }
 
-  private IllegalStateException tagsNotEnabled(String what) {
+  private IllegalStateException tagsNotEnabledException(String what) {
     return new IllegalStateException(
         "cache " + name() + " was built without tags: set tagLag to use " + what);
   }
@@ -358,24 +360,24 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   @Override
   public void put(K key, @Nullable V value, CallOptions<K, V> options) {
     writePath.awaitInOrder(
-        () -> storeKey(key), store(key, value, options, true), "storing", () -> {});
+        () -> storeKey(key), putOrInvalidate(key, value, options, true), "storing", () -> {});
   }
 
   @Override
   public CompletableFuture<@Nullable Void> putAsync(
       K key, @Nullable V value, CallOptions<K, V> options) {
-    return store(key, value, options, false);
+    return putOrInvalidate(key, value, options, false);
   }
 
-  private CompletableFuture<@Nullable Void> store(
+  private CompletableFuture<@Nullable Void> putOrInvalidate(
       K key, @Nullable V value, CallOptions<K, V> options, boolean blocking) {
-    checkTags(options);
+    rejectTagsUnlessEnabled(options);
     StoreKey storeKey = storeKey(key);
     if (value == null && options.timeToLive() == null && config.negativeTimeToLive().isZero()) {
       return writePath.invalidate(storeKey, blocking);
     }
     EntryCoder.Payload payload = parts.coder().encode(value);
-    if (!parts.coder().fits(payload)) {
+    if (!parts.coder().fitsSizeLimit(payload)) {
       throw new IllegalArgumentException(
           "the value for "
               + storeKey
@@ -461,7 +463,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
       String label, @Nullable String tag, String method) {
     Barriers barriers = parts.barriers();
     if (barriers == null) {
-      throw tagsNotEnabled(method);
+      throw tagsNotEnabledException(method);
     }
     return writePath.invalidateTagOrAll(barriers, label, tag);
   }

@@ -53,19 +53,20 @@ public final class Engine {
   private static final long DRAIN_TIMEOUT_MILLIS = 4_000;
 
   /** The clock offset is reported for the server that owns this arbitrary key. */
-  private static final StoreKey ANY_KEY = StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
+  private static final StoreKey CLOCK_OFFSET_PROBE_KEY =
+      StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
 
   private final Environment env;
   private final Gateway gateway;
   private final EngineContext context;
-  private final LoadGate gate;
+  private final LoadGate loadGate;
   private final LoadLimiters limiters;
-  private final ReentrantLock buildLock = new ReentrantLock();
+  private final ReentrantLock cacheCreationLock = new ReentrantLock();
   private final Map<String, CacheEngine<?, ?>> caches = new ConcurrentSkipListMap<>();
   private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closeResult =
       new AtomicReference<>();
   private final AtomicReference<@Nullable Thread> shutdownHook = new AtomicReference<>();
-  private volatile @Nullable EngineContext adoptedContext;
+  private volatile @Nullable EngineContext adoptedCacheContext;
 
   /**
    * Creates an engine, which closes the environment and the store when it is closed.
@@ -82,7 +83,7 @@ public final class Engine {
     this.env = env;
     this.context = new EngineContext(env, store, options, listeners);
     this.gateway = context.gateway();
-    this.gate = new LoadGate(maxConcurrentLoads, maxQueuedLoads);
+    this.loadGate = new LoadGate(maxConcurrentLoads, maxQueuedLoads);
     this.limiters = new LoadLimiters(context);
   }
 
@@ -95,41 +96,42 @@ public final class Engine {
    */
   public <K, V> Cache<K, V> openCache(
       CacheConfiguration<K, V> configuration, boolean requiresCopies) {
-    return open(context, configuration, requiresCopies);
+    return createAndRegisterCache(context, configuration, requiresCopies);
   }
 
   /** Creates a cache that stores the application's keys and bytes unchanged. */
-  public <K, V> Cache<K, V> openAdopted(
+  public <K, V> Cache<K, V> openAdoptedCache(
       CacheConfiguration<K, V> configuration, boolean requiresCopies) {
-    buildLock.lock();
+    cacheCreationLock.lock();
     try {
-      EngineContext known = adoptedContext;
+      EngineContext known = adoptedCacheContext;
       if (known == null) {
         known = context.withStore(gateway.store().adopted());
-        adoptedContext = known;
+        adoptedCacheContext = known;
       }
-      return open(known, configuration, requiresCopies);
+      return createAndRegisterCache(known, configuration, requiresCopies);
     } finally {
-      buildLock.unlock();
+      cacheCreationLock.unlock();
     }
   }
 
   private Stream<Gateway> gateways() {
-    return Stream.concat(Stream.ofNullable(adoptedContext), Stream.of(context))
+    return Stream.concat(Stream.ofNullable(adoptedCacheContext), Stream.of(context))
         .map(EngineContext::gateway);
   }
 
-  private <K, V> Cache<K, V> open(
+  private <K, V> Cache<K, V> createAndRegisterCache(
       EngineContext on, CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     if (context.isClosed()) {
       throw new PaddockClosedException("closed: can't create the cache " + configuration.name());
     }
     CacheEngine<K, V> cache;
     KeySpace space;
-    buildLock.lock();
+    cacheCreationLock.lock();
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
-      cache = new CacheEngine<>(CacheParts.of(on, configuration, requiresCopies, limiter), gate);
+      cache =
+          new CacheEngine<>(CacheParts.of(on, configuration, requiresCopies, limiter), loadGate);
       space = cache.parts.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(
@@ -137,14 +139,16 @@ public final class Engine {
                 + configuration.name()
                 + "\" already: build each cache once and share it, or choose another name");
       }
-      space.separateFrom(caches.values().stream().map(other -> other.parts.space()).toList());
+      space.registerWithoutCollision(
+          caches.values().stream().map(other -> other.parts.space()).toList());
       caches.put(cache.name(), cache);
       limiters.add(limiter);
-      context.problems().register(cache.name(), cache.parts.wording());
+      context.problems().registerWording(cache.name(), cache.parts.wording());
     } finally {
-      buildLock.unlock();
+      cacheCreationLock.unlock();
     }
-    on.gateway().probe(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
+    on.gateway()
+        .probeKeyAccess(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
     return cache;
   }
 
@@ -165,7 +169,7 @@ public final class Engine {
     caches.forEach(
         (name, cache) -> {
           if (only == null || only.equals(name)) {
-            flights.addAll(cache.reads.flights.all());
+            flights.addAll(cache.readPath.flights.allFlights());
           }
         });
     return flights;
@@ -205,7 +209,8 @@ public final class Engine {
         overdue,
         Duration.ofNanos(longest),
         connected && !context.isClosed()
-            ? Duration.ofMillis(gateway.store().nowMillis(ANY_KEY) - env.wallMillis())
+            ? Duration.ofMillis(
+                gateway.store().nowMillis(CLOCK_OFFSET_PROBE_KEY) - env.wallMillis())
             : null);
   }
 
@@ -214,7 +219,7 @@ public final class Engine {
     Thread thread =
         new Thread(
             () -> {
-              await(drain(false));
+              awaitWithCloseTimeout(drainLoadsAndWrites(false));
               caches.values().forEach(cache -> cache.writePath.invalidations.logUnconfirmed());
             },
             "paddock-shutdown");
@@ -227,11 +232,11 @@ public final class Engine {
     CompletableFuture<@Nullable Void> done = closeAsync();
     // Do not wait inside a listener, because closing waits for the work that called the listener.
     if (!Events.isInsideListener()) {
-      await(done);
+      awaitWithCloseTimeout(done);
     }
   }
 
-  private void await(CompletableFuture<@Nullable Void> done) {
+  private void awaitWithCloseTimeout(CompletableFuture<@Nullable Void> done) {
     CompletableFuture<@Nullable Void> limit = new CompletableFuture<>();
     Environment.Timer timer = null;
     try {
@@ -275,8 +280,8 @@ public final class Engine {
       return before == null ? done : before;
     }
     context.markClosed();
-    removeHook();
-    CompletionStage<@Nullable Void> drained = drain(true);
+    removeShutdownHook();
+    CompletionStage<@Nullable Void> drained = drainLoadsAndWrites(true);
     drained.thenRun(
         () -> {
           if (!context.execute(() -> closeStore(done))) {
@@ -287,7 +292,7 @@ public final class Engine {
   }
 
   /** Releases all leases and waits, for a bounded time, for pending writes and one last replay. */
-  private CompletableFuture<@Nullable Void> drain(boolean close) {
+  private CompletableFuture<@Nullable Void> drainLoadsAndWrites(boolean close) {
     List<CompletableFuture<?>> work = new ArrayList<>();
     flights(null).forEach(flight -> work.add(flight.stop(close)));
     work.addAll(limiters.stop());
@@ -313,7 +318,7 @@ public final class Engine {
   }
 
   private void closeStore(CompletableFuture<@Nullable Void> done) {
-    context.stopped().complete(true);
+    context.whenStopped().complete(true);
     try {
       gateways().forEach(Gateway::close);
       caches.values().forEach(cache -> cache.writePath.close());
@@ -324,7 +329,7 @@ public final class Engine {
     }
   }
 
-  private void removeHook() {
+  private void removeShutdownHook() {
     Thread thread = shutdownHook.getAndSet(null);
     if (thread != null && thread != Thread.currentThread()) {
       try {

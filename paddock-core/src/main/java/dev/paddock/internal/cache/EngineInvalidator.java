@@ -81,7 +81,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
               + " was built without tags: set tagLag to use "
               + apiMethodName(tag));
     }
-    BarrierRequest request = barriers.request(label(tag));
+    BarrierRequest request = barriers.request(labelOf(tag));
     StoreKey target = StoreKey.of(request.space(), tag == null ? new byte[0] : tag.getBytes(UTF_8));
     return new Invalidation(kind, cache.name(), target, request.aheadMillis(), request.ttlMillis());
   }
@@ -103,43 +103,43 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     if (cache != null && !Arrays.equals(cache.parts.space().prefix(), space)) {
       cache = null;
     }
-    StoreKey key = writtenKey(invalidation);
+    StoreKey key = keyWrittenBy(invalidation);
     if (invalidation.kind() == Invalidation.Kind.KEY) {
       return cache != null
           ? cache.writePath.invalidateConfirmed(key)
-          : call(key, () -> store.invalidate(key, invalidation.marginMillis()));
+          : sendWithTimeout(key, () -> store.invalidate(key, invalidation.marginMillis()));
     }
-    String tag = tag(invalidation);
+    String tag = tagOf(invalidation);
     Barriers barriers = cache == null ? null : cache.parts.barriers();
     if (cache != null && barriers != null) {
-      return cache.writePath.invalidateTagOrAllConfirmed(barriers, label(tag), tag);
+      return cache.writePath.invalidateTagOrAllConfirmed(barriers, labelOf(tag), tag);
     }
     BarrierRequest request =
         new BarrierRequest(
-            key, space, label(tag), invalidation.marginMillis(), invalidation.markerTtlMillis());
+            key, space, labelOf(tag), invalidation.marginMillis(), invalidation.markerTtlMillis());
     MarkerStore markers = store.markers();
     CompletionStage<?> logged =
         tag == null || markers == null
             ? CompletableFuture.allOf()
-            : call(BarrierRequest.keyOf(space, null), () -> markers.append(request));
-    return logged.thenCompose(unused -> call(key, () -> store.raiseBarrier(request)));
+            : sendWithTimeout(BarrierRequest.keyOf(space, null), () -> markers.append(request));
+    return logged.thenCompose(unused -> sendWithTimeout(key, () -> store.raiseBarrier(request)));
   }
 
   @Override
   public CompletionStage<Generation> generation(Invalidation invalidation, boolean allShards) {
-    StoreKey key = writtenKey(invalidation);
+    StoreKey key = keyWrittenBy(invalidation);
     Supplier<CompletableFuture<Generation>> read =
-        () -> call(key, () -> store.generation(key, allShards));
+        () -> sendWithTimeout(key, () -> store.generation(key, allShards));
     return allShards
-        ? recentGenerations.ofAllShards(read)
+        ? recentGenerations.readAllShards(read)
         : recentGenerations.refresh(store.shardOf(key), read);
   }
 
   @Override
   public CompletionStage<Generation> recentGeneration(Invalidation invalidation) {
-    StoreKey key = writtenKey(invalidation);
-    return recentGenerations.get(
-        store.shardOf(key), () -> call(key, () -> store.generation(key, false)));
+    StoreKey key = keyWrittenBy(invalidation);
+    return recentGenerations.getOrRead(
+        store.shardOf(key), () -> sendWithTimeout(key, () -> store.generation(key, false)));
   }
 
   @Override
@@ -157,23 +157,23 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
 
   @Override
   public ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal) {
-    StoreKey log = StoreKey.of(ChangeLog.KEY);
+    StoreKey log = StoreKey.of(ChangeLog.REDIS_KEY);
     var commands =
         new WatchedChangeLog.Store() {
           @Override
           public CompletionStage<List<Long>> send(List<ChangeLogRequest> requests) {
-            return call(log, () -> store.changeLog(log, requests));
+            return sendWithTimeout(log, () -> store.changeLog(log, requests));
           }
 
           @Override
           public boolean mayBeOnOtherShard(Invalidation target) {
-            return hiddenShards || !store.shardOf(writtenKey(target)).equals(store.shardOf(log));
+            return hiddenShards || !store.shardOf(keyWrittenBy(target)).equals(store.shardOf(log));
           }
 
           @Override
           public CompletionStage<?> ping(Invalidation target) {
-            StoreKey key = writtenKey(target);
-            return call(key, () -> store.read(key));
+            StoreKey key = keyWrittenBy(target);
+            return sendWithTimeout(key, () -> store.read(key));
           }
 
           @Override
@@ -184,19 +184,19 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     return new WatchedChangeLog(engine.env(), commands, isRefusal);
   }
 
-  private static StoreKey writtenKey(Invalidation invalidation) {
+  private static StoreKey keyWrittenBy(Invalidation invalidation) {
     return invalidation.kind() == Invalidation.Kind.KEY
         ? invalidation.target()
-        : BarrierRequest.keyOf(invalidation.target().space(), tag(invalidation));
+        : BarrierRequest.keyOf(invalidation.target().space(), tagOf(invalidation));
   }
 
-  private static @Nullable String tag(Invalidation invalidation) {
+  private static @Nullable String tagOf(Invalidation invalidation) {
     return invalidation.kind() == Invalidation.Kind.TAG
         ? new String(invalidation.subject(), UTF_8)
         : null;
   }
 
-  private static String label(@Nullable String tag) {
+  private static String labelOf(@Nullable String tag) {
     return tag == null ? Barriers.CACHE_LABEL : Barriers.labelOf(tag);
   }
 
@@ -208,7 +208,8 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
    * Sends a command directly to the store. {@code Gateway} would record a failure as a problem of
    * the cache, and that problem would never be cleared if this process has not built the cache.
    */
-  private <T> CompletableFuture<T> call(StoreKey key, Supplier<CompletionStage<T>> command) {
+  private <T> CompletableFuture<T> sendWithTimeout(
+      StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Deadlines.Deadline deadline =
         new Deadlines.Deadline() {

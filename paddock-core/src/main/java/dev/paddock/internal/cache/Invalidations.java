@@ -39,28 +39,28 @@ final class Invalidations {
     private static final long serialVersionUID = 1;
 
     private final StoreException error;
-    private final boolean queued;
+    private final boolean queuedForReplay;
 
-    Failure(StoreException error, boolean queued) {
+    Failure(StoreException error, boolean queuedForReplay) {
       super(null, error, false, false);
       this.error = error;
-      this.queued = queued;
+      this.queuedForReplay = queuedForReplay;
     }
 
-    boolean queued() {
-      return queued;
+    boolean isQueuedForReplay() {
+      return queuedForReplay;
     }
 
     StoreException toStoreException(String what) {
       String outcome = error.mayHaveHappened() ? " may not have happened: " : " did not happen: ";
       return new StoreException(
-          what + outcome + error.getMessage() + "; " + advice("it"),
+          what + outcome + error.getMessage() + "; " + retryAdvice("it"),
           error,
           error.mayHaveHappened());
     }
 
-    String advice(String method) {
-      return queued
+    String retryAdvice(String method) {
+      return queuedForReplay
           ? "queued for replay (call " + method + " again if you need confirmation)"
           : "call " + method + " again";
     }
@@ -69,10 +69,10 @@ final class Invalidations {
   private final CacheParts<?, ?> cache;
   private final FlightTable<?, ?> flights;
   private final Gateway gateway;
-  private final String name;
+  private final String cacheName;
   private final long holdOffMillis;
-  private final PendingInvalidations pending;
-  private final ReplayQueue<Target> queue;
+  private final PendingInvalidations pendingInvalidations;
+  private final ReplayQueue<Target> replayQueue;
   private final AtomicReference<Environment.Timer> clearAfterHoldOffTimer =
       new AtomicReference<>(() -> {});
   private volatile boolean closed;
@@ -81,40 +81,42 @@ final class Invalidations {
     this.cache = cache;
     this.flights = flights;
     this.gateway = cache.engine().gateway();
-    this.name = cache.config().name();
+    this.cacheName = cache.config().name();
     this.holdOffMillis = Limits.millisRoundedUp(cache.config().holdOff());
-    this.pending = cache.policy().pending();
-    this.queue = pending.queue();
+    this.pendingInvalidations = cache.policy().pending();
+    this.replayQueue = pendingInvalidations.queue();
   }
 
   /** Deletes a key's value if {@code hard} is true, and otherwise marks it as stale. */
   void invalidateKey(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
-    sendKey(
+    sendKeyInvalidation(
         key,
         hard,
         error -> {
           if (error == null) {
-            flights.detach(key);
+            flights.detachLoads(key);
           }
-          then.accept(error == null ? null : new Failure(error, queueKey(key, hard)));
+          then.accept(error == null ? null : new Failure(error, queueFailedKey(key, hard)));
         });
   }
 
   /** Invalidates a tag, or the whole cache if {@code tag} is null. */
   void invalidateTag(
       Barriers barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> then) {
-    sendTag(
+    sendTagInvalidation(
         barriers,
         label,
         tag,
         error ->
-            then.accept(error == null ? null : new Failure(error, queueTag(barriers, label, tag))));
+            then.accept(
+                error == null ? null : new Failure(error, queueFailedTag(barriers, label, tag))));
   }
 
-  private void sendKey(StoreKey key, boolean hard, Consumer<@Nullable StoreException> then) {
-    Runnable dequeue = queue.supersede(new Target(key, false), rank(hard));
+  private void sendKeyInvalidation(
+      StoreKey key, boolean hard, Consumer<@Nullable StoreException> then) {
+    Runnable dequeue = replayQueue.supersede(new Target(key, false), invalidationStrength(hard));
     gateway.call(
-        name,
+        cacheName,
         hard ? "INVALIDATE" : "EXPIRE",
         key,
         () ->
@@ -129,13 +131,13 @@ final class Invalidations {
         });
   }
 
-  private void sendTag(
+  private void sendTagInvalidation(
       Barriers barriers,
       String label,
       @Nullable String tag,
       Consumer<@Nullable StoreException> then) {
     BarrierRequest request = barriers.request(label);
-    Runnable dequeue = queue.supersede(new Target(request.key(), true));
+    Runnable dequeue = replayQueue.supersede(new Target(request.key(), true));
     barriers.invalidate(
         label,
         (@Nullable Long millis, @Nullable StoreException error) -> {
@@ -152,28 +154,28 @@ final class Invalidations {
                 onConfirmed(dequeue);
                 then.accept(null);
               };
-          cache.engine().schedule(settled, Barriers.SETTLING_NANOS);
+          cache.engine().schedule(settled, Barriers.CLOCK_TICK_WAIT_NANOS);
         });
   }
 
   private void onConfirmed(Runnable dequeue) {
     dequeue.run();
-    if (queue.isEmpty()) {
+    if (replayQueue.isEmpty()) {
       cache.events().replayQueueEmpty();
     }
   }
 
   /** Queues a key's invalidation, and drops local copies. Returns whether it will be replayed. */
-  boolean queueKey(StoreKey key, boolean hard) {
-    boolean queued = offerKey(key, hard) || handleFullQueue(key);
-    flights.detach(key);
+  boolean queueFailedKey(StoreKey key, boolean hard) {
+    boolean queued = offerKeyForReplay(key, hard) || queueClearOrDrop(key);
+    flights.detachLoads(key);
     return reportQueued(key, queued);
   }
 
   /** Queues the invalidation of a tag or the whole cache. Returns whether it will be replayed. */
-  boolean queueTag(Barriers barriers, String label, @Nullable String tag) {
+  boolean queueFailedTag(Barriers barriers, String label, @Nullable String tag) {
     StoreKey key = barriers.keyOf(label);
-    boolean queued = offerTag(barriers, label, tag) || handleFullQueue(key);
+    boolean queued = offerTagForReplay(barriers, label, tag) || queueClearOrDrop(key);
     cache.local().raised(label, 0);
     return reportQueued(key, queued);
   }
@@ -183,18 +185,18 @@ final class Invalidations {
    * value. A full queue is not reported, because the original command is still in progress.
    */
   void queueInterruptedKey(StoreKey key, boolean hard) {
-    offerKey(key, hard);
-    flights.detach(key);
+    offerKeyForReplay(key, hard);
+    flights.detachLoads(key);
   }
 
   /** As {@link #queueInterruptedKey}, for a tag or a clear. */
   void queueInterruptedTag(String label, @Nullable String tag) {
-    offerTag(requireNonNull(cache.barriers()), label, tag);
+    offerTagForReplay(requireNonNull(cache.barriers()), label, tag);
     cache.local().raised(label, 0);
   }
 
-  private boolean offerTag(Barriers barriers, String label, @Nullable String tag) {
-    return queue.add(
+  private boolean offerTagForReplay(Barriers barriers, String label, @Nullable String tag) {
+    return replayQueue.add(
         new Target(barriers.keyOf(label), true), () -> replayTag(barriers, label, tag));
   }
 
@@ -208,27 +210,28 @@ final class Invalidations {
     return queued && !cache.engine().isClosed();
   }
 
-  private boolean offerKey(StoreKey key, boolean hard) {
-    gateway.registerReplayQueue(name, pending);
-    return queue.add(new Target(key, false), rank(hard), () -> replayKey(key, hard));
+  private boolean offerKeyForReplay(StoreKey key, boolean hard) {
+    gateway.registerReplayQueue(cacheName, pendingInvalidations);
+    return replayQueue.add(
+        new Target(key, false), invalidationStrength(hard), () -> replayKey(key, hard));
   }
 
-  private static int rank(boolean hard) {
+  private static int invalidationStrength(boolean hard) {
     return hard ? 1 : 0;
   }
 
-  private boolean handleFullQueue(StoreKey key) {
+  private boolean queueClearOrDrop(StoreKey key) {
     if (closed) {
       return false;
     }
     Barriers barriers = cache.barriers();
     boolean cleared =
         barriers != null
-            && queue.replaceAll(
+            && replayQueue.replaceAll(
                 new Target(barriers.keyOf(Barriers.CACHE_LABEL), true),
                 () -> replayTag(barriers, Barriers.CACHE_LABEL, null));
     if (!cleared) {
-      pending.droppedKeys().add(key, other -> offerKey(other, true));
+      pendingInvalidations.droppedKeys().add(key, other -> offerKeyForReplay(other, true));
     } else if (holdOffMillis > 0) {
       clearAfterHoldOff();
     }
@@ -249,7 +252,7 @@ final class Invalidations {
 
   private CompletionStage<?> replayKey(StoreKey key, boolean hard) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    sendKey(
+    sendKeyInvalidation(
         key,
         hard,
         error -> {
@@ -263,7 +266,8 @@ final class Invalidations {
 
   private CompletionStage<?> replayTag(Barriers barriers, String label, @Nullable String tag) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    sendTag(barriers, label, tag, error -> onReplayed(barriers.keyOf(label), error, done));
+    sendTagInvalidation(
+        barriers, label, tag, error -> onReplayed(barriers.keyOf(label), error, done));
     return done;
   }
 
@@ -278,29 +282,29 @@ final class Invalidations {
   }
 
   int queuedCount() {
-    return queue.size();
+    return replayQueue.size();
   }
 
   CompletableFuture<Void> flush() {
-    return queue.flush();
+    return replayQueue.flush();
   }
 
   void close() {
     closed = true;
     clearAfterHoldOffTimer.getAndSet(() -> {}).cancel();
-    queue.close();
+    replayQueue.close();
     logUnconfirmed();
   }
 
   /** Logs how many invalidations are unconfirmed, but no keys or tags, which may be sensitive. */
   void logUnconfirmed() {
-    long tags = queue.targets().stream().filter(Target::tag).count();
-    int all = queue.size();
+    long tags = replayQueue.targets().stream().filter(Target::isTagOrClear).count();
+    int all = replayQueue.size();
     if (all > 0) {
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Cache "
-              + name
+              + cacheName
               + ": stopping with unconfirmed invalidations (keys: "
               + (all - tags)
               + ", tags or clears: "

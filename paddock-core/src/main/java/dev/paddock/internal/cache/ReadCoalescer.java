@@ -22,26 +22,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadCoalescer<K, V> {
   /** Receives any result but a miss, on the thread that {@link Call#execute} chooses. */
-  interface OnRead<K, V> {
+  interface ReplyHandler<K, V> {
     void accept(Call<K, V> call, @Nullable ReadReply reply, @Nullable StoreException error);
   }
 
   /** Receives the calls that missed, on the thread that delivered the reply. */
-  interface OnMissing<K, V> {
+  interface MissHandler<K, V> {
     void accept(List<Call<K, V>> calls);
   }
 
-  private static final Object CLOSED = new Object();
+  private static final Object CLOSED_SENTINEL = new Object();
 
-  private final String cache;
+  private final String cacheName;
   private final Gateway gateway;
-  private final OnRead<K, V> onRead;
-  private final OnMissing<K, V> onMissing;
+  private final ReplyHandler<K, V> onRead;
+  private final MissHandler<K, V> onMissing;
   private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> waitingByKey =
       new ConcurrentHashMap<>();
 
-  ReadCoalescer(String cache, Gateway gateway, OnRead<K, V> onRead, OnMissing<K, V> onMissing) {
-    this.cache = cache;
+  ReadCoalescer(
+      String cacheName, Gateway gateway, ReplyHandler<K, V> onRead, MissHandler<K, V> onMissing) {
+    this.cacheName = cacheName;
     this.gateway = gateway;
     this.onRead = onRead;
     this.onMissing = onMissing;
@@ -52,17 +53,17 @@ final class ReadCoalescer<K, V> {
    * the current GET's reply empties or closes it.
    */
   private static final class WaitingCalls<K, V> {
-    private final AtomicReference<@Nullable Object> newest = new AtomicReference<>();
+    private final AtomicReference<@Nullable Object> stackTop = new AtomicReference<>();
 
     /** Adds a call. Returns false if this stack is closed. */
     boolean add(Call<K, V> call) {
       while (true) {
-        Object top = newest.get();
-        if (top == CLOSED) {
+        Object top = stackTop.get();
+        if (top == CLOSED_SENTINEL) {
           return false;
         }
-        call.nextInBatch = callOf(top);
-        if (newest.compareAndSet(top, call)) {
+        call.nextInBatch = castToCall(top);
+        if (stackTop.compareAndSet(top, call)) {
           return true;
         }
       }
@@ -71,7 +72,7 @@ final class ReadCoalescer<K, V> {
     /** Removes all calls, and returns them as a linked list with the oldest first. */
     @Nullable Call<K, V> takeAll() {
       Call<K, V> oldest = null;
-      Call<K, V> next = newest.get() == null ? null : callOf(newest.getAndSet(null));
+      Call<K, V> next = stackTop.get() == null ? null : castToCall(stackTop.getAndSet(null));
       while (next != null) {
         Call<K, V> before = next.nextInBatch;
         next.nextInBatch = oldest;
@@ -82,11 +83,11 @@ final class ReadCoalescer<K, V> {
     }
 
     boolean closeIfEmpty() {
-      return newest.compareAndSet(null, CLOSED);
+      return stackTop.compareAndSet(null, CLOSED_SENTINEL);
     }
 
     @SuppressWarnings("unchecked") // Until it is closed, the stack holds only calls.
-    private @Nullable Call<K, V> callOf(@Nullable Object top) {
+    private @Nullable Call<K, V> castToCall(@Nullable Object top) {
       return (Call<K, V>) top;
     }
   }
@@ -98,7 +99,7 @@ final class ReadCoalescer<K, V> {
 
   /** Reads on the caller's own thread, which may block for the reply if the call is blocking. */
   void readOnCallerThread(Call<K, V> call) {
-    read(call, call.blocks());
+    read(call, call.blocksCallerThread());
   }
 
   private void read(Call<K, V> call, boolean mayBlock) {
@@ -108,7 +109,7 @@ final class ReadCoalescer<K, V> {
         WaitingCalls<K, V> mine = new WaitingCalls<>();
         slot = waitingByKey.putIfAbsent(call.storeKey, mine);
         if (slot == null) {
-          send(mine, call, mayBlock);
+          sendGet(mine, call, mayBlock);
           return;
         }
       }
@@ -124,14 +125,14 @@ final class ReadCoalescer<K, V> {
    * @param mayBlock whether the current thread belongs to the only call, and may block for this
    *     reply
    */
-  private void send(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
+  private void sendGet(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
     // Remember the caller's thread, because only that thread may block. If the GET has to wait for
     // an invalidation to be replayed, an I/O thread sends it instead.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.callIfAvailable(
-        cache,
+        cacheName,
         "GET",
         key,
         () ->
@@ -142,9 +143,9 @@ final class ReadCoalescer<K, V> {
           if (reply instanceof ReadReply.Missing) {
             // Handling a miss runs no user code, so it stays on this thread. The calls can share
             // one lease request, because it is sent after all of them began.
-            List<Call<K, V>> calls = listOf(first);
-            addQueuedLoaders(calls, slot);
-            sendNext(slot, key);
+            List<Call<K, V>> calls = unlinkIntoList(first);
+            takeCallsWithLoaders(calls, slot);
+            sendNextGet(slot, key);
             onMissing.accept(calls);
             return;
           }
@@ -152,14 +153,14 @@ final class ReadCoalescer<K, V> {
           Call<K, V> more =
               error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;
           // Send the next GET first, so that the queued calls do not wait for these answers.
-          sendNext(slot, key);
-          answer(first, reply, error);
-          answer(more, reply, error);
+          sendNextGet(slot, key);
+          deliverReply(first, reply, error);
+          deliverReply(more, reply, error);
         },
         null);
   }
 
-  private void answer(
+  private void deliverReply(
       @Nullable Call<K, V> first, @Nullable ReadReply reply, @Nullable StoreException error) {
     Call<K, V> next = first;
     while (next != null) {
@@ -171,7 +172,7 @@ final class ReadCoalescer<K, V> {
     }
   }
 
-  private List<Call<K, V>> listOf(Call<K, V> first) {
+  private List<Call<K, V>> unlinkIntoList(Call<K, V> first) {
     List<Call<K, V>> all = new ArrayList<>(1);
     Call<K, V> next = first;
     while (next != null) {
@@ -187,7 +188,7 @@ final class ReadCoalescer<K, V> {
    * Treats the queued calls that have a loader as misses too, which saves a GET. That is safe even
    * if a value has been stored meanwhile, because their lease request reads the key again.
    */
-  private void addQueuedLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
+  private void takeCallsWithLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.takeAll();
     while (next != null) {
       Call<K, V> call = next;
@@ -201,11 +202,11 @@ final class ReadCoalescer<K, V> {
     }
   }
 
-  private void sendNext(WaitingCalls<K, V> slot, StoreKey key) {
+  private void sendNextGet(WaitingCalls<K, V> slot, StoreKey key) {
     while (true) {
       Call<K, V> first = slot.takeAll();
       if (first != null) {
-        send(slot, first, false);
+        sendGet(slot, first, false);
         return;
       }
       if (slot.closeIfEmpty()) {

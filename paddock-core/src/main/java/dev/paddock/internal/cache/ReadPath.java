@@ -40,7 +40,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private final Gateway gateway;
   private final CacheEvents events;
   private final EntryPolicy<V> policy;
-  private final @Nullable NearCache<K, V> near;
+  private final @Nullable NearCache<K, V> nearCache;
   private final ReadCoalescer<K, V> coalescer;
   final FlightTable<K, V> flights;
   volatile boolean enabled = true;
@@ -51,15 +51,15 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     this.gateway = engine.gateway();
     this.events = cache.events();
     this.policy = cache.policy();
-    this.near = cache.local().near();
+    this.nearCache = cache.local().near();
     this.coalescer =
         new ReadCoalescer<>(cache.config().name(), gateway, this::onRead, this::onMissing);
     this.flights = new FlightTable<>(cache, gate, this);
   }
 
   /** Returns the near cache's entry, or null if there is none or this call must not use it. */
-  @Nullable Lookup<V> nearValue(K key, CallOptions<K, V> options) {
-    NearCache<K, V> from = near;
+  @Nullable Lookup<V> readNearCache(K key, CallOptions<K, V> options) {
+    NearCache<K, V> from = nearCache;
     if (from == null
         || !enabled
         || options.isBypassed()
@@ -78,12 +78,13 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   private boolean tryNearCache(Call<K, V> call) {
-    NearCache<K, V> from = near;
+    NearCache<K, V> from = nearCache;
     if (from == null) {
       return false;
     }
-    call.nearInvalidationCount = from.stamp(call.storeKey);
-    Lookup<V> found = call.nextAttempt.isForced() ? null : nearValue(call.key, call.options);
+    call.nearInvalidationCount = from.invalidationCount(call.storeKey);
+    Lookup<V> found =
+        call.nextAttempt.isLoadForced() ? null : readNearCache(call.key, call.options);
     if (found != null) {
       call.answer(found);
     }
@@ -105,11 +106,12 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     Loader<K, V> loader = call.loader;
     if (!enabled || call.bypassesCache() || call.options.isBypassed()) {
       if (loader == null) {
-        call.answer(missing());
+        call.answer(missResult());
       } else {
-        flights.loadDirectly(call, loader);
+        flights.loadWithoutCache(call, loader);
       }
-    } else if (loader != null && (call.nextAttempt.isForced() || call.options.isMissExpected())) {
+    } else if (loader != null
+        && (call.nextAttempt.isLoadForced() || call.options.isMissExpected())) {
       flights.joinOrStart(List.of(call), false);
     } else if (loader != null && flights.isMissKnown(call.storeKey)) {
       handleMiss(call);
@@ -164,7 +166,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (reply instanceof ReadReply.Found found) {
       onEntryRead(call, found.entry());
     } else if (reply instanceof ReadReply.Unreadable unreadable) {
-      events.unreadable(call.storeKey, unreadable.reason());
+      events.valueUnreadable(call.storeKey, unreadable.reason());
       handleMiss(call);
     } else if (call.loader == null) {
       call.fail(
@@ -173,7 +175,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
               : new StoreException("reading " + call.storeKey + " failed", null, false));
     } else {
       call.nextAttempt.onStoreFailed();
-      if (!flights.serveOutageValue(call)) {
+      if (!flights.tryServeOutageValue(call)) {
         flights.joinOrStart(List.of(call), false);
       }
     }
@@ -188,7 +190,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       }
       reportMiss(call);
       if (call.loader == null) {
-        call.answer(missing());
+        call.answer(missResult());
       } else {
         loading.add(call);
       }
@@ -208,14 +210,14 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private void handleMiss(Call<K, V> call) {
     reportMiss(call);
     if (call.loader == null) {
-      call.answerInline(missing());
+      call.answerInline(missResult());
     } else {
       flights.joinOrStart(List.of(call), false);
     }
   }
 
-  private int @Nullable [] tagStamps(StoredEntry entry) {
-    return near == null ? null : near.tagStamps(entry.tags());
+  private int @Nullable [] tagInvalidationCounts(StoredEntry entry) {
+    return nearCache == null ? null : nearCache.tagInvalidationCounts(entry.tags());
   }
 
   /** Decodes an entry. If that fails, it treats the call as a miss and returns null. */
@@ -223,33 +225,35 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     try {
       return cache.coder().decode(entry);
     } catch (RuntimeException e) {
-      replaceBroken(call, entry, "the codec refused the payload: " + e.getClass().getName());
+      treatUnreadableAsMiss(
+          call, entry, "the codec refused the payload: " + e.getClass().getName());
       return null;
     }
   }
 
-  private void replaceBroken(Call<K, V> call, StoredEntry entry, String reason) {
-    events.unreadable(call.storeKey, reason);
+  private void treatUnreadableAsMiss(Call<K, V> call, StoredEntry entry, String reason) {
+    events.valueUnreadable(call.storeKey, reason);
     call.nextAttempt.markForReplacement(entry);
     handleMiss(call);
   }
 
   @Override
-  public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
+  public void serveAcquiredEntry(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
-      events.unreadable(call.storeKey, "the store returned a value that this process can't read");
+      events.valueUnreadable(
+          call.storeKey, "the store returned a value that this process can't read");
       call.nextAttempt.forceLoad();
       handleMiss(call);
       return;
     }
 
-    int[] tagStamps = tagStamps(entry);
-    if (validate(call, entry, () -> useAcquired(call, entry))) {
+    int[] tagStamps = tagInvalidationCounts(entry);
+    if (validateSchemaAndTags(call, entry, () -> serveAcquiredEntry(call, entry))) {
       serveFresh(call, entry, tagStamps);
     }
   }
 
-  private Lookup<V> missing() {
+  private Lookup<V> missResult() {
     return new Lookup<>(Lookup.State.MISSING, null, false);
   }
 
@@ -274,8 +278,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   private void onEntryRead(Call<K, V> call, StoredEntry entry) {
-    int[] tagStamps = tagStamps(entry);
-    if (!validate(call, entry, () -> onEntryRead(call, entry))) {
+    int[] tagStamps = tagInvalidationCounts(entry);
+    if (!validateSchemaAndTags(call, entry, () -> onEntryRead(call, entry))) {
       return;
     }
     call.onTagCheckPassed(entry);
@@ -292,12 +296,12 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
                 || (cache.earlyRefresh().isOn()
                     && cache.earlyRefresh().isDue(entry, now, engine.randomUnit())));
     boolean onCaller = cache.config().refreshOnCaller();
-    if (due && onCaller && flights.refresh(call, entry, fresh)) {
+    if (due && onCaller && flights.tryStartRefresh(call, entry, fresh)) {
       return;
     }
     boolean answered = fresh ? serveFresh(call, entry, tagStamps) : serveStale(call, entry, now);
     if (answered && due && !onCaller) {
-      flights.refresh(call, entry, fresh);
+      flights.tryStartRefresh(call, entry, fresh);
     }
   }
 
@@ -307,10 +311,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
    *
    * @param onValid runs if the entry turns out to be valid once those timestamps have been read
    */
-  private boolean validate(Call<K, V> call, StoredEntry entry, Runnable onValid) {
+  private boolean validateSchemaAndTags(Call<K, V> call, StoredEntry entry, Runnable onValid) {
     String mismatch = policy.schemaMismatch(entry);
     if (mismatch != null) {
-      replaceBroken(call, entry, mismatch);
+      treatUnreadableAsMiss(call, entry, mismatch);
       return false;
     }
     cache.local().subscribeToChanges();
@@ -319,7 +323,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
-      policy.resolve(
+      policy.fetchVerdict(
           entry,
           call.startNanos,
           (resolved, error) ->
@@ -331,20 +335,20 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
                       call.onTagCheckPassed(entry);
                       onValid.run();
                     } else {
-                      replaceOutdated(call, entry, resolved);
+                      treatOutdatedAsMiss(call, entry, resolved);
                     }
                   }));
     } else if (verdict != Barriers.Verdict.GOOD) {
-      replaceOutdated(call, entry, verdict);
+      treatOutdatedAsMiss(call, entry, verdict);
     }
     return verdict == Barriers.Verdict.GOOD;
   }
 
-  private void replaceOutdated(Call<K, V> call, StoredEntry entry, Barriers.Verdict verdict) {
+  private void treatOutdatedAsMiss(Call<K, V> call, StoredEntry entry, Barriers.Verdict verdict) {
     if (verdict == Barriers.Verdict.LOST) {
       events.markerLost(call.storeKey);
     }
-    events.outdated(call.storeKey);
+    events.valueOutdated(call.storeKey);
     call.nextAttempt.markForReplacement(entry);
     handleMiss(call);
   }
@@ -370,9 +374,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       events.hit(call.storeKey, entry.negative());
     }
     flights.waitPolicy.recentUnstored.forget(call.storeKey);
-    if (near != null) {
+    if (nearCache != null) {
 
-      near.put(
+      nearCache.put(
           call.key,
           call.storeKey,
           answer,
@@ -399,7 +403,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   @Override
-  public void useStale(Call<K, V> call, StoredEntry entry) {
+  public void serveStaleEntry(Call<K, V> call, StoredEntry entry) {
     if (entry.negative()) {
       call.answerInline(new Lookup<>(Lookup.State.ABSENT, null, true));
     } else {

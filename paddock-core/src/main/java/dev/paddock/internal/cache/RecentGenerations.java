@@ -30,24 +30,25 @@ final class RecentGenerations {
     this.env = env;
   }
 
-  private record Reading(CompletableFuture<Generation> reply, long sentNanos) {}
+  private record GenerationRead(CompletableFuture<Generation> reply, long sentNanos) {}
 
   private static final class Shard {
-    volatile @Nullable Reading latest;
+    volatile @Nullable GenerationRead latestRead;
     volatile boolean needsReadPerKey;
     private final ShortLock lock = new ShortLock();
-    private final Set<Long> seenIds = new HashSet<>();
-    private long currentId;
+    private final Set<Long> seenGenerationIds = new HashSet<>();
+    private long currentGenerationId;
 
     /** Records a generation. If an old one reappears, this shard is a proxy for several servers. */
     Generation observe(Generation generation) {
       lock.lock();
       try {
-        if (seenIds.size() >= MAX_SHARDS) {
-          seenIds.clear();
+        if (seenGenerationIds.size() >= MAX_SHARDS) {
+          seenGenerationIds.clear();
         }
-        boolean cameBack = !seenIds.add(generation.id()) && generation.id() != currentId;
-        currentId = generation.id();
+        boolean cameBack =
+            !seenGenerationIds.add(generation.id()) && generation.id() != currentGenerationId;
+        currentGenerationId = generation.id();
         if (cameBack || !generation.coversShard()) {
           needsReadPerKey = true;
         }
@@ -58,9 +59,9 @@ final class RecentGenerations {
     }
   }
 
-  CompletableFuture<Generation> get(Object id, Supplier<CompletableFuture<Generation>> read) {
+  CompletableFuture<Generation> getOrRead(Object id, Supplier<CompletableFuture<Generation>> read) {
     Shard shard = shard(id);
-    Reading latest = shard.latest;
+    GenerationRead latest = shard.latestRead;
     if (latest == null
         || shard.needsReadPerKey
         || latest.reply.isCompletedExceptionally()
@@ -71,16 +72,16 @@ final class RecentGenerations {
   }
 
   /** Reads the current generation of all shards. Concurrent callers may share one read. */
-  CompletableFuture<Generation> ofAllShards(Supplier<CompletableFuture<Generation>> read) {
+  CompletableFuture<Generation> readAllShards(Supplier<CompletableFuture<Generation>> read) {
     Shard all = shard(ALL_SHARDS);
-    Reading latest = all.latest;
+    GenerationRead latest = all.latestRead;
     return latest == null || all.needsReadPerKey || latest.reply.isDone()
         ? refresh(ALL_SHARDS, read)
         : shareOrReread(all, latest, read);
   }
 
   private static CompletableFuture<Generation> shareOrReread(
-      Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
+      Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
     // Read again if the shared read fails: an ACL may deny only the key that its sender used.
     return latest
         .reply
@@ -91,7 +92,7 @@ final class RecentGenerations {
   CompletableFuture<Generation> refresh(Object id, Supplier<CompletableFuture<Generation>> read) {
     Shard shard = shard(id);
     CompletableFuture<Generation> reply = read.get().thenApply(shard::observe);
-    shard.latest = new Reading(reply, env.nanoTime());
+    shard.latestRead = new GenerationRead(reply, env.nanoTime());
     return reply;
   }
 

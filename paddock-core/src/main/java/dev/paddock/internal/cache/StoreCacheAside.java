@@ -53,7 +53,7 @@ public final class StoreCacheAside<V> implements Deleter {
     this.hasMaxWait = hasMaxWait;
   }
 
-  /** Wraps a cache that {@link Engine#openAdopted} has built. */
+  /** Wraps a cache that {@link Engine#openAdoptedCache} has built. */
   public static <V> CacheAside<String, V> of(
       Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
     StoreCacheAside<V> aside = new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
@@ -64,7 +64,7 @@ public final class StoreCacheAside<V> implements Deleter {
     if (engine.isClosed()) {
       throw new PaddockClosedException("closed: can't use the cache " + cache.name());
     }
-    return new Key(Limits.utf8("the key", key));
+    return new Key(Limits.encodeUtf8("the key", key));
   }
 
   private StoreKey storeKey(byte[] key) {
@@ -100,7 +100,7 @@ public final class StoreCacheAside<V> implements Deleter {
   }
 
   @Override
-  public boolean isDirect() {
+  public boolean storesUnderEngineKeys() {
     return true;
   }
 
@@ -173,7 +173,7 @@ public final class StoreCacheAside<V> implements Deleter {
   }
 
   @Override
-  public @Nullable Scope scopeOf(KeyRange range) {
+  public @Nullable CachePattern cachePatternOf(KeyRange range) {
     return null;
   }
 
@@ -233,13 +233,13 @@ public final class StoreCacheAside<V> implements Deleter {
       ReadReply reply =
           await(sendCommand("GET", storeKey, () -> gateway.store().readHere(storeKey)));
       if (reply instanceof ReadReply.Unreadable) {
-        throw AsideKey.wrongType(StoreKey.of(bytes), null);
+        throw AsideKey.wrongTypeException(StoreKey.of(bytes), null);
       }
       return reply;
     }
 
     @Override
-    public void checkType() {
+    public void checkRedisType() {
       var unused = readBytes();
     }
 
@@ -253,7 +253,7 @@ public final class StoreCacheAside<V> implements Deleter {
       try {
         return read.get();
       } catch (StoreException e) {
-        throw new Unavailable();
+        throw new StoreUnavailableException();
       }
     }
 
@@ -313,7 +313,9 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public void revokeInBackground(List<KeyRange> ranges) {
-      Coordinator.of(cache).writes().revokeLeases(ranges, deleter(), OpenLoad.grants());
+      Coordinator.of(cache)
+          .writes()
+          .revokeLeases(ranges, deleter(), OpenLoad.grantsOfCurrentThread());
     }
   }
 }

@@ -58,7 +58,7 @@ final class WriteOrder {
 
   private final ShortLock lock = new ShortLock();
   private final Map<StoreKey, ArrayDeque<Write>> queues = new HashMap<>();
-  private final Map<StoreKey, Write> deferred = new HashMap<>();
+  private final Map<StoreKey, Write> unsentFirstWrites = new HashMap<>();
   private final EngineContext engine;
 
   WriteOrder(EngineContext engine) {
@@ -95,7 +95,7 @@ final class WriteOrder {
    * Queues an action behind the key's pending writes. Does nothing if the key has none, or if the
    * queue already ends with an action, which keeps the queue bounded.
    */
-  void afterPending(StoreKey key, Runnable action) {
+  void queueAfterPendingWrites(StoreKey key, Runnable action) {
     Sender run =
         (outage, done) -> {
           action.run();
@@ -120,7 +120,7 @@ final class WriteOrder {
         queue.add(write);
       } else if (startQueue) {
         queues.put(key, new ArrayDeque<>(1));
-        deferred.put(key, write);
+        unsentFirstWrites.put(key, write);
       }
       return queue != null || startQueue;
     } finally {
@@ -132,7 +132,7 @@ final class WriteOrder {
     Write first;
     lock.lock();
     try {
-      first = deferred.remove(key);
+      first = unsentFirstWrites.remove(key);
     } finally {
       lock.unlock();
     }

@@ -46,14 +46,14 @@ final class WritePath {
   private final FlightTable<?, ?> flights;
   private final EngineContext engine;
   private final Gateway gateway;
-  private final String name;
+  private final String cacheName;
   private final boolean returnWhenQueued;
   final Invalidations invalidations;
   private final WriteOrder order;
   private final CacheCoordinator<?, ?> coordinator;
   private final Map<Long, CompletableFuture<@Nullable Void>> pendingWrites =
       new ConcurrentHashMap<>();
-  private final AtomicLong ids = new AtomicLong();
+  private final AtomicLong lastWriteId = new AtomicLong();
 
   /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
   private final LoadGate resendGate = new LoadGate(64, Integer.MAX_VALUE);
@@ -64,7 +64,7 @@ final class WritePath {
     this.flights = flights;
     this.engine = cache.engine();
     this.gateway = engine.gateway();
-    this.name = cache.config().name();
+    this.cacheName = cache.config().name();
     this.returnWhenQueued = cache.config().returnWhenQueued();
     this.invalidations = new Invalidations(cache, flights);
     this.order = new WriteOrder(engine);
@@ -74,7 +74,7 @@ final class WritePath {
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pendingWrites.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
-        CompletableFuture.allOf(invalidations.flush(), coordinator.drain());
+        CompletableFuture.allOf(invalidations.flush(), coordinator.drainWrites());
     return writes.length == 0
         ? replayed
         : CompletableFuture.allOf(replayed, CompletableFuture.allOf(writes))
@@ -97,20 +97,20 @@ final class WritePath {
    *
    * @param queue queues an invalidation instead, if the engine is too busy for the write
    */
-  private CompletableFuture<@Nullable Void> start(
+  private CompletableFuture<@Nullable Void> startWrite(
       String verb,
       Object target,
       boolean blocking,
       Runnable queue,
       Consumer<CompletableFuture<@Nullable Void>> write) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    long id = ids.incrementAndGet();
+    long id = lastWriteId.incrementAndGet();
     pendingWrites.put(id, done);
     if (engine.isClosed()) {
       done.completeExceptionally(
           new PaddockClosedException("closed: can't " + verb + " " + target));
     }
-    if (done.isDone() || (!blocking && !engine.admit(name, done, 1))) {
+    if (done.isDone() || (!blocking && !engine.tryAdmitAsyncCall(cacheName, done, 1))) {
       if (!engine.isClosed()) {
         queue.run();
       }
@@ -119,20 +119,20 @@ final class WritePath {
     }
     var unused = done.whenComplete((nothing, error) -> pendingWrites.remove(id));
     write.accept(done);
-    return blocking ? done : onExecutor(done);
+    return blocking ? done : copyOnExecutor(done);
   }
 
   /**
    * Queues an invalidation in place of a write that the overloaded engine rejected. It could be
    * replayed before the key's pending puts are sent, so a second one is queued after those puts.
    */
-  private void queueRejected(StoreKey key, boolean hard) {
-    order.afterPending(key, () -> invalidations.queueKey(key, true));
-    invalidations.queueKey(key, hard);
+  private void queueInvalidationInstead(StoreKey key, boolean hard) {
+    order.queueAfterPendingWrites(key, () -> invalidations.queueFailedKey(key, true));
+    invalidations.queueFailedKey(key, hard);
   }
 
   /** Returns a future that completes on the executor, to keep user code off the store's threads. */
-  private CompletableFuture<@Nullable Void> onExecutor(CompletionStage<@Nullable Void> done) {
+  private CompletableFuture<@Nullable Void> copyOnExecutor(CompletionStage<@Nullable Void> done) {
     CompletableFuture<@Nullable Void> view = new CompletableFuture<>();
     done.whenComplete(
         (nothing, error) -> {
@@ -149,18 +149,18 @@ final class WritePath {
       EntryFactory.Ttl ttl,
       List<String> tags,
       boolean blocking) {
-    if (blocking && cache.policy().pending().hasTag(tags) && !engine.isClosed()) {
+    if (blocking && cache.policy().pending().isAnyTagQueued(tags) && !engine.isClosed()) {
       awaitTagReplay(tags);
     }
-    return start(
+    return startWrite(
         "store",
         key,
         blocking,
-        () -> queueRejected(key, true),
+        () -> queueInvalidationInstead(key, true),
         done -> {
           Consumer<StoreCallback<StoredEntry>> entry =
               cache.entries().forPut(key, payload, ttl, tags);
-          flights.detach(key);
+          flights.detachLoads(key);
           order.submit(
               key,
               blocking,
@@ -169,14 +169,15 @@ final class WritePath {
                   done,
                   (outage, next) -> {
                     StoreCallback<PutOutcome> then =
-                        (outcome, error) -> onPut(key, outcome, error, next, done);
+                        (outcome, error) -> onPutOutcome(key, outcome, error, next, done);
                     if (outage) {
                       then.accept(
                           null,
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      afterReplay(key, then, () -> entry.accept(putSender(key, ttl, then)));
+                      replayInvalidationThen(
+                          key, then, () -> entry.accept(putSender(key, ttl, then)));
                     }
                   }));
         });
@@ -190,7 +191,7 @@ final class WritePath {
   private void awaitTagReplay(List<String> tags) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     // Register the wait, so that closing the cache ends it.
-    long id = ids.incrementAndGet();
+    long id = lastWriteId.incrementAndGet();
     pendingWrites.put(id, ended);
     cache.policy().pending().replayTags(tags, error -> ended.complete(null));
     try {
@@ -205,7 +206,7 @@ final class WritePath {
   }
 
   /** Replays the key's queued invalidation first, as a later replay would undo the put. */
-  private void afterReplay(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
+  private void replayInvalidationThen(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
     var queued = cache.policy().pending();
     queued.replayKey(
         key,
@@ -238,7 +239,7 @@ final class WritePath {
       StoreCallback<PutOutcome> then) {
     long sentNanos = gateway.nanoTime();
     gateway.call(
-        name,
+        cacheName,
         "PUT",
         key,
         () -> gateway.store().put(key, entry, ttlMillis, gateway.timeoutMillis()),
@@ -255,13 +256,13 @@ final class WritePath {
         });
   }
 
-  private void onPut(
+  private void onPutOutcome(
       StoreKey key,
       @Nullable PutOutcome outcome,
       @Nullable StoreException error,
       Consumer<Boolean> next,
       CompletableFuture<@Nullable Void> done) {
-    flights.detach(key);
+    flights.detachLoads(key);
     if (outcome == PutOutcome.STORED) {
       next.accept(true);
       done.complete(null);
@@ -273,7 +274,7 @@ final class WritePath {
         true,
         failed -> {
           next.accept(failed == null);
-          if (returnWhenQueued && (failed == null || failed.queued())) {
+          if (returnWhenQueued && (failed == null || failed.isQueuedForReplay())) {
             done.complete(null);
             return;
           }
@@ -292,7 +293,7 @@ final class WritePath {
                       + "; the key "
                       + (failed == null
                           ? "was invalidated instead"
-                          : "could not be invalidated either: " + failed.advice("invalidate")),
+                          : "could not be invalidated either: " + failed.retryAdvice("invalidate")),
                   error,
                   failed != null && error != null && error.mayHaveHappened()));
         });
@@ -313,11 +314,11 @@ final class WritePath {
 
   private CompletableFuture<@Nullable Void> submitInvalidation(
       StoreKey key, boolean hard, boolean blocking, boolean acceptQueued) {
-    return start(
+    return startWrite(
         "invalidate",
         key,
         blocking,
-        () -> queueRejected(key, hard),
+        () -> queueInvalidationInstead(key, hard),
         done -> order.submit(key, blocking, invalidationWrite(key, hard, acceptQueued, done)));
   }
 
@@ -325,31 +326,31 @@ final class WritePath {
     Map<StoreKey, CompletableFuture<@Nullable Void>> results = new ConcurrentHashMap<>();
     BulkInvalidation bulk =
         new BulkInvalidation(
-            name,
+            cacheName,
             keys,
             cache.config().maxBulkSize(),
             key -> {
               order.flush(key);
-              return onExecutor(Objects.requireNonNull(results.remove(key)));
+              return copyOnExecutor(Objects.requireNonNull(results.remove(key)));
             });
-    return start(
+    return startWrite(
         "invalidate keys of cache",
-        name,
+        cacheName,
         false,
-        () -> keys.forEach(key -> queueRejected(key, true)),
+        () -> keys.forEach(key -> queueInvalidationInstead(key, true)),
         done -> {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();
             results.put(key, one);
             order.defer(key, invalidationWrite(key, true, returnWhenQueued, one));
           }
-          var unused = bulk.begin().whenComplete((nothing, error) -> complete(done, error));
+          var unused = bulk.start().whenComplete((nothing, error) -> complete(done, error));
         });
   }
 
   private WriteOrder.Write invalidationWrite(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
-    flights.detach(key);
+    flights.detachLoads(key);
     // Use a separate future for the store's result. WriteOrder shares that result among merged
     // writes, and each of them applies its own acceptQueued setting.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
@@ -359,7 +360,7 @@ final class WritePath {
               if (error == null) {
                 cache.events().invalidated(key, hard);
               }
-              finish(
+              completeInvalidation(
                   done,
                   (Invalidations.Failure) error,
                   acceptQueued,
@@ -386,15 +387,18 @@ final class WritePath {
   private CompletableFuture<@Nullable Void> invalidateTagOrAll(
       Barriers barriers, String label, @Nullable String tag, boolean acceptQueued) {
     Supplier<String> what =
-        () -> (tag == null ? "clear" : "invalidateTag of " + tag) + " of cache " + name;
-    return start(
+        () -> (tag == null ? "clear" : "invalidateTag of " + tag) + " of cache " + cacheName;
+    return startWrite(
         "invalidate",
         barriers.keyOf(label),
         false,
-        () -> invalidations.queueTag(barriers, label, tag),
+        () -> invalidations.queueFailedTag(barriers, label, tag),
         done ->
             invalidations.invalidateTag(
-                barriers, label, tag, failure -> finish(done, failure, acceptQueued, what)));
+                barriers,
+                label,
+                tag,
+                failure -> completeInvalidation(done, failure, acceptQueued, what)));
   }
 
   /** Invalidates a tag or the whole cache, and fails unless the store confirms that. */
@@ -403,14 +407,14 @@ final class WritePath {
     return invalidateTagOrAll(barriers, label, tag, false);
   }
 
-  private static void finish(
+  private static void completeInvalidation(
       CompletableFuture<@Nullable Void> done,
       Invalidations.@Nullable Failure failure,
       boolean acceptQueued,
       Supplier<String> what) {
     complete(
         done,
-        failure == null || (acceptQueued && failure.queued())
+        failure == null || (acceptQueued && failure.isQueuedForReplay())
             ? null
             : failure.toStoreException(what.get()));
   }

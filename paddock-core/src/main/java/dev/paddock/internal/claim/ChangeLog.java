@@ -28,7 +28,7 @@ public interface ChangeLog {
   /** The anonymous writer ID. Checks never treat its changes as the reader's own. */
   long ANONYMOUS_WRITER = 0;
 
-  String KEY = "pdk:outbox:changes";
+  String REDIS_KEY = "pdk:outbox:changes";
 
   interface Source {
     ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal);

@@ -32,7 +32,7 @@ public interface Claim {
   record Failure(
       Throwable thrown, @Nullable List<?> arguments, @Nullable RuntimeException forOtherCallers)
       implements Answer {
-    public Failure orElse(RuntimeException refusal) {
+    public Failure withExceptionForOthers(RuntimeException refusal) {
       return new Failure(thrown, arguments, refusal);
     }
 
@@ -41,7 +41,7 @@ public interface Claim {
      * thread-local state, because it runs the {@code equals} methods of the application's
      * arguments.
      */
-    public boolean isFor(Claimant caller) {
+    public boolean isSharedWith(Claimant caller) {
       try {
         return arguments == null
             || (caller.arguments() != null
@@ -67,7 +67,7 @@ public interface Claim {
   CompletableFuture<Answer> answer();
 
   /** Completes when the caller starts to wait for another load or for a permit. */
-  CompletableFuture<?> waiting();
+  CompletableFuture<?> whenWaitStarts();
 
   /**
    * Blocks until a claim's answer is complete, and returns it. An interrupt withdraws the claim,

@@ -32,20 +32,20 @@ public interface Deleter {
    *
    * @param exclusive whether it is known to match nothing but that cache's keys
    */
-  record Scope(KeyRange range, boolean exclusive) {}
+  record CachePattern(KeyRange range, boolean exclusive) {}
 
   /**
    * Returns whether values are stored under the engine's own keys. If not, {@link #deleteAll}
    * ignores its {@link Sweep}.
    */
-  boolean isDirect();
+  boolean storesUnderEngineKeys();
 
   /**
    * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL_PREFIX signal keys}. A
    * put does not touch the signal key, so it has to revoke those leases explicitly.
    */
   default boolean hasSignalledLoads() {
-    return !isDirect();
+    return !storesUnderEngineKeys();
   }
 
   /** Returns a deleter for replays, whose commands to a dead shard do not delay other commands. */
@@ -54,7 +54,7 @@ public interface Deleter {
   }
 
   /** Fails while a shard is down, so that replays of a clear do not rescan the healthy shards. */
-  default CompletionStage<?> checkShards() {
+  default CompletionStage<?> failIfShardDown() {
     return CompletableFuture.completedFuture(true);
   }
 
@@ -93,5 +93,5 @@ public interface Deleter {
   CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep);
 
   /** Returns the pattern of the cache that contains a range, or null if its prefix is unknown. */
-  @Nullable Scope scopeOf(KeyRange range);
+  @Nullable CachePattern cachePatternOf(KeyRange range);
 }

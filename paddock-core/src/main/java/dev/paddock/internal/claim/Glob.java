@@ -15,17 +15,17 @@ import java.util.function.IntPredicate;
  */
 final class Glob {
   /** The pattern's elements other than stars, in order. Each matches one byte. */
-  private final List<IntPredicate> steps = new ArrayList<>();
+  private final List<IntPredicate> byteMatchers = new ArrayList<>();
 
   /** The indexes of the byte matchers that follow a star. A trailing star is one past the last. */
-  private final BitSet stars = new BitSet();
+  private final BitSet starPositions = new BitSet();
 
   Glob(String pattern) {
     for (int i = 0; i < pattern.length(); i++) {
       switch (pattern.charAt(i)) {
-        case '*' -> stars.set(steps.size());
-        case '?' -> steps.add(any -> true);
-        case '[' -> i = addClass(pattern, i + 1);
+        case '*' -> starPositions.set(byteMatchers.size());
+        case '?' -> byteMatchers.add(any -> true);
+        case '[' -> i = addCharacterClass(pattern, i + 1);
         case '\\' -> addLiteral(pattern.charAt(i + 1 < pattern.length() ? ++i : i));
         default -> addLiteral(pattern.charAt(i));
       }
@@ -33,11 +33,11 @@ final class Glob {
   }
 
   private void addLiteral(char literal) {
-    steps.add(each -> each == literal);
+    byteMatchers.add(each -> each == literal);
   }
 
   /** Parses a class such as {@code [a-z]}, and returns the index at which it ends. */
-  private int addClass(String pattern, int from) {
+  private int addCharacterClass(String pattern, int from) {
     boolean negated = pattern.startsWith("^", from);
     BitSet members = new BitSet();
     int i = negated ? from + 1 : from;
@@ -53,7 +53,7 @@ final class Glob {
       }
       members.set(Math.min(low, high), Math.max(low, high) + 1);
     }
-    steps.add(each -> members.get(each) != negated);
+    byteMatchers.add(each -> members.get(each) != negated);
     return i;
   }
 
@@ -64,11 +64,11 @@ final class Glob {
     int starStep = -1;
     int starEnd = 0;
     while (at < key.length()) {
-      if (stars.get(step)) {
+      if (starPositions.get(step)) {
         starStep = step;
         starEnd = at;
       }
-      if (step < steps.size() && steps.get(step).test(key.charAt(at))) {
+      if (step < byteMatchers.size() && byteMatchers.get(step).test(key.charAt(at))) {
         step++;
         at++;
       } else if (starStep >= 0) {
@@ -78,6 +78,6 @@ final class Glob {
         return false;
       }
     }
-    return step == steps.size();
+    return step == byteMatchers.size();
   }
 }

@@ -62,7 +62,7 @@ public non-sealed interface Grant extends Claim.Answer {
   CompletableFuture<Boolean> findsDifferentValue(byte[] bytes);
 
   /** Returns a same-thread executor. Loads started by its tasks share this load's permit. */
-  Executor scope();
+  Executor permitScope();
 
   /**
    * Stores the value and hands it to the waiters, unless a later write or load has superseded it.

@@ -34,18 +34,19 @@ public record KeyRange(String text, boolean isPattern) {
     return text.getBytes(ISO_8859_1);
   }
 
-  public boolean isSignal() {
+  public boolean hasSignalPrefix() {
     return text.startsWith(SIGNAL_PREFIX);
   }
 
   /** Converts between a value's own key and its {@linkplain #SIGNAL_PREFIX signal key}. */
   public KeyRange toggleSignalPrefix() {
     return new KeyRange(
-        isSignal() ? text.substring(SIGNAL_PREFIX.length()) : SIGNAL_PREFIX + text, isPattern);
+        hasSignalPrefix() ? text.substring(SIGNAL_PREFIX.length()) : SIGNAL_PREFIX + text,
+        isPattern);
   }
 
   public KeyRange withSignalPrefixLike(KeyRange other) {
-    return isSignal() == other.isSignal() ? this : toggleSignalPrefix();
+    return hasSignalPrefix() == other.hasSignalPrefix() ? this : toggleSignalPrefix();
   }
 
   /**

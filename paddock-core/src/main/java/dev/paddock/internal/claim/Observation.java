@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * load counts as avoidable if any process has already stored a value by the time it ends.
  */
 public final class Observation {
-  private static final int CHECKS_PER_SECOND = 200;
+  private static final int CHECKED_LOADS_PER_SECOND = 200;
 
-  /** Beyond {@link #CHECKS_PER_SECOND}, only one in this many loads is checked. */
+  /** Beyond {@link #CHECKED_LOADS_PER_SECOND}, only one in this many loads is checked. */
   private static final int SAMPLE_INTERVAL = 16;
 
   private static final long SECOND_NANOS = 1_000_000_000L;
@@ -51,7 +51,7 @@ public final class Observation {
   private final AtomicInteger runningLoads = new AtomicInteger();
   private final AtomicInteger peakLoads = new AtomicInteger();
   private final AtomicLong windowStartNanos;
-  private final AtomicInteger endedThisSecond = new AtomicInteger();
+  private final AtomicInteger loadsEndedThisSecond = new AtomicInteger();
 
   /** Whether sampling is off until an application read succeeds, since Redis may be down. */
   private volatile boolean samplingSuspended = true;
@@ -62,7 +62,7 @@ public final class Observation {
   }
 
   /** Runs one of the application's reads, for which null is a miss. */
-  public <T> @Nullable T read(Supplier<@Nullable T> read) {
+  public <T> @Nullable T readAndCount(Supplier<@Nullable T> read) {
     T found;
     try {
       found = read.get();
@@ -144,9 +144,9 @@ public final class Observation {
     long now = clock.getAsLong();
     long start = windowStartNanos.get();
     if (now - start >= SECOND_NANOS && windowStartNanos.compareAndSet(start, now)) {
-      endedThisSecond.set(0);
+      loadsEndedThisSecond.set(0);
     }
-    int beyond = endedThisSecond.incrementAndGet() - CHECKS_PER_SECOND;
+    int beyond = loadsEndedThisSecond.incrementAndGet() - CHECKED_LOADS_PER_SECOND;
     return beyond <= 0 ? 1 : beyond % SAMPLE_INTERVAL == SAMPLE_INTERVAL / 2 ? SAMPLE_INTERVAL : 0;
   }
 

@@ -74,7 +74,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   }
 
   /** Returns a placeholder that identifies the value to refresh by its remaining TTL. */
-  public static StoredEntry withTimeLeft(long shortestMillis, long longestMillis) {
+  public static StoredEntry placeholderWithTtlRange(long shortestMillis, long longestMillis) {
     return entry(shortestMillis, wrap(new byte[0], 0, Math.max(1, longestMillis)));
   }
 

@@ -17,7 +17,7 @@ public final class UnprotectedLoads {
   private static final int MAX_KEYS = 1_024;
 
   /** The number of misses that no put has followed yet, by the hash code of their key. */
-  private final LruMap<Integer, Integer> misses = new LruMap<>(MAX_KEYS);
+  private final LruMap<Integer, Integer> pendingMissesByHash = new LruMap<>(MAX_KEYS);
 
   private final ShortLock lock = new ShortLock();
   private final LongAdder loads = new LongAdder();
@@ -27,7 +27,7 @@ public final class UnprotectedLoads {
   }
 
   public void onPut(int keyHash) {
-    if (!misses.isEmpty() && adjustMissCount(keyHash, -1) >= 0) {
+    if (!pendingMissesByHash.isEmpty() && adjustMissCount(keyHash, -1) >= 0) {
       loads.increment();
     }
   }
@@ -35,11 +35,11 @@ public final class UnprotectedLoads {
   private int adjustMissCount(int keyHash, int change) {
     lock.lock();
     try {
-      int open = Objects.requireNonNullElse(misses.get(keyHash), 0) + change;
+      int open = Objects.requireNonNullElse(pendingMissesByHash.get(keyHash), 0) + change;
       if (open > 0) {
-        misses.put(keyHash, open);
+        pendingMissesByHash.put(keyHash, open);
       } else {
-        misses.remove(keyHash);
+        pendingMissesByHash.remove(keyHash);
       }
       return open;
     } finally {

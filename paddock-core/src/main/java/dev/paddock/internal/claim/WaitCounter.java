@@ -11,23 +11,23 @@ import java.util.concurrent.atomic.AtomicLong;
  * to tell when a thundering herd has gathered. Thread-safe.
  */
 public final class WaitCounter {
-  private final AtomicLong started = new AtomicLong();
-  private final AtomicLong waiting = new AtomicLong();
+  private final AtomicLong startedWaits = new AtomicLong();
+  private final AtomicLong activeWaits = new AtomicLong();
 
   public void onStart() {
-    waiting.incrementAndGet();
-    started.incrementAndGet();
+    activeWaits.incrementAndGet();
+    startedWaits.incrementAndGet();
   }
 
   public void onEnd() {
-    waiting.decrementAndGet();
+    activeWaits.decrementAndGet();
   }
 
-  public long started() {
-    return started.get();
+  public long startedWaits() {
+    return startedWaits.get();
   }
 
-  public long waiting() {
-    return waiting.get();
+  public long activeWaits() {
+    return activeWaits.get();
   }
 }

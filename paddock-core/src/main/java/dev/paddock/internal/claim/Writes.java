@@ -22,7 +22,7 @@ public interface Writes {
    *
    * @param ownGrants the loads that are making this change themselves, and so keep their leases
    * @param revokesLeases false for a put that does not have to revoke leases; see {@link
-   *     #putRevokes}
+   *     #putMustRevokeLeases}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Change(
@@ -48,7 +48,7 @@ public interface Writes {
     CompletableFuture<?> whenReadyToSend();
 
     /** Runs {@link #revoke} and {@link #whenReadyToSend}, and then deletes the values. */
-    CompletableFuture<?> remove();
+    CompletableFuture<?> revokeAndDelete();
 
     void succeeded();
 
@@ -67,10 +67,10 @@ public interface Writes {
      * Starts one step of a write and waits for it, possibly sending its commands on this thread. If
      * the step revokes leases, the wait may end early, and the write then goes ahead.
      */
-    CompletableFuture<?> start(Supplier<CompletableFuture<?>> step);
+    CompletableFuture<?> runStep(Supplier<CompletableFuture<?>> step);
 
     /** Waits for earlier commands on the same keys, if this thread may block. */
-    default void await(CompletableFuture<?> turn) {
+    default void awaitEarlierCommands(CompletableFuture<?> turn) {
       turn.join();
     }
 
@@ -111,7 +111,7 @@ public interface Writes {
    *
    * @param timeToLive null, zero or negative for no expiry
    */
-  boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
+  boolean putMustRevokeLeases(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
 
   /** Stops new callers in this process from joining the key's running loads. Sends no command. */
   void stopSharingLoads(KeyRange key);

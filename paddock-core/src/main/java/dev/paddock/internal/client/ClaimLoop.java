@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  * caller's value or failure, or a load of its own. The engine decides how long each claim waits.
  *
  * <p>{@link #claim} and {@link #handleAnswer} make all decisions. {@link #get} calls them in a
- * blocking loop, and {@link #retrieve} calls them asynchronously.
+ * blocking loop, and {@link #getAsync} calls them asynchronously.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ClaimLoop<V> {
   /** After this many waits without a usable value, a caller loads for itself. */
   private static final int MAX_WASTED_WAITS = 2;
 
-  private static final int MAX_CLAIMS = MAX_WASTED_WAITS + 2;
+  private static final int MAX_CLAIMS_PER_CALL = MAX_WASTED_WAITS + 2;
 
   /** Runs the caller's method with {@link OpenLoad#run}, and stores the result if cacheable. */
   public interface Loader<V, E extends Throwable> {
@@ -59,14 +59,14 @@ public final class ClaimLoop<V> {
     }
   }
 
-  private record Step<V>(@Nullable OpenLoad load, @Nullable V value) {}
+  private record LoadOrValue<V>(@Nullable OpenLoad load, @Nullable V value) {}
 
   private final AppKey<V> key;
   private final Coordinator coordinator;
   private final CacheConfiguration<?, ?> config;
   private final Supplier<Claimant> caller;
   private final @Nullable OpenLoad parent;
-  private final AppKey.@Nullable Hit<V> hit;
+  private final AppKey.@Nullable Hit<V> hitToRefresh;
   private final Executor permitScope;
   private Claimant lastClaimant = Claimant.UNKNOWN;
   private int claimCount;
@@ -86,42 +86,45 @@ public final class ClaimLoop<V> {
    * Prepares a call.
    *
    * @param parent the load whose method makes this call, if any
-   * @param hit the cached value in an early refresh, which is returned unless a new one is stored
+   * @param hitToRefresh the cached value in an early refresh, which is returned unless a new one is
+   *     stored
    */
   public ClaimLoop(
       AppKey<V> key,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
-      AppKey.@Nullable Hit<V> hit) {
+      AppKey.@Nullable Hit<V> hitToRefresh) {
     this.key = key;
     this.coordinator = Coordinator.of(key.engine());
     this.config = key.engine().configuration();
     this.caller = caller;
     this.parent = parent;
-    this.hit = hit;
-    this.permitScope = OpenLoad.scopeOf(parent);
+    this.hitToRefresh = hitToRefresh;
+    this.permitScope = OpenLoad.permitScopeOf(parent);
     this.unusableBytes = key.rejectedBytes();
   }
 
   /** Asks to load the key, or only for a load permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
     SharingScope reach = key.sharingScope();
-    permitOnly |= hit == null && (reach == SharingScope.CALLER || claimCount++ == MAX_CLAIMS);
+    permitOnly |=
+        hitToRefresh == null
+            && (reach == SharingScope.CALLER || claimCount++ == MAX_CLAIMS_PER_CALL);
     if (permitOnly && config.loadLimit() == null) {
       return null;
     }
-    Claimant claimant = prepareClaimant();
+    Claimant claimant = nextClaimant();
     lastClaimant = claimant;
     Supplier<Claim> claim =
         () -> OpenLoad.callInScope(permitScope, () -> claim(reach, blocking, claimant));
     Supplier<Claim> bounded =
-        hit != null || config.loadLimit() == null
+        hitToRefresh != null || config.loadLimit() == null
             ? claim
             : () -> OpenLoad.abandonRefreshOnWait(claim.get(), parent);
-    return permitOnly ? bounded.get() : key.claim(bounded, blocking, hit != null);
+    return permitOnly ? bounded.get() : key.claim(bounded, blocking, hitToRefresh != null);
   }
 
-  private Claimant prepareClaimant() {
+  private Claimant nextClaimant() {
     Claimant claimant = caller.get();
     if (key.signals() != null) {
       // Drop the arguments so that failures are not shared: callers with equal keys and arguments
@@ -141,9 +144,9 @@ public final class ClaimLoop<V> {
       return coordinator.acquirePermit(blocking, claimant);
     }
     byte[] name = key.engineKey();
-    if (hit != null) {
+    if (hitToRefresh != null) {
       return requireNonNull(coordinator.refreshes())
-          .claim(name, hit.bytes(), hit.timeToLive(), blocking, claimant);
+          .claim(name, hitToRefresh.bytes(), hitToRefresh.timeToLive(), blocking, claimant);
     }
     if (reach != SharingScope.FLEET) {
       return coordinator.claimInProcess(name, blocking, reach == SharingScope.OUTAGE, claimant);
@@ -154,9 +157,9 @@ public final class ClaimLoop<V> {
   }
 
   /** Acts on a completed claim. Returns null to claim again, and throws if the call must fail. */
-  private @Nullable Step<V> handleAnswer(@Nullable Claim claim, boolean blocking) {
+  private @Nullable LoadOrValue<V> handleAnswer(@Nullable Claim claim, boolean blocking) {
     if (claim == null) {
-      return loadStep(null, blocking);
+      return openLoad(null, blocking);
     }
     Claim.Answer answer = null;
     Throwable failure = null;
@@ -168,10 +171,10 @@ public final class ClaimLoop<V> {
     if (answer instanceof Grant grant) {
       return onGranted(claim, grant, blocking);
     }
-    if (hit != null) {
-      return new Step<>(null, hit.value());
+    if (hitToRefresh != null) {
+      return new LoadOrValue<>(null, hitToRefresh.value());
     }
-    if (answer instanceof Claim.Failure passed && !passed.isFor(lastClaimant)) {
+    if (answer instanceof Claim.Failure passed && !passed.isSharedWith(lastClaimant)) {
       failure = passed.forOtherCallers();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
@@ -190,18 +193,18 @@ public final class ClaimLoop<V> {
     }
     if (permitOnly) {
       // Load without a permit, because the cache is switched off or closed.
-      return loadStep(null, blocking);
+      return openLoad(null, blocking);
     }
     if (answer instanceof Claim.Value value) {
       AppKey.Found<V> found = needsOwnLoad() ? null : decode(value.bytes());
       if (found != null) {
         coordinator.onLoadAvoided(claim);
-        return new Step<>(null, found.value());
+        return new LoadOrValue<>(null, found.value());
       }
       unusableBytes = value.bytes();
     }
     stoppedWaiting |= answer instanceof Claim.Unstored;
-    wastedWaits += claim.waiting().isDone() ? 1 : 0;
+    wastedWaits += claim.whenWaitStarts().isDone() ? 1 : 0;
     return null;
   }
 
@@ -235,7 +238,7 @@ public final class ClaimLoop<V> {
   }
 
   /** Handles a cancelled claim. An interrupted caller runs its method without taking the lease. */
-  private @Nullable Step<V> onCancelled() {
+  private @Nullable LoadOrValue<V> onCancelled() {
     if (permitOnly) {
       throw new PaddockInterruptedException("interrupted while waiting for a load permit", null);
     }
@@ -243,8 +246,8 @@ public final class ClaimLoop<V> {
     return null;
   }
 
-  private Step<V> onGranted(Claim claim, Grant grant, boolean blocking) {
-    Step<V> step = loadStep(grant, blocking);
+  private LoadOrValue<V> onGranted(Claim claim, Grant grant, boolean blocking) {
+    LoadOrValue<V> step = openLoad(grant, blocking);
     AppKey.Signals<V> signals = permitOnly ? null : key.signals();
     if (signals == null || !signals.needsReread(claim, grant) || needsOwnLoad()) {
       return step;
@@ -262,28 +265,29 @@ public final class ClaimLoop<V> {
     }
     coordinator.onLoadAvoided(claim);
     load.notifyWaiters();
-    return new Step<>(null, found.value());
+    return new LoadOrValue<>(null, found.value());
   }
 
-  private Step<V> loadStep(@Nullable Grant grant, boolean blocking) {
+  private LoadOrValue<V> openLoad(@Nullable Grant grant, boolean blocking) {
     Kind kind =
         permitOnly
             ? Kind.PERMIT
-            : hit != null ? Kind.REFRESH : evictedByTransaction ? Kind.EVICTED : Kind.MISS;
+            : hitToRefresh != null ? Kind.REFRESH : evictedByTransaction ? Kind.EVICTED : Kind.MISS;
     UncommittedLoad uncommitted =
         grant == null || permitOnly
             ? null
-            : UncommittedLoad.begin(key, grant, evictedByTransaction, blocking);
-    return new Step<>(new OpenLoad(key, parent, grant, kind, permitScope, uncommitted), null);
+            : UncommittedLoad.trackIfNeeded(key, grant, evictedByTransaction, blocking);
+    return new LoadOrValue<>(
+        new OpenLoad(key, parent, grant, kind, permitScope, uncommitted), null);
   }
 
   /** Returns the hit that is being refreshed, or null if it has expired or the call missed. */
-  private AppKey.@Nullable Hit<V> fallback(OpenLoad load) {
-    return hit == null || load.grant().hasOldValueExpired() ? null : hit;
+  private AppKey.@Nullable Hit<V> unexpiredHit(OpenLoad load) {
+    return hitToRefresh == null || load.grant().hasOldValueExpired() ? null : hitToRefresh;
   }
 
-  private @Nullable V result(OpenLoad load, @Nullable V value) {
-    AppKey.Hit<V> old = load.fillResult() == null ? fallback(load) : null;
+  private @Nullable V valueToReturn(OpenLoad load, @Nullable V value) {
+    AppKey.Hit<V> old = load.fillResult() == null ? unexpiredHit(load) : null;
     return old == null ? value : old.value();
   }
 
@@ -292,12 +296,12 @@ public final class ClaimLoop<V> {
     return failure instanceof VirtualMachineError
             || failure.getCause() instanceof VirtualMachineError
         ? null
-        : fallback(load);
+        : unexpiredHit(load);
   }
 
   /** Returns the value, blocking this thread while it waits or loads. */
   public <E extends Throwable> @Nullable V get(Loader<V, E> loader) throws E {
-    Step<V> step = null;
+    LoadOrValue<V> step = null;
     while (step == null) {
       Claim claim = claim(true);
       if (claim != null) {
@@ -324,7 +328,7 @@ public final class ClaimLoop<V> {
       return old.value();
     }
     load.close(null, false).join();
-    return result(load, value);
+    return valueToReturn(load, value);
   }
 
   /**
@@ -332,7 +336,7 @@ public final class ClaimLoop<V> {
    *
    * @param left completes when nobody wants the result any longer
    */
-  public CompletableFuture<@Nullable V> retrieve(
+  public CompletableFuture<@Nullable V> getAsync(
       Function<OpenLoad, CompletableFuture<@Nullable V>> loader, CompletableFuture<?> left) {
     Claim claim = claim(false);
     CompletableFuture<?> answer = claim == null ? completedFuture(true) : claim.answer();
@@ -344,19 +348,19 @@ public final class ClaimLoop<V> {
               if (left.isDone() && !(found instanceof Grant)) {
                 throw new CancellationException();
               }
-              Step<V> step = handleAnswer(claim, false);
+              LoadOrValue<V> step = handleAnswer(claim, false);
               if (step == null) {
-                return retrieve(loader, left);
+                return getAsync(loader, left);
               }
               return step.load == null
                   ? CompletableFuture.<@Nullable V>completedFuture(step.value)
-                  : start(step.load, loader, left);
+                  : runLoadAsync(step.load, loader, left);
             },
             here ? Runnable::run : coordinator.executor())
         .thenCompose(result -> result);
   }
 
-  private CompletableFuture<@Nullable V> start(
+  private CompletableFuture<@Nullable V> runLoadAsync(
       OpenLoad load,
       Function<OpenLoad, CompletableFuture<@Nullable V>> loader,
       CompletableFuture<?> left) {
@@ -368,7 +372,7 @@ public final class ClaimLoop<V> {
               // Count a CancellationException as a failure unless the caller has stopped waiting.
               load.close(failure, left.isDone() && failure instanceof CancellationException);
               if (failure == null) {
-                return CompletableFuture.<@Nullable V>completedFuture(result(load, value));
+                return CompletableFuture.<@Nullable V>completedFuture(valueToReturn(load, value));
               }
               AppKey.Hit<V> old = fallbackAfterFailure(load, failure);
               return old == null

@@ -36,13 +36,13 @@ public final class OpenLoad {
    * How long a finished load keeps other callers waiting for its transaction's commit. The limit
    * prevents a deadlock between transactions that wait for each other's keys.
    */
-  private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
+  private static final Duration MAX_COMMIT_WAIT = Duration.ofSeconds(2);
 
   /**
    * The nesting depth from which loads run unprotected, to avoid a stack overflow. A protected load
    * takes three to four times as much stack as a call in plain Spring.
    */
-  private static final int MAX_DEPTH = 24;
+  private static final int MAX_PROTECTED_DEPTH = 24;
 
   private static final ThreadLocal<@Nullable OpenLoad> CURRENT = new ThreadLocal<>();
 
@@ -65,11 +65,11 @@ public final class OpenLoad {
   private final @Nullable OpenLoad parent;
   private final @Nullable Grant grant;
   private final Kind kind;
-  private final Executor scope;
-  private final @Nullable UncommittedLoad uncommitted;
+  private final Executor permitScope;
+  private final @Nullable UncommittedLoad uncommittedLoad;
 
   private volatile boolean running = true;
-  private volatile boolean deferred;
+  private volatile boolean deferredUntilCommit;
   private volatile boolean changedItsKey;
 
   /** Whether {@link #abandonRefreshOnWait} has given up this load, so it must store nothing. */
@@ -85,14 +85,14 @@ public final class OpenLoad {
       @Nullable OpenLoad parent,
       @Nullable Grant grant,
       Kind kind,
-      Executor scope,
-      @Nullable UncommittedLoad uncommitted) {
-    this.uncommitted = uncommitted;
+      Executor permitScope,
+      @Nullable UncommittedLoad uncommittedLoad) {
+    this.uncommittedLoad = uncommittedLoad;
     this.key = key;
     this.parent = parent;
     this.grant = grant;
     this.kind = kind;
-    this.scope = grant == null ? scope : grant.scope();
+    this.permitScope = grant == null ? permitScope : grant.permitScope();
   }
 
   /** Describes a load that the engine runs itself, on this thread. */
@@ -108,7 +108,7 @@ public final class OpenLoad {
 
   /** Returns whether loads are nested so deeply that protecting more could overflow the stack. */
   public static boolean isDeeplyNested() {
-    return LoadDepth.get() >= MAX_DEPTH;
+    return LoadDepth.get() >= MAX_PROTECTED_DEPTH;
   }
 
   /**
@@ -123,7 +123,7 @@ public final class OpenLoad {
    * Returns the outermost enclosing load of a key, or null. If there is one, the caller must not
    * ask for the key's lease, because it would wait for itself.
    */
-  public static @Nullable OpenLoad find(Object id, @Nullable OpenLoad innermost) {
+  public static @Nullable OpenLoad findEnclosingLoad(Object id, @Nullable OpenLoad innermost) {
     OpenLoad found = null;
     for (OpenLoad load = innermost; load != null; load = load.parent) {
       found = load.running && load.key.id().equals(id) ? load : found;
@@ -132,8 +132,8 @@ public final class OpenLoad {
   }
 
   /** Returns whether this thread is refreshing or confirming the key, so its reads must miss. */
-  public static boolean isReplacing(Supplier<Object> id) {
-    OpenLoad load = CURRENT.get() == null ? null : find(id.get(), CURRENT.get());
+  public static boolean isReloadingKey(Supplier<Object> id) {
+    OpenLoad load = CURRENT.get() == null ? null : findEnclosingLoad(id.get(), CURRENT.get());
     return load != null
         && (load.kind == Kind.REFRESH || (load.grant != null && load.grant.isConfirming()));
   }
@@ -148,7 +148,7 @@ public final class OpenLoad {
     for (OpenLoad load = innermost; load != null && load.running; load = load.parent) {
       chain.add(load);
       if (load.kind == Kind.REFRESH) {
-        claim.waiting().thenRun(() -> abandon(chain, claim));
+        claim.whenWaitStarts().thenRun(() -> abandon(chain, claim));
         break;
       }
     }
@@ -166,7 +166,7 @@ public final class OpenLoad {
   }
 
   /** Returns the grants of this thread's running loads, which its own writes must not revoke. */
-  public static List<Grant> grants() {
+  public static List<Grant> grantsOfCurrentThread() {
     List<Grant> grants = new ArrayList<>(0);
     for (OpenLoad load = CURRENT.get(); load != null; load = load.parent) {
       if (load.running && load.isGranted()) {
@@ -178,17 +178,20 @@ public final class OpenLoad {
 
   /** Records that this thread wrote a key that it is loading, which may have revoked its lease. */
   public static void markKeyChanged(Object id) {
-    OpenLoad load = find(id, CURRENT.get());
+    OpenLoad load = findEnclosingLoad(id, CURRENT.get());
     if (load != null) {
       load.changedItsKey = true;
     }
   }
 
-  public static Executor scopeOf(@Nullable OpenLoad load) {
-    return load == null ? LoadLimit.currentScope() : load.scope;
+  public static Executor permitScopeOf(@Nullable OpenLoad load) {
+    return load == null ? LoadLimit.currentScope() : load.permitScope;
   }
 
-  /** Runs a task in a same-thread executor such as {@link Grant#scope}, and returns its result. */
+  /**
+   * Runs a task in a same-thread executor such as {@link Grant#permitScope}, and returns its
+   * result.
+   */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
   public static <T extends @Nullable Object, E extends Throwable> T callInScope(
       Executor scope, Method<T, E> task) throws E {
@@ -215,7 +218,7 @@ public final class OpenLoad {
     LoadDepth.add(loads);
     CURRENT.set(this);
     try {
-      return callInScope(scope, method);
+      return callInScope(permitScope, method);
     } finally {
       CURRENT.set(before);
       LoadDepth.add(-loads);
@@ -274,24 +277,24 @@ public final class OpenLoad {
             current.thenCompose(
                 storable -> storable ? grant().fill(bytes, timeToLive) : discardValue());
     CompletableFuture<Fill> outcome = recordFill(key.send(fill, sent -> !sends || sent.isDone()));
-    if (uncommitted == null) {
+    if (uncommittedLoad == null) {
       return outcome;
     }
-    CompletableFuture<Fill> checked = uncommitted.afterFill(outcome, bytes);
-    if (sends || !deferred) {
-      uncommitted.await();
+    CompletableFuture<Fill> checked = uncommittedLoad.afterFill(outcome, bytes);
+    if (sends || !deferredUntilCommit) {
+      uncommittedLoad.awaitFillAndEviction();
     }
     return checked;
   }
 
   /**
-   * Ends a {@linkplain #defer deferred} load after its transaction. Its background write is awaited
-   * only here, so that the writes of one commit run concurrently.
+   * Ends a {@linkplain #deferUntilCommit deferred} load after its transaction. Its background write
+   * is awaited only here, so that the writes of one commit run concurrently.
    */
   public void afterTransaction() {
     skip();
-    if (uncommitted != null) {
-      uncommitted.await();
+    if (uncommittedLoad != null) {
+      uncommittedLoad.awaitFillAndEviction();
     }
   }
 
@@ -303,7 +306,8 @@ public final class OpenLoad {
   public void writeAndNotify(BooleanSupplier write) {
     if (!abandoned) {
       boolean overtaken =
-          uncommitted != null && uncommitted.isOvertaken(requireNonNull(key.signals()));
+          uncommittedLoad != null
+              && uncommittedLoad.wasRefilledSinceEviction(requireNonNull(key.signals()));
       notifyAfterWrite(!overtaken && grant().isStorable() && write.getAsBoolean());
     }
   }
@@ -313,8 +317,8 @@ public final class OpenLoad {
     Fill outcome = notifyWaiters().join();
     if (written && outcome == Fill.REFUSED) {
       key.evictionTask().run();
-    } else if (uncommitted != null) {
-      uncommitted.afterApplicationWrite(written);
+    } else if (uncommittedLoad != null) {
+      uncommittedLoad.afterApplicationWrite(written);
     }
   }
 
@@ -335,27 +339,27 @@ public final class OpenLoad {
   }
 
   /** Keeps the load open after its call returns, so that its value can be stored at the commit. */
-  public void defer() {
-    deferred = true;
+  public void deferUntilCommit() {
+    deferredUntilCommit = true;
     cancelRollbackEviction();
-    grant().defer(COMMIT_WAIT);
+    grant().defer(MAX_COMMIT_WAIT);
   }
 
   /** Ends the load and releases its permit, unless its value is already being stored. */
   public CompletableFuture<?> skip() {
-    return end(Grant::skip);
+    return endGrant(Grant::skip);
   }
 
   /** Ends the load when its call returns or throws, unless its value is being or will be stored. */
   CompletableFuture<?> close(@Nullable Throwable failure, boolean callerLeft) {
     running = false;
     if (failure == null || abandoned) {
-      return deferred ? completedFuture(true) : skip();
+      return deferredUntilCommit ? completedFuture(true) : skip();
     }
-    return end(open -> callerLeft ? open.giveUp() : open.fail(failure));
+    return endGrant(open -> callerLeft ? open.giveUp() : open.fail(failure));
   }
 
-  private CompletableFuture<?> end(Function<Grant, CompletableFuture<?>> ending) {
+  private CompletableFuture<?> endGrant(Function<Grant, CompletableFuture<?>> ending) {
     Grant open = grant;
     if (open == null || fillResult != null) {
       return completedFuture(true);
@@ -365,8 +369,8 @@ public final class OpenLoad {
   }
 
   private void cancelRollbackEviction() {
-    if (uncommitted != null) {
-      uncommitted.cancelRollbackEviction();
+    if (uncommittedLoad != null) {
+      uncommittedLoad.cancelRollbackEviction();
     }
   }
 }

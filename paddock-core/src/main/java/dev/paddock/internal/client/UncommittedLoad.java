@@ -49,7 +49,7 @@ public final class UncommittedLoad {
   private final AppKey<?> key;
   private final Grant grant;
   private final boolean evictedByTransaction;
-  private final boolean blocking;
+  private final boolean callerBlocks;
 
   /**
    * Whether a rollback must evict the key. The rollback task refers only to this flag, so that the
@@ -61,10 +61,10 @@ public final class UncommittedLoad {
   private volatile CompletableFuture<Boolean> pendingEviction = completedFuture(false);
 
   private UncommittedLoad(
-      AppKey<?> key, Grant grant, boolean evictedByTransaction, boolean blocking) {
+      AppKey<?> key, Grant grant, boolean evictedByTransaction, boolean callerBlocks) {
     this.key = key;
     this.grant = grant;
-    this.blocking = blocking;
+    this.callerBlocks = callerBlocks;
     this.evictedByTransaction = evictedByTransaction;
   }
 
@@ -74,7 +74,7 @@ public final class UncommittedLoad {
    * @param evicted whether the caller's transaction has evicted the key
    * @return null if the load needs none of the steps in the class comment
    */
-  static @Nullable UncommittedLoad begin(
+  static @Nullable UncommittedLoad trackIfNeeded(
       AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
     // Skip tracking in an outage: there is no lease, and each command could cost a timeout.
     if (grant.isDegraded()
@@ -115,7 +115,7 @@ public final class UncommittedLoad {
         });
   }
 
-  boolean isOvertaken(AppKey.Signals<?> signals) {
+  boolean wasRefilledSinceEviction(AppKey.Signals<?> signals) {
     return evictedByTransaction && signals.readAgain() != null;
   }
 
@@ -150,8 +150,8 @@ public final class UncommittedLoad {
    * because its next read and its rollback depend on that. It waits for any resulting eviction as
    * well, so that other instances do not find the old row after the commit.
    */
-  void await() {
-    if (blocking && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {
+  void awaitFillAndEviction() {
+    if (callerBlocks && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {
       pendingEviction = completedFuture(false);
       Coordinator.of(key.engine()).writes().awaitPending(key.engineKey());
     }

@@ -49,7 +49,7 @@ public final class Barriers {
    *
    * Barriers are set tagSkew into the future, which would also outdate loads that begin just after
    * an invalidation. But a load that begins after this process has seen a barrier is certainly
-   * newer, so its start time is moved past that barrier. This applies only after SETTLING_NANOS,
+   * newer, so its start time is moved past that barrier. This applies only after CLOCK_TICK_WAIT_NANOS,
    * because a second invalidation in the same millisecond would get the same timestamp and miss
    * the load. invalidateTag waits that long, so its caller's next load counts as newer.
    */
@@ -71,7 +71,7 @@ public final class Barriers {
    * The delay before loads count as newer than an invalidation: just over two ticks of the store's
    * millisecond clock.
    */
-  public static final long SETTLING_NANOS = 2_100_000L;
+  public static final long CLOCK_TICK_WAIT_NANOS = 2_100_000L;
 
   /** An age that exceeds any {@code tagLag}. */
   private static final long LONG_AGO_NANOS = Long.MAX_VALUE / 2;
@@ -88,13 +88,14 @@ public final class Barriers {
    * The locally known invalidation timestamp of a tag or the cache.
    *
    * @param invalidatedAtMillis its timestamp; 0 if it has no known invalidation
-   * @param asOfNanos when the latest read of it was sent
+   * @param readSentNanos when the latest read of it was sent
    * @param settledAtNanos the local time from which a starting load counts as newer
    */
-  private record State(long invalidatedAtMillis, long asOfNanos, long settledAtNanos) {}
+  private record KnownTimestamp(
+      long invalidatedAtMillis, long readSentNanos, long settledAtNanos) {}
 
   private static final class CachedBarrier {
-    final AtomicReference<@Nullable State> state = new AtomicReference<>();
+    final AtomicReference<@Nullable KnownTimestamp> timestamp = new AtomicReference<>();
     volatile long lastInvalidationNumber;
 
     /**
@@ -106,7 +107,7 @@ public final class Barriers {
 
   private static final class ReadBatch {
     final Set<String> labels = new LinkedHashSet<>();
-    final List<Consumer<@Nullable StoreException>> waiting = new ArrayList<>();
+    final List<Consumer<@Nullable StoreException>> callbacks = new ArrayList<>();
   }
 
   final MarkerCommands commands;
@@ -117,8 +118,8 @@ public final class Barriers {
   private final Events<CacheEvent> events;
   private final String cacheName;
   private final byte[] keyPrefix;
-  private final long lagNanos;
-  private final long skewMillis;
+  private final long tagLagNanos;
+  private final long tagSkewMillis;
   private final long retentionMillis;
   private final Cache<String, CachedBarrier> byLabel =
       Caffeine.newBuilder().maximumSize(MAX_CACHED_TAGS).executor(Runnable::run).build();
@@ -138,8 +139,8 @@ public final class Barriers {
       EngineContext engine,
       String cacheName,
       byte[] keyPrefix,
-      long lagNanos,
-      long skewMillis,
+      long tagLagNanos,
+      long tagSkewMillis,
       long lifeMillis) {
     this.env = engine.env();
     this.gateway = engine.gateway();
@@ -147,8 +148,8 @@ public final class Barriers {
     this.cacheName = cacheName;
     this.keyPrefix = keyPrefix;
     this.notificationsMissedNanos = env.nanoTime() - LONG_AGO_NANOS;
-    this.lagNanos = lagNanos;
-    this.skewMillis = skewMillis;
+    this.tagLagNanos = tagLagNanos;
+    this.tagSkewMillis = tagSkewMillis;
     this.retentionMillis = Math.max(MIN_RETENTION_MILLIS, 2 * lifeMillis);
     this.commands = new MarkerCommands(gateway, cacheName, keyPrefix, this);
     this.versions = new MarkerVersions(env, this);
@@ -185,7 +186,7 @@ public final class Barriers {
   }
 
   BarrierRequest request(String label, long ttlMillis) {
-    return new BarrierRequest(keyOf(label), keyPrefix, label, skewMillis, ttlMillis);
+    return new BarrierRequest(keyOf(label), keyPrefix, label, tagSkewMillis, ttlMillis);
   }
 
   /** Invalidates a tag or the cache, and reports the new timestamp. */
@@ -217,7 +218,7 @@ public final class Barriers {
         (@Nullable Long millis, @Nullable StoreException error) -> {
           versions.forget(request.label());
           if (millis != null) {
-            update(request.label(), millis, sentNanos);
+            cacheTimestamp(request.label(), millis, sentNanos);
           }
           then.accept(millis, error);
         });
@@ -238,13 +239,13 @@ public final class Barriers {
 
   /** Returns how old a {@link Marker}'s invalidation was when the store replied. */
   long ageMillis(Marker marker) {
-    return marker.nowMillis() + skewMillis - marker.barrierMillis();
+    return marker.nowMillis() + tagSkewMillis - marker.barrierMillis();
   }
 
   /** Caches a marker that was read from the primary. It does not postpone the periodic reread. */
-  void observe(String label, Marker marker, long sentNanos) {
+  void cacheMarker(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
-    update(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
+    cacheTimestamp(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
   }
 
   private CachedBarrier barrierFor(String label) {
@@ -257,44 +258,46 @@ public final class Barriers {
    * Checks an entry against the cached invalidation timestamps. Returns {@code UNKNOWN} if they are
    * too old for a call that began at {@code callNanos}.
    */
-  public Verdict check(StoredEntry entry, long callNanos) {
-    return check(entry.tags(), entry.loadStartMillis(), callNanos);
+  public Verdict checkTimestamps(StoredEntry entry, long callNanos) {
+    return checkTimestamps(entry.tags(), entry.loadStartMillis(), callNanos);
   }
 
-  private Verdict check(List<String> tags, long loadStartMillis, long callNanos) {
+  private Verdict checkTimestamps(List<String> tags, long loadStartMillis, long callNanos) {
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
       return Verdict.OUTDATED;
     }
     long now = env.nanoTime();
     // Trust cached invalidation times that were read within tagLag, or after the call began.
-    long notBefore = lagNanos == 0 || callNanos - (now - lagNanos) < 0 ? callNanos : now - lagNanos;
+    long notBefore =
+        tagLagNanos == 0 || callNanos - (now - tagLagNanos) < 0 ? callNanos : now - tagLagNanos;
     boolean unknown = false;
     boolean aging = false;
     for (int i = -1; i < tags.size(); i++) {
-      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
+      KnownTimestamp state =
+          (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).timestamp.get();
       if (state != null && loadStartMillis <= state.invalidatedAtMillis) {
         return Verdict.OUTDATED;
       }
       // A read sent at exactly notBefore is too old, because it may have preceded the call.
       if (state == null
-          || state.asOfNanos - notBefore <= 0
-          || state.asOfNanos - notificationsMissedNanos < 0) {
+          || state.readSentNanos - notBefore <= 0
+          || state.readSentNanos - notificationsMissedNanos < 0) {
         unknown = true;
       } else {
-        aging |= lagNanos > 0 && now - state.asOfNanos > lagNanos / 2;
+        aging |= tagLagNanos > 0 && now - state.readSentNanos > tagLagNanos / 2;
       }
     }
     if (unknown) {
       return Verdict.UNKNOWN;
     }
     if (aging) {
-      refresh(tags);
+      refreshInBackground(tags);
     }
     return Verdict.GOOD;
   }
 
   /** Rereads the invalidation timestamps in the background, unless a read is in progress. */
-  private void refresh(List<String> tags) {
+  private void refreshInBackground(List<String> tags) {
     lock.lock();
     try {
       if (readInFlight) {
@@ -303,12 +306,13 @@ public final class Barriers {
     } finally {
       lock.unlock();
     }
-    fetch(tags, unused -> {});
+    fetchTimestamps(tags, unused -> {});
   }
 
   /** Returns whether callers that arrived during a load may share its value. */
-  public boolean mayShare(List<String> tags, long loadStartMillis) {
-    return lagNanos > 0 && check(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
+  public boolean mayShareLoadedValue(List<String> tags, long loadStartMillis) {
+    return tagLagNanos > 0
+        && checkTimestamps(tags, loadStartMillis, env.nanoTime()) == Verdict.GOOD;
   }
 
   /** Returns whether a known invalidation covers an entry, or its tags are unreadable. */
@@ -317,7 +321,8 @@ public final class Barriers {
       return true;
     }
     for (int i = -1; i < entry.tags().size(); i++) {
-      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).state.get();
+      KnownTimestamp state =
+          (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).timestamp.get();
       if (state != null && entry.loadStartMillis() <= state.invalidatedAtMillis) {
         return true;
       }
@@ -335,7 +340,8 @@ public final class Barriers {
   public long adjustedLoadStart(List<String> tags, long earliestMillis, long nanos) {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
-      State state = (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).state.get();
+      KnownTimestamp state =
+          (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).timestamp.get();
       if (state != null && state.settledAtNanos - nanos <= 0) {
         start = Math.max(start, state.invalidatedAtMillis + 1);
       }
@@ -344,13 +350,13 @@ public final class Barriers {
   }
 
   /** Reads the timestamps of the tags and the cache. The callback gets the failure, or null. */
-  public void fetch(List<String> tags, Consumer<@Nullable StoreException> then) {
+  public void fetchTimestamps(List<String> tags, Consumer<@Nullable StoreException> then) {
     ReadBatch now = null;
     lock.lock();
     try {
       nextBatch.labels.add(CACHE_LABEL);
       tags.forEach(tag -> nextBatch.labels.add(labelOf(tag)));
-      nextBatch.waiting.add(then);
+      nextBatch.callbacks.add(then);
       if (!readInFlight) {
         readInFlight = true;
         now = nextBatch;
@@ -384,10 +390,10 @@ public final class Barriers {
             if (reply instanceof ReadReply.Found found) {
               StoredEntry marker = found.entry();
               versions.observe(label, MarkerStore.versionOf(marker), marker.seq(), sentNanos);
-              update(label, marker.loadStartMillis(), sentNanos);
+              cacheTimestamp(label, marker.loadStartMillis(), sentNanos);
             } else if (reply instanceof ReadReply.Missing) {
               versions.observe(label, MarkerStore.NO_VERSION, 0, sentNanos);
-              update(label, 0, sentNanos);
+              cacheTimestamp(label, 0, sentNanos);
             } else if (reply instanceof ReadReply.Unreadable unreadable) {
               repairMarker(
                   label, key, unreadable.reason(), failure, () -> onReply(batch, left, failure));
@@ -434,7 +440,7 @@ public final class Barriers {
     ReadBatch following = null;
     lock.lock();
     try {
-      if (nextBatch.waiting.isEmpty()) {
+      if (nextBatch.callbacks.isEmpty()) {
         readInFlight = false;
       } else {
         following = nextBatch;
@@ -447,23 +453,23 @@ public final class Barriers {
     if (following != null) {
       send(following);
     }
-    batch.waiting.forEach(waiting -> waiting.accept(failure.get()));
+    batch.callbacks.forEach(waiting -> waiting.accept(failure.get()));
   }
 
-  private void update(String label, long millis, long asOfNanos) {
+  private void cacheTimestamp(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     CachedBarrier by = barrierFor(label);
     by.presentInStore = millis > 0;
-    by.state.updateAndGet(
+    by.timestamp.updateAndGet(
         before -> {
           if (before == null) {
-            return new State(millis, asOfNanos, now + SETTLING_NANOS);
+            return new KnownTimestamp(millis, asOfNanos, now + CLOCK_TICK_WAIT_NANOS);
           }
           boolean risen = millis > before.invalidatedAtMillis;
-          return new State(
+          return new KnownTimestamp(
               risen ? millis : before.invalidatedAtMillis,
-              before.asOfNanos - asOfNanos > 0 ? before.asOfNanos : asOfNanos,
-              risen ? now + SETTLING_NANOS : before.settledAtNanos);
+              before.readSentNanos - asOfNanos > 0 ? before.readSentNanos : asOfNanos,
+              risen ? now + CLOCK_TICK_WAIT_NANOS : before.settledAtNanos);
         });
   }
 
@@ -473,19 +479,20 @@ public final class Barriers {
     if (by == null) {
       return;
     }
-    State last = by.state.get();
+    KnownTimestamp last = by.timestamp.get();
     if (last == null || millis > last.invalidatedAtMillis) {
       versions.forget(label);
       by.presentInStore = true;
     }
     long now = env.nanoTime();
-    by.state.updateAndGet(
+    by.timestamp.updateAndGet(
         before ->
             before == null
-                ? new State(millis, now - LONG_AGO_NANOS, now + SETTLING_NANOS)
+                ? new KnownTimestamp(millis, now - LONG_AGO_NANOS, now + CLOCK_TICK_WAIT_NANOS)
                 : millis <= before.invalidatedAtMillis
                     ? before
-                    : new State(millis, before.asOfNanos, now + SETTLING_NANOS));
+                    : new KnownTimestamp(
+                        millis, before.readSentNanos, now + CLOCK_TICK_WAIT_NANOS));
   }
 
   /** Forces a reread of all invalidation timestamps, since notifications may have been missed. */

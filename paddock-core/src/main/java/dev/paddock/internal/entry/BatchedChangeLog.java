@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 /** Batches requests to the change log, with one command in flight at a time. */
 final class BatchedChangeLog {
 
-  static final class Refused extends RuntimeException {
+  static final class LogUnsupportedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    Refused() {
+    LogUnsupportedException() {
       super("the store keeps no change log", null, false, false);
     }
   }
@@ -36,59 +36,60 @@ final class BatchedChangeLog {
   private static final int MAX_OWN_CHANGES = 4_096;
 
   /** Allows for 1% of drift between the server's clock and ours. */
-  private static final int DRIFT_DIVISOR = 100;
+  private static final int CLOCK_DRIFT_DIVISOR = 100;
 
   /**
    * A queued request. Its reply is the earliest local time that is certainly after the last change
    * of its key or cache.
    */
-  private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
+  private record QueuedRequest(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
   /** A reading of the server's clock, and the local time at which it arrived. */
-  private record Sample(long micros, long receivedNanos) {
-    long latestNanosAt(long serverMicros) {
-      long nanos = (serverMicros - micros) * 1_000;
-      return receivedNanos + nanos + Math.abs(nanos) / DRIFT_DIVISOR;
+  private record ClockSample(long serverClockMicros, long receivedNanos) {
+    long toLatestLocalNanos(long serverMicros) {
+      long nanos = (serverMicros - serverClockMicros) * 1_000;
+      return receivedNanos + nanos + Math.abs(nanos) / CLOCK_DRIFT_DIVISOR;
     }
   }
 
   private final Environment env;
-  private final Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store;
+  private final Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> sendBatch;
   private final long writerIdBase;
   private final ShortLock lock = new ShortLock();
-  private final ArrayDeque<Call> queue = new ArrayDeque<>();
+  private final ArrayDeque<QueuedRequest> queue = new ArrayDeque<>();
   private boolean sending;
-  private volatile @Nullable Sample bestClockSample;
+  private volatile @Nullable ClockSample bestClockSample;
 
   /**
    * Maps the server time of this process's recent changes to the local time of their replies, which
    * is more exact than converting between clocks. Replies are handled one at a time, so no lock is
    * needed.
    */
-  private final TreeMap<Long, Long> ownChanges = new TreeMap<>();
+  private final TreeMap<Long, Long> ownChangeTimes = new TreeMap<>();
 
-  private final AtomicLong lossCount = new AtomicLong();
-  private volatile long reportedLossCount;
-  private final AtomicLong replies = new AtomicLong();
+  private final AtomicLong recordingGaps = new AtomicLong();
+  private volatile long reportedRecordingGaps;
+  private final AtomicLong replyCount = new AtomicLong();
 
-  /** Creates a log. Every stage that {@code store} returns must eventually complete. */
+  /** Creates a log. Every stage that {@code sendBatch} returns must eventually complete. */
   BatchedChangeLog(
-      Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
+      Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> sendBatch) {
     this.env = env;
-    this.store = store;
+    this.sendBatch = sendBatch;
     this.writerIdBase = env.randomLong();
   }
 
   CompletableFuture<Boolean> record(byte[] subject, long writer) {
-    Call call = newCall(true, subject, writer);
+    QueuedRequest call = newRequest(true, subject, writer);
     submit(List.of(call));
     return call.reply.thenApply(changed -> true);
   }
 
   CompletableFuture<Boolean> isUnchanged(List<byte[]> subjects, long sinceNanos, long writer) {
-    List<Call> calls = subjects.stream().map(subject -> newCall(false, subject, writer)).toList();
+    List<QueuedRequest> calls =
+        subjects.stream().map(subject -> newRequest(false, subject, writer)).toList();
     CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-    for (Call call : calls) {
+    for (QueuedRequest call : calls) {
       all = all.thenCombine(call.reply, (others, changed) -> others && changed - sinceNanos < 0);
     }
     submit(calls);
@@ -97,22 +98,22 @@ final class BatchedChangeLog {
 
   /** Makes the next successful command mark all keys as changed. */
   void markChangesLost() {
-    lossCount.incrementAndGet();
+    recordingGaps.incrementAndGet();
   }
 
   long replyCount() {
-    return replies.get();
+    return replyCount.get();
   }
 
-  private Call newCall(boolean records, byte[] subject, long writer) {
+  private QueuedRequest newRequest(boolean records, byte[] subject, long writer) {
     long hash = Long.parseUnsignedLong(RawValues.digest(subject), 0, 16, 16);
-    return new Call(
+    return new QueuedRequest(
         new ChangeLogRequest(
             records, hash, writer == ChangeLog.ANONYMOUS_WRITER ? 0 : writerIdBase + writer),
         new CompletableFuture<>());
   }
 
-  private void submit(List<Call> calls) {
+  private void submit(List<QueuedRequest> calls) {
     boolean full;
     boolean idle;
     lock.lock();
@@ -135,8 +136,8 @@ final class BatchedChangeLog {
     }
   }
 
-  private List<Call> take(int most) {
-    List<Call> taken = new ArrayList<>();
+  private List<QueuedRequest> dequeueUpTo(int most) {
+    List<QueuedRequest> taken = new ArrayList<>();
     lock.lock();
     try {
       while (taken.size() < most && !queue.isEmpty()) {
@@ -151,53 +152,56 @@ final class BatchedChangeLog {
   }
 
   private void sendNext() {
-    List<Call> batch = take(BATCH_SIZE);
+    List<QueuedRequest> batch = dequeueUpTo(BATCH_SIZE);
     if (batch.isEmpty()) {
       return;
     }
-    long gap = lossCount.get();
-    if (gap != reportedLossCount) {
-      batch.add(0, new Call(new ChangeLogRequest(true, 0, 0), new CompletableFuture<>()));
+    long gap = recordingGaps.get();
+    if (gap != reportedRecordingGaps) {
+      batch.add(0, new QueuedRequest(new ChangeLogRequest(true, 0, 0), new CompletableFuture<>()));
     }
     long sentNanos = env.nanoTime();
-    store
-        .apply(batch.stream().map(Call::request).toList())
+    sendBatch
+        .apply(batch.stream().map(QueuedRequest::request).toList())
         .whenComplete(
             (times, error) -> {
               if (error == null && times.isEmpty()) {
-                fail(batch, new Refused());
+                fail(batch, new LogUnsupportedException());
               } else if (error == null) {
-                reportedLossCount = gap;
+                reportedRecordingGaps = gap;
                 complete(batch, times, sentNanos);
               } else {
                 // Fail the queued requests too, so that they do not wait for a second timeout.
-                fail(take(Integer.MAX_VALUE), error);
+                fail(dequeueUpTo(Integer.MAX_VALUE), error);
                 fail(batch, error);
               }
               sendNext();
             });
   }
 
-  private static void fail(List<Call> calls, Throwable error) {
+  private static void fail(List<QueuedRequest> calls, Throwable error) {
     calls.forEach(call -> call.reply.completeExceptionally(error));
   }
 
-  private void complete(List<Call> batch, List<Long> times, long sentNanos) {
-    replies.incrementAndGet();
-    Sample sample = new Sample(times.get(0), env.nanoTime());
-    Sample best = bestSample(sample, sentNanos);
+  private void complete(List<QueuedRequest> batch, List<Long> times, long sentNanos) {
+    replyCount.incrementAndGet();
+    ClockSample sample = new ClockSample(times.get(0), env.nanoTime());
+    ClockSample best = bestSample(sample, sentNanos);
     // If this batch changed the log, remember when its reply arrived. Even a read is a change
     // if it creates the log, because a new log treats every key as changed at that time.
-    if (times.lastIndexOf(sample.micros) > 0
+    if (times.lastIndexOf(sample.serverClockMicros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
-      ownChanges.putIfAbsent(sample.micros, sample.receivedNanos);
-      if (ownChanges.size() > MAX_OWN_CHANGES) {
-        ownChanges.pollFirstEntry();
+      ownChangeTimes.putIfAbsent(sample.serverClockMicros, sample.receivedNanos);
+      if (ownChangeTimes.size() > MAX_OWN_CHANGES) {
+        ownChangeTimes.pollFirstEntry();
       }
     }
     for (int i = 0; i < batch.size(); i++) {
       long changed = times.get(i + 1);
-      batch.get(i).reply.complete(ownChanges.getOrDefault(changed, best.latestNanosAt(changed)));
+      batch
+          .get(i)
+          .reply
+          .complete(ownChangeTimes.getOrDefault(changed, best.toLatestLocalNanos(changed)));
     }
   }
 
@@ -205,15 +209,15 @@ final class BatchedChangeLog {
    * Returns the best clock sample. That is the fastest reply so far, unless the new one shows that
    * the server's clock has jumped.
    */
-  private Sample bestSample(Sample sample, long sentNanos) {
-    Sample known = bestClockSample;
+  private ClockSample bestSample(ClockSample sample, long sentNanos) {
+    ClockSample known = bestClockSample;
     if (known != null) {
-      long nanos = known.latestNanosAt(sample.micros);
+      long nanos = known.toLatestLocalNanos(sample.serverClockMicros);
       // Allow 1,000 ns, because the server rounds its time down to microseconds.
       if (nanos + 1_000 - sentNanos < 0) {
         // Forget this process's changes, because the server's clock has stepped back. The log then
         // reuses its last timestamp, so a timestamp no longer identifies one change.
-        ownChanges.clear();
+        ownChangeTimes.clear();
       } else if (nanos - sample.receivedNanos < 0) {
         return known;
       }

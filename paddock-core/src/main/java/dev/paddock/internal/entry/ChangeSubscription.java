@@ -56,7 +56,7 @@ final class ChangeSubscription implements ChangeListener {
         .ready()
         .whenComplete(
             (yes, never) -> {
-              events.subscribed(Boolean.TRUE.equals(yes));
+              events.subscribeCompleted(Boolean.TRUE.equals(yes));
               if (Boolean.TRUE.equals(yes)) {
                 // Drop cached state, as changes made before subscribing were not announced.
                 missed();

@@ -19,23 +19,23 @@ import java.util.concurrent.TimeUnit;
  */
 public final class EarlyRefresh {
   /** The minimum load time for XFetch, because a time of 0 would never trigger a refresh. */
-  private static final double MIN_DELTA_MILLIS = 1;
+  private static final double MIN_LOAD_MILLIS = 1;
 
   /** The maximum load time for XFetch, as a fraction of the TTL. */
-  private static final double MAX_DELTA_FRACTION = 0.1;
+  private static final double MAX_LOAD_TTL_FRACTION = 0.1;
 
-  private static final int SAMPLE_SIZE = 16;
+  private static final int REFRESHES_PER_SAMPLE = 16;
   private static final double MAX_TTL_FRACTION_LEFT = 0.5;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
   private final Events<CacheEvent> events;
-  private final String cache;
-  private final double beta;
+  private final String cacheName;
+  private final double xFetchBeta;
   private final double refreshAtFraction;
 
   private final ShortLock lock = new ShortLock();
-  private int refreshes;
+  private int sampledRefreshes;
   private double ttlFractionLeftSum;
   private boolean warned;
   private long warnedNanos;
@@ -43,21 +43,21 @@ public final class EarlyRefresh {
   public EarlyRefresh(Environment env, Events<CacheEvent> events, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.events = events;
-    this.cache = config.name();
-    this.beta = config.earlyRefresh();
+    this.cacheName = config.name();
+    this.xFetchBeta = config.earlyRefresh();
     this.refreshAtFraction = config.earlyRefreshAt();
   }
 
   public boolean isOn() {
-    return beta > 0 || refreshAtFraction < 1;
+    return xFetchBeta > 0 || refreshAtFraction < 1;
   }
 
   /** Returns whether this hit should start a refresh. {@code random} is uniform in [0, 1). */
   public boolean isDue(StoredEntry entry, long nowMillis, double random) {
     long left = entry.softExpiryMillis() - nowMillis;
     long span = ttlMillis(entry);
-    if (beta > 0) {
-      return isDue(left, span, entry.loadMillis(), beta, random);
+    if (xFetchBeta > 0) {
+      return isDue(left, span, entry.loadMillis(), xFetchBeta, random);
     }
     return refreshAtFraction < 1 && left <= (double) span * (1 - refreshAtFraction);
   }
@@ -77,14 +77,14 @@ public final class EarlyRefresh {
    */
   public static boolean isDue(
       long leftMillis, long spanMillis, long loadMillis, double beta, double random) {
-    double cap = (double) spanMillis * MAX_DELTA_FRACTION;
-    double delta = Math.max(MIN_DELTA_MILLIS, Math.min((double) loadMillis, cap));
+    double cap = (double) spanMillis * MAX_LOAD_TTL_FRACTION;
+    double delta = Math.max(MIN_LOAD_MILLIS, Math.min((double) loadMillis, cap));
     return -delta * beta * Math.log(1 - random) >= leftMillis;
   }
 
   /** Records an early refresh, and emits an event if recent refreshes came much too early. */
   public void recordRefresh(String key, StoredEntry entry, long nowMillis) {
-    if (beta <= 0 || !events.hasListeners()) {
+    if (xFetchBeta <= 0 || !events.hasListeners()) {
       return;
     }
     long span = ttlMillis(entry);
@@ -92,12 +92,12 @@ public final class EarlyRefresh {
     lock.lock();
     try {
       ttlFractionLeftSum += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
-      refreshes++;
-      if (refreshes < SAMPLE_SIZE) {
+      sampledRefreshes++;
+      if (sampledRefreshes < REFRESHES_PER_SAMPLE) {
         return;
       }
-      mean = ttlFractionLeftSum / refreshes;
-      refreshes = 0;
+      mean = ttlFractionLeftSum / sampledRefreshes;
+      sampledRefreshes = 0;
       ttlFractionLeftSum = 0;
       long now = env.nanoTime();
       if (mean <= MAX_TTL_FRACTION_LEFT || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
@@ -110,6 +110,9 @@ public final class EarlyRefresh {
     }
     events.emit(
         new CacheEvent.RefreshTooEarly(
-            cache, key, Duration.ofMillis((long) (mean * (double) span)), Duration.ofMillis(span)));
+            cacheName,
+            key,
+            Duration.ofMillis((long) (mean * (double) span)),
+            Duration.ofMillis(span)));
   }
 }

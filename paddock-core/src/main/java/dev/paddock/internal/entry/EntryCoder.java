@@ -66,7 +66,7 @@ public final class EntryCoder<V> {
   /**
    * Encodes a value.
    *
-   * @return the payload, which may be too large to store; see {@link #fits}
+   * @return the payload, which may be too large to store; see {@link #fitsSizeLimit}
    * @throws CodecException if the codec fails
    */
   public Payload encode(@Nullable V value) {
@@ -108,23 +108,24 @@ public final class EntryCoder<V> {
     } else if (bytes.length > config.maxValueBytes()) {
       throw tooLarge();
     }
-    return decodePlain(requiresCopies ? bytes.clone() : bytes);
+    return decodeUncompressed(requiresCopies ? bytes.clone() : bytes);
   }
 
-  public boolean fits(Payload payload) {
+  public boolean fitsSizeLimit(Payload payload) {
     return payload.uncompressedSize <= config.maxValueBytes();
   }
 
   /** Decodes a private copy of a value that this process encoded; null if that fails. */
-  public @Nullable V copy(Payload payload) {
+  public @Nullable V decodeCopy(Payload payload) {
     try {
-      return decodePlain(payload.compressed ? inflate(payload.bytes) : payload.bytes.clone());
+      return decodeUncompressed(
+          payload.compressed ? inflate(payload.bytes) : payload.bytes.clone());
     } catch (RuntimeException e) {
       return null;
     }
   }
 
-  private V decodePlain(byte[] bytes) {
+  private V decodeUncompressed(byte[] bytes) {
     V value;
     try {
       value = config.codec().decode(bytes);

@@ -82,7 +82,7 @@ public final class EntryFactory {
    *
    * @param inherit whether to keep the replaced entry's tags in any case
    */
-  public List<String> tags(
+  public List<String> mergeTags(
       List<String> ofLoader, List<String> ofCall, @Nullable StoredEntry replaced, boolean inherit) {
     if (barriers == null) {
       return List.of();
@@ -140,7 +140,7 @@ public final class EntryFactory {
             .plus(EntryPolicy.staleRetention(config))
             .plus(config.maxLoadTime())
             .toMillis();
-    long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.MARGIN_MILLIS;
+    long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.TTL_MARGIN_MILLIS;
     markers.commands.createOrExtend(
         Barriers.labelsOf(tags),
         keepMillis,

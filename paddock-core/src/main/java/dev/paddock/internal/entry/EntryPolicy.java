@@ -24,7 +24,7 @@ public final class EntryPolicy<V> {
   private final EntryCoder<V> coder;
   private final @Nullable Barriers barriers;
   private final PendingInvalidations pending;
-  private final long staleMillis;
+  private final long staleWindowMillis;
   private final long staleRetentionMillis;
 
   public EntryPolicy(
@@ -37,7 +37,7 @@ public final class EntryPolicy<V> {
     this.store = store;
     this.coder = coder;
     this.barriers = barriers;
-    this.staleMillis =
+    this.staleWindowMillis =
         config.softLoadTimeout() == null ? Limits.millisRoundedUp(config.serveStaleFor()) : 0;
     this.staleRetentionMillis = Limits.millisRoundedUp(staleRetention(config));
   }
@@ -77,18 +77,21 @@ public final class EntryPolicy<V> {
           ? Barriers.Verdict.OUTDATED
           : Barriers.Verdict.GOOD;
     }
-    if (pending.hasTag(entry.tags())) {
+    if (pending.isAnyTagQueued(entry.tags())) {
       return Barriers.Verdict.UNKNOWN;
     }
     if (checked) {
       return barriers.isOutdated(entry) ? Barriers.Verdict.OUTDATED : Barriers.Verdict.GOOD;
     }
-    Barriers.Verdict verdict = barriers.check(entry, sinceNanos);
-    return verdict == Barriers.Verdict.GOOD ? barriers.versions.check(entry) : verdict;
+    Barriers.Verdict verdict = barriers.checkTimestamps(entry, sinceNanos);
+    return verdict == Barriers.Verdict.GOOD
+        ? barriers.versions.checkCachedVersions(entry)
+        : verdict;
   }
 
   /** Asks the store whether an entry was invalidated, after {@link #verdict} returned UNKNOWN. */
-  public void resolve(StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
+  public void fetchVerdict(
+      StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
     pending.replayTags(
         entry.tags(),
         error -> {
@@ -103,11 +106,12 @@ public final class EntryPolicy<V> {
   private void readMarkers(
       StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
     Barriers known = requireNonNull(barriers);
-    if (known.commands.isSupported() && known.check(entry, sinceNanos) == Barriers.Verdict.GOOD) {
-      known.versions.confirm(entry, then);
+    if (known.commands.isSupported()
+        && known.checkTimestamps(entry, sinceNanos) == Barriers.Verdict.GOOD) {
+      known.versions.checkOrAskPrimary(entry, then);
       return;
     }
-    known.fetch(
+    known.fetchTimestamps(
         entry.tags(),
         error -> {
           if (error != null) {
@@ -115,7 +119,7 @@ public final class EntryPolicy<V> {
           } else if (known.isOutdated(entry)) {
             then.accept(Barriers.Verdict.OUTDATED, null);
           } else {
-            known.versions.confirm(entry, then);
+            known.versions.checkOrAskPrimary(entry, then);
           }
         });
   }
@@ -132,7 +136,7 @@ public final class EntryPolicy<V> {
 
   /** Returns whether an entry is recent enough to be served while it is refreshed. */
   public boolean inStaleWindow(StoreKey key, StoredEntry entry, CallOptions<?, V> options) {
-    return inWindow(key, entry, options, staleMillis);
+    return inWindow(key, entry, options, staleWindowMillis);
   }
 
   /** Returns whether an entry is recent enough to be served when its load fails or times out. */
@@ -152,7 +156,8 @@ public final class EntryPolicy<V> {
   public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
     if (entry.negative()
         || !isValid(key, entry, sinceNanos, true)
-        || (barriers != null && barriers.versions.check(entry) != Barriers.Verdict.GOOD)) {
+        || (barriers != null
+            && barriers.versions.checkCachedVersions(entry) != Barriers.Verdict.GOOD)) {
       return null;
     }
     try {
@@ -167,14 +172,14 @@ public final class EntryPolicy<V> {
    * Returns whether callers that arrived during a load may share its value. Returns false if the
    * value's tags or the whole cache may have been invalidated since the load began.
    */
-  public boolean mayShare(
+  public boolean mayShareLoadedValue(
       @Nullable MarkerSnapshot markers, List<String> tags, long loadStartMillis) {
     if (barriers == null) {
       return true;
     }
-    return !pending.hasTag(tags)
+    return !pending.isAnyTagQueued(tags)
         && (markers != null
-            ? markers.mayShare(tags, loadStartMillis)
-            : barriers.mayShare(tags, loadStartMillis));
+            ? markers.mayShareLoadedValue(tags, loadStartMillis)
+            : barriers.mayShareLoadedValue(tags, loadStartMillis));
   }
 }

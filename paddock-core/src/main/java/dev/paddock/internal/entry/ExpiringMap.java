@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A map bounded by weight whose expired entries are freed even when nobody reads them. */
 final class ExpiringMap<T> {
-  private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SWEEP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Entry<T>(T value, int weight, long untilNanos) {}
+  private record Entry<T>(T value, int weight, long expiresAtNanos) {}
 
   private final EngineContext engine;
   private final LruMap<StoreKey, Entry<T>> entries;
@@ -45,12 +45,12 @@ final class ExpiringMap<T> {
   }
 
   private boolean isExpired(Entry<T> entry) {
-    return entry.untilNanos - engine.env().nanoTime() <= 0;
+    return entry.expiresAtNanos - engine.env().nanoTime() <= 0;
   }
 
   private void scheduleSweep() {
     if (sweepScheduled.compareAndSet(false, true)) {
-      engine.schedule(this::sweep, SWEEP_NANOS);
+      engine.schedule(this::sweep, SWEEP_INTERVAL_NANOS);
     }
   }
 

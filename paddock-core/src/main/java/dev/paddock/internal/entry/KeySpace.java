@@ -26,7 +26,7 @@ public final class KeySpace {
   /** An upper bound for the length of a key prefix plus cache name, in bytes. */
   private static final int MAX_PREFIX_BYTES = 1024;
 
-  private final String cache;
+  private final String cacheName;
   private final byte[] prefix;
   private final List<KeySpace> nestedSpaces = new CopyOnWriteArrayList<>();
 
@@ -34,8 +34,8 @@ public final class KeySpace {
   private final Set<StoreKey> usedPrefixes = ConcurrentHashMap.newKeySet();
 
   public KeySpace(CacheConfiguration<?, ?> config) {
-    this.cache = config.name();
-    this.prefix = (config.keyPrefix() + cache + ":").getBytes(StandardCharsets.UTF_8);
+    this.cacheName = config.name();
+    this.prefix = (config.keyPrefix() + cacheName + ":").getBytes(StandardCharsets.UTF_8);
   }
 
   public byte[] prefix() {
@@ -63,7 +63,7 @@ public final class KeySpace {
   }
 
   /** Registers this space with the existing ones, or throws if their keys already collide. */
-  public void separateFrom(List<KeySpace> others) {
+  public void registerWithoutCollision(List<KeySpace> others) {
     for (KeySpace other : others) {
       if (Arrays.equals(prefix, other.prefix) || other.usedPrefixes.contains(StoreKey.of(prefix))) {
         throw new IllegalStateException(
@@ -87,9 +87,9 @@ public final class KeySpace {
   private String collisionMessage(String what, KeySpace other) {
     return what
         + " of cache "
-        + cache
+        + cacheName
         + " collides with the keys of cache "
-        + other.cache
+        + other.cacheName
         + ": change the name or keyPrefix of one of them";
   }
 }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local data that an invalidation discards: the near cache, values loaded during an outage, and
- * recent failures. Each write carries a {@link #stamp} taken before its load and is dropped if the
- * key was invalidated since.
+ * recent failures. Each write carries a {@link #invalidationCount} taken before its load and is
+ * dropped if the key was invalidated since.
  */
 public final class LocalState<K, V> implements ChangeListener {
   private static final int STRIPES = 1024;
@@ -29,7 +29,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private static final int MAX_OUTAGE_BYTES =
       (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-  public record Failure(Throwable cause, long untilNanos) {}
+  public record Failure(Throwable cause, long backoffEndNanos) {}
 
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
@@ -40,15 +40,18 @@ public final class LocalState<K, V> implements ChangeListener {
   private final ExpiringMap<Failure> failures;
 
   /** Invalidation counters by key hash. Created lazily, so that an idle cache stays small. */
-  private volatile @Nullable AtomicLongArray stripes;
+  private volatile @Nullable AtomicLongArray invalidationCounters;
 
   private final AtomicLong clearCount = new AtomicLong();
 
-  /** Keeps an invalidation from running between a {@link #stamp} check and the write after it. */
+  /**
+   * Keeps an invalidation from running between a {@link #invalidationCount} check and the write
+   * after it.
+   */
   private final ShortLock lock = new ShortLock();
 
-  private final AtomicBoolean watchingOutage = new AtomicBoolean();
-  private volatile long watchUntilNanos;
+  private final AtomicBoolean subscribedForFullStore = new AtomicBoolean();
+  private volatile long unsubscribeAtNanos;
 
   public LocalState(
       EngineContext engine,
@@ -91,26 +94,26 @@ public final class LocalState<K, V> implements ChangeListener {
    * processes can still invalidate keys in that state.
    */
   public void subscribeWhileStoreIsFull() {
-    watchUntilNanos =
+    unsubscribeAtNanos =
         engine.env().nanoTime() + config.maxLoadTime().plus(config.outageTimeToLive()).toNanos();
-    if (!config.outageTimeToLive().isZero() && watchingOutage.compareAndSet(false, true)) {
+    if (!config.outageTimeToLive().isZero() && subscribedForFullStore.compareAndSet(false, true)) {
       closeWhenUnused(engine.gateway().store().watch(keyPrefix, this));
     }
   }
 
   private void closeWhenUnused(HintSubscription subscription) {
-    long left = watchUntilNanos - engine.env().nanoTime();
+    long left = unsubscribeAtNanos - engine.env().nanoTime();
     if (left > 0) {
       engine.schedule(() -> closeWhenUnused(subscription), left);
     } else {
-      watchingOutage.set(false);
+      subscribedForFullStore.set(false);
       subscription.close();
     }
   }
 
   /** Returns a counter that grows whenever a key in this key's hash bucket is invalidated. */
-  public long stamp(StoreKey key) {
-    AtomicLongArray changes = stripes;
+  public long invalidationCount(StoreKey key) {
+    AtomicLongArray changes = invalidationCounters;
     return clearCount.get() + (changes == null ? 0 : changes.get(stripe(key)));
   }
 
@@ -148,7 +151,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private void runUnlessInvalidated(StoreKey key, long stamp, Runnable write) {
     lock.lock();
     try {
-      if (stamp == stamp(key)) {
+      if (stamp == invalidationCount(key)) {
         write.run();
       }
     } finally {
@@ -169,9 +172,9 @@ public final class LocalState<K, V> implements ChangeListener {
     lock.lock();
     try {
       AtomicLongArray changes =
-          Objects.requireNonNullElseGet(stripes, () -> new AtomicLongArray(STRIPES));
+          Objects.requireNonNullElseGet(invalidationCounters, () -> new AtomicLongArray(STRIPES));
       changes.incrementAndGet(stripe(key));
-      stripes = changes;
+      invalidationCounters = changes;
     } finally {
       lock.unlock();
     }

@@ -29,15 +29,15 @@ final class MarkerCommands {
   record Reply(Marker marker, long sentNanos) {}
 
   private final Gateway gateway;
-  private final String cache;
+  private final String cacheName;
   private final byte[] keyPrefix;
   private final Barriers barriers;
-  private final SharedCommands<Reply> markers = new SharedCommands<>();
-  private final SharedCommands<TagLog> logs = new SharedCommands<>();
+  private final SharedCommands<Reply> sharedMarkerCommands = new SharedCommands<>();
+  private final SharedCommands<TagLog> sharedLogReads = new SharedCommands<>();
 
-  MarkerCommands(Gateway gateway, String cache, byte[] keyPrefix, Barriers barriers) {
+  MarkerCommands(Gateway gateway, String cacheName, byte[] keyPrefix, Barriers barriers) {
     this.gateway = gateway;
-    this.cache = cache;
+    this.cacheName = cacheName;
     this.keyPrefix = keyPrefix;
     this.barriers = barriers;
   }
@@ -52,10 +52,10 @@ final class MarkerCommands {
 
   /** Reads {@link Marker}s from the primary. */
   void read(Collection<String> labels, StoreCallback<Map<String, Reply>> then) {
-    forEach(
+    sendForEachLabel(
         labels,
         (label, one) ->
-            markers.send(
+            sharedMarkerCommands.send(
                 "read " + label,
                 done ->
                     send(
@@ -78,11 +78,11 @@ final class MarkerCommands {
       long ttlMillis,
       boolean force,
       StoreCallback<Map<String, Reply>> then) {
-    forEach(
+    sendForEachLabel(
         labels,
         (label, one) -> {
           BarrierRequest request = barriers.request(label, ttlMillis);
-          markers.send(
+          sharedMarkerCommands.send(
               ttlMillis + " " + force + " " + label,
               done -> send("KEEP_MARKER", label, force, () -> store().keep(request), done),
               one);
@@ -95,11 +95,11 @@ final class MarkerCommands {
   }
 
   void readLog(long from, StoreCallback<TagLog> then) {
-    logs.send(
+    sharedLogReads.send(
         Long.toString(from),
         done ->
             gateway.callIfAvailable(
-                cache,
+                cacheName,
                 "READ_TAG_LOG",
                 barriers.keyOf(Barriers.CACHE_LABEL),
                 () -> store().readLog(keyPrefix, from),
@@ -119,18 +119,18 @@ final class MarkerCommands {
     StoreCallback<Marker> answer =
         (marker, error) -> {
           if (marker != null) {
-            barriers.observe(label, marker, sentNanos);
+            barriers.cacheMarker(label, marker, sentNanos);
           }
           then.accept(marker == null ? null : new Reply(marker, sentNanos), error);
         };
     if (force) {
-      gateway.call(cache, operation, key, command, answer);
+      gateway.call(cacheName, operation, key, command, answer);
     } else {
-      gateway.callIfAvailable(cache, operation, key, command, answer, null);
+      gateway.callIfAvailable(cacheName, operation, key, command, answer, null);
     }
   }
 
-  private static void forEach(
+  private static void sendForEachLabel(
       Collection<String> labels,
       BiConsumer<String, StoreCallback<Reply>> command,
       StoreCallback<Map<String, Reply>> then) {

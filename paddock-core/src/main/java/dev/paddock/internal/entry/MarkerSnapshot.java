@@ -26,7 +26,7 @@ import java.util.function.Consumer;
  */
 public final class MarkerSnapshot {
   /** How long {@link Marker}s outlive a value's TTL, to allow for the write and its retries. */
-  static final long MARGIN_MILLIS = 60_000;
+  static final long TTL_MARGIN_MILLIS = 60_000;
 
   private final Environment env;
   private final Barriers barriers;
@@ -60,7 +60,7 @@ public final class MarkerSnapshot {
                   ? withVersions(entry, adjustedLoadStart(entry.tags(), entry.loadStartMillis()))
                   : entry.withLoadStart(0));
         };
-    long neededMillis = ttlMillis + MARGIN_MILLIS;
+    long neededMillis = ttlMillis + TTL_MARGIN_MILLIS;
     List<String> labels = Barriers.labelsOf(entry.tags());
     labels.removeIf(label -> livesAtLeast(label, neededMillis));
     barriers.commands.createOrExtend(
@@ -71,7 +71,7 @@ public final class MarkerSnapshot {
           if (replies == null) {
             finish.accept(false);
           } else {
-            verify(replies, finish);
+            verifyAddedTags(replies, finish);
           }
         });
   }
@@ -82,7 +82,7 @@ public final class MarkerSnapshot {
         && reply.marker().ttlMillis() - (env.nanoTime() - reply.sentNanos()) / 1_000_000 >= millis;
   }
 
-  private void verify(Map<String, Reply> replies, Consumer<Boolean> then) {
+  private void verifyAddedTags(Map<String, Reply> replies, Consumer<Boolean> then) {
     List<String> doubtful = new ArrayList<>();
     replies.forEach(
         (label, reply) -> {
@@ -107,8 +107,8 @@ public final class MarkerSnapshot {
   }
 
   private boolean predatesLoad(String label, Marker marker) {
-    MarkerVersions.Seen seen = barriers.versions.lastSeen(label);
-    return seen.version() == marker.version() && seen.sinceNanos() - takenNanos < 0;
+    MarkerVersions.SeenMarker seen = barriers.versions.lastSeen(label);
+    return seen.version() == marker.version() && seen.versionFirstSeenNanos() - takenNanos < 0;
   }
 
   private boolean isInvalidated(String label, TagLog log) {
@@ -168,8 +168,9 @@ public final class MarkerSnapshot {
   }
 
   /** Returns whether callers that arrived during the load may share its value. */
-  boolean mayShare(List<String> tags, long loadStartMillis) {
-    if (verificationFailed || !barriers.mayShare(tags, adjustedLoadStart(tags, loadStartMillis))) {
+  boolean mayShareLoadedValue(List<String> tags, long loadStartMillis) {
+    if (verificationFailed
+        || !barriers.mayShareLoadedValue(tags, adjustedLoadStart(tags, loadStartMillis))) {
       return false;
     }
     for (String label : Barriers.labelsOf(tags)) {

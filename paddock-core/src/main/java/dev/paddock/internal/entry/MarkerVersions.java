@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  * Only the primary can reject a value.
  */
 final class MarkerVersions {
-  record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
+  record SeenMarker(long version, long logLength, long sentNanos, long versionFirstSeenNanos) {}
 
-  private static final Seen NEVER_SEEN = new Seen(NO_VERSION, 0, 0, 0);
+  private static final SeenMarker NEVER_SEEN = new SeenMarker(NO_VERSION, 0, 0, 0);
 
   private final Environment env;
   private final Barriers barriers;
-  private final AtomicReference<@Nullable Seen> cacheMarker = new AtomicReference<>();
-  private final Cache<String, Seen> tagMarkers =
+  private final AtomicReference<@Nullable SeenMarker> cacheMarker = new AtomicReference<>();
+  private final Cache<String, SeenMarker> tagMarkers =
       Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
 
   /** The full log of tag invalidations, fetched only for values without marker versions. */
@@ -47,14 +47,14 @@ final class MarkerVersions {
     this.barriers = barriers;
   }
 
-  Seen lastSeen(String label) {
-    Seen seen =
+  SeenMarker lastSeen(String label) {
+    SeenMarker seen =
         label.equals(Barriers.CACHE_LABEL) ? cacheMarker.get() : tagMarkers.getIfPresent(label);
     return seen == null ? NEVER_SEEN : seen;
   }
 
   void observe(String label, long version, long logLength, long sentNanos) {
-    Seen seen = new Seen(version, logLength, sentNanos, env.nanoTime());
+    SeenMarker seen = new SeenMarker(version, logLength, sentNanos, env.nanoTime());
     if (label.equals(Barriers.CACHE_LABEL)) {
       cacheMarker.updateAndGet(before -> before == null ? seen : latest(before, seen));
     } else {
@@ -62,12 +62,12 @@ final class MarkerVersions {
     }
   }
 
-  private static Seen latest(Seen before, Seen seen) {
+  private static SeenMarker latest(SeenMarker before, SeenMarker seen) {
     if (before.sentNanos - seen.sentNanos > 0) {
       return before;
     }
     return before.version == seen.version
-        ? new Seen(seen.version, seen.logLength, seen.sentNanos, before.sinceNanos)
+        ? new SeenMarker(seen.version, seen.logLength, seen.sentNanos, before.versionFirstSeenNanos)
         : seen;
   }
 
@@ -76,7 +76,7 @@ final class MarkerVersions {
     observe(label, NO_VERSION, lastSeen(label).logLength, env.nanoTime());
   }
 
-  Verdict check(StoredEntry entry) {
+  Verdict checkCachedVersions(StoredEntry entry) {
     List<Long> versions = entry.markerVersions();
     if (versions.isEmpty()) {
       return checkUnversioned(entry);
@@ -95,7 +95,7 @@ final class MarkerVersions {
    * log but has no timestamp.
    */
   private Verdict checkUnversioned(StoredEntry entry) {
-    Seen cache = lastSeen(Barriers.CACHE_LABEL);
+    SeenMarker cache = lastSeen(Barriers.CACHE_LABEL);
     if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
       return Verdict.GOOD;
     }
@@ -116,8 +116,8 @@ final class MarkerVersions {
   }
 
   /** Checks an entry's marker versions, asking the primary if necessary. Never reports UNKNOWN. */
-  void confirm(StoredEntry entry, StoreCallback<Verdict> then) {
-    Verdict verdict = check(entry);
+  void checkOrAskPrimary(StoredEntry entry, StoreCallback<Verdict> then) {
+    Verdict verdict = checkCachedVersions(entry);
     if (verdict != Verdict.UNKNOWN) {
       then.accept(verdict, null);
     } else if (!barriers.commands.isSupported()) {
@@ -136,11 +136,13 @@ final class MarkerVersions {
     } else {
       barriers.commands.read(
           Barriers.labelsOf(entry.tags()),
-          (replies, error) -> then.accept(replies == null ? null : compare(entry, replies), error));
+          (replies, error) ->
+              then.accept(replies == null ? null : compareVersions(entry, replies), error));
     }
   }
 
-  private static Verdict compare(StoredEntry entry, Map<String, MarkerCommands.Reply> replies) {
+  private static Verdict compareVersions(
+      StoredEntry entry, Map<String, MarkerCommands.Reply> replies) {
     List<String> labels = Barriers.labelsOf(entry.tags());
     for (int i = 0; i < labels.size(); i++) {
       Marker marker = requireNonNull(replies.get(labels.get(i))).marker();

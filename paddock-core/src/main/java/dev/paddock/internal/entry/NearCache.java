@@ -35,25 +35,30 @@ public final class NearCache<K, V> {
   private final long ttlNanos;
   private final Cache<K, Entry<V>> values;
   private final @Nullable NearWeigher<? super K, ? super V> weigher;
-  private final AtomicIntegerArray keyStripes = new AtomicIntegerArray(STRIPES);
-  private final AtomicIntegerArray tagStripes = new AtomicIntegerArray(STRIPES);
-  private final AtomicInteger generation = new AtomicInteger();
+  private final AtomicIntegerArray keyInvalidationCounters = new AtomicIntegerArray(STRIPES);
+  private final AtomicIntegerArray tagInvalidationCounters = new AtomicIntegerArray(STRIPES);
+  private final AtomicInteger clearCount = new AtomicInteger();
 
   private static final class Entry<V> {
     final Lookup<V> answer;
     final StoreKey key;
     final int stripe;
-    final long untilNanos;
-    final long stamp;
-    final int @Nullable [] tagStamps;
+    final long expiresAtNanos;
+    final long invalidationCount;
+    final int @Nullable [] tagInvalidationCounts;
 
-    Entry(Lookup<V> answer, StoreKey key, long untilNanos, long stamp, int @Nullable [] tagStamps) {
+    Entry(
+        Lookup<V> answer,
+        StoreKey key,
+        long expiresAtNanos,
+        long invalidationCount,
+        int @Nullable [] tagInvalidationCounts) {
       this.answer = answer;
       this.key = key;
       this.stripe = stripe(key.hashCode());
-      this.untilNanos = untilNanos;
-      this.stamp = stamp;
-      this.tagStamps = tagStamps;
+      this.expiresAtNanos = expiresAtNanos;
+      this.invalidationCount = invalidationCount;
+      this.tagInvalidationCounts = tagInvalidationCounts;
     }
   }
 
@@ -103,31 +108,31 @@ public final class NearCache<K, V> {
   }
 
   private boolean isValid(Entry<V> near, long now) {
-    if (near.stamp != stamp(near.stripe)) {
+    if (near.invalidationCount != invalidationCount(near.stripe)) {
       return false;
     }
-    int[] tags = near.tagStamps;
+    int[] tags = near.tagInvalidationCounts;
     if (tags != null) {
       for (int i = 0; i < tags.length; i += 2) {
-        if (tagStripes.get(tags[i]) != tags[i + 1]) {
+        if (tagInvalidationCounters.get(tags[i]) != tags[i + 1]) {
           return false;
         }
       }
     }
-    return near.untilNanos - now > 0;
+    return near.expiresAtNanos - now > 0;
   }
 
   /** Returns the key's invalidation counter for {@link #put}. Call it before reading the value. */
-  public long stamp(StoreKey key) {
-    return stamp(stripe(key.hashCode()));
+  public long invalidationCount(StoreKey key) {
+    return invalidationCount(stripe(key.hashCode()));
   }
 
-  private long stamp(int stripe) {
-    return ((long) generation.get() << 32) | (keyStripes.get(stripe) & 0xffffffffL);
+  private long invalidationCount(int stripe) {
+    return ((long) clearCount.get() << 32) | (keyInvalidationCounters.get(stripe) & 0xffffffffL);
   }
 
   /** Returns the tags' invalidation counters for {@link #put}. Call it before the tag check. */
-  public int @Nullable [] tagStamps(List<String> tags) {
+  public int @Nullable [] tagInvalidationCounts(List<String> tags) {
     if (tags.isEmpty()) {
       return null;
     }
@@ -136,7 +141,7 @@ public final class NearCache<K, V> {
     for (String tag : tags) {
       int stripe = stripe(Barriers.labelOf(tag).hashCode());
       stamps[i++] = stripe;
-      stamps[i++] = tagStripes.get(stripe);
+      stamps[i++] = tagInvalidationCounters.get(stripe);
     }
     return stamps;
   }
@@ -156,7 +161,7 @@ public final class NearCache<K, V> {
       long stamp,
       int @Nullable [] tagStamps) {
     // Skip array keys, which are compared by identity and would never be found again.
-    if (freshMillis <= 0 || stamp != stamp(storeKey) || key.getClass().isArray()) {
+    if (freshMillis <= 0 || stamp != invalidationCount(storeKey) || key.getClass().isArray()) {
       return;
     }
     long left = ttlNanos - (env.nanoTime() - readStartNanos);
@@ -172,7 +177,7 @@ public final class NearCache<K, V> {
   }
 
   public void invalidate(StoreKey key) {
-    keyStripes.incrementAndGet(stripe(key.hashCode()));
+    keyInvalidationCounters.incrementAndGet(stripe(key.hashCode()));
   }
 
   /** Invalidates a tag's entries, or all entries. Update {@link Barriers} first. */
@@ -180,13 +185,13 @@ public final class NearCache<K, V> {
     if (label.equals(Barriers.CACHE_LABEL)) {
       clear();
     } else {
-      tagStripes.incrementAndGet(stripe(label.hashCode()));
+      tagInvalidationCounters.incrementAndGet(stripe(label.hashCode()));
     }
   }
 
   /** Invalidates all entries, including the results of reads in progress. */
   public void clear() {
-    generation.incrementAndGet();
+    clearCount.incrementAndGet();
     values.invalidateAll();
   }
 

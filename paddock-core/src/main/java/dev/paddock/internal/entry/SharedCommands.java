@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 final class SharedCommands<T> {
   private final ShortLock lock = new ShortLock();
 
-  private final Map<String, List<StoreCallback<T>>> waiting = new HashMap<>();
+  private final Map<String, List<StoreCallback<T>>> waitersForNextRun = new HashMap<>();
 
   void send(String id, Consumer<StoreCallback<T>> command, StoreCallback<T> then) {
     lock.lock();
     try {
-      List<StoreCallback<T>> next = waiting.putIfAbsent(id, new ArrayList<>());
+      List<StoreCallback<T>> next = waitersForNextRun.putIfAbsent(id, new ArrayList<>());
       if (next != null) {
         next.add(then);
         return;
@@ -55,9 +55,9 @@ final class SharedCommands<T> {
   private List<StoreCallback<T>> takeWaiting(String id, boolean sendAgain) {
     lock.lock();
     try {
-      List<StoreCallback<T>> next = requireNonNull(waiting.remove(id));
+      List<StoreCallback<T>> next = requireNonNull(waitersForNextRun.remove(id));
       if (sendAgain && !next.isEmpty()) {
-        waiting.put(id, new ArrayList<>());
+        waitersForNextRun.put(id, new ArrayList<>());
       }
       return next;
     } finally {

@@ -81,14 +81,14 @@ public final class WatchedChangeLog implements ChangeLog {
     if (target == null || !store.mayBeOnOtherShard(target)) {
       return unlessRefused.get();
     }
-    Watch watch = new Watch(unlessRefused, target);
+    ReplyWatchdog watch = new ReplyWatchdog(unlessRefused, target);
     watch.await(unlessRefused.get(), false);
     return watch.result;
   }
 
   private CompletableFuture<Boolean> bypassIfRefused(Throwable failure) {
     Throwable cause = Completions.unwrap(failure);
-    if (!(cause instanceof BatchedChangeLog.Refused) && !isRefusal.test(cause)) {
+    if (!(cause instanceof BatchedChangeLog.LogUnsupportedException) && !isRefusal.test(cause)) {
       if (log.replyCount() == 0) {
         scheduleProbe();
       }
@@ -102,12 +102,12 @@ public final class WatchedChangeLog implements ChangeLog {
    * Waits for the log's reply to one request, and bypasses the log if the key's shard answers two
    * pings first. One ping is not enough, because an outage of both shards may have just ended.
    */
-  private final class Watch {
+  private final class ReplyWatchdog {
     final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final Supplier<CompletableFuture<Boolean>> command;
     private final Invalidation target;
 
-    Watch(Supplier<CompletableFuture<Boolean>> command, Invalidation target) {
+    ReplyWatchdog(Supplier<CompletableFuture<Boolean>> command, Invalidation target) {
       this.command = command;
       this.target = target;
     }
@@ -175,7 +175,7 @@ public final class WatchedChangeLog implements ChangeLog {
       LOGGER.log(
           System.Logger.Level.WARNING,
           "The outbox cannot use the hash "
-              + KEY
+              + REDIS_KEY
               + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
               + reason);
       log.markChangesLost();
@@ -188,7 +188,7 @@ public final class WatchedChangeLog implements ChangeLog {
     bypassed.set(false);
     log.markChangesLost();
     retryUntilAnswered(FIRST_RETRY_NANOS, () -> {});
-    LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + KEY + " again.");
+    LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + REDIS_KEY + " again.");
   }
 
   private void retryUntilAnswered(long pauseNanos, Runnable then) {

@@ -18,8 +18,8 @@ final class DelayedRelease {
    * so that the hold outlives this process, and otherwise by renewal. One step runs at a time.
    */
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long RETRY_NANOS_MIN = 20_000_000L;
-  private static final long RETRY_NANOS_MAX = 1_000_000_000L;
+  private static final long MIN_RETRY_DELAY_NANOS = 20_000_000L;
+  private static final long MAX_RETRY_DELAY_NANOS = 1_000_000_000L;
 
   /** Beyond this many delayed releases, leases are left to expire if the store supports that. */
   private static final int MAX_TRACKED_HOLDS = 10_000;
@@ -30,7 +30,7 @@ final class DelayedRelease {
   private final long token;
   private final long releaseAtNanos;
 
-  private final long retryNanos;
+  private final long releaseRetryWindowNanos;
 
   /** The time until which the store is known to keep the lease. */
   private volatile long storeExpiryNanos;
@@ -45,14 +45,14 @@ final class DelayedRelease {
       long token,
       long storeExpiryNanos,
       long releaseAtNanos,
-      long retryNanos) {
+      long releaseRetryWindowNanos) {
     this.engine = engine;
     this.name = name;
     this.owner = owner;
     this.token = token;
     this.storeExpiryNanos = storeExpiryNanos;
     this.releaseAtNanos = releaseAtNanos;
-    this.retryNanos = retryNanos;
+    this.releaseRetryWindowNanos = releaseRetryWindowNanos;
   }
 
   /**
@@ -74,7 +74,7 @@ final class DelayedRelease {
         .<LeaseExtension>call(
             expires ? "RELEASE" : "EXTEND",
             name,
-            () -> keepFor(millis),
+            () -> keepInStoreFor(millis),
             (reply, error) -> {
               if (reply == null) {
                 retry();
@@ -98,7 +98,7 @@ final class DelayedRelease {
             null);
   }
 
-  private CompletionStage<LeaseExtension> keepFor(long millis) {
+  private CompletionStage<LeaseExtension> keepInStoreFor(long millis) {
     return engine.store() instanceof LeaseExpiry store
         ? store
             .expireAfter(name, owner, millis)
@@ -127,9 +127,10 @@ final class DelayedRelease {
     long leftNanos = storeExpiryNanos - now;
     if (leftNanos <= 0) {
       warnIfEarly(now, "the store is unreachable");
-      scheduleExtendOrRelease(RETRY_NANOS_MAX);
+      scheduleExtendOrRelease(MAX_RETRY_DELAY_NANOS);
     } else {
-      scheduleExtendOrRelease(Math.max(RETRY_NANOS_MIN, Math.min(RETRY_NANOS_MAX, leftNanos / 6)));
+      scheduleExtendOrRelease(
+          Math.max(MIN_RETRY_DELAY_NANOS, Math.min(MAX_RETRY_DELAY_NANOS, leftNanos / 6)));
     }
   }
 
@@ -141,7 +142,8 @@ final class DelayedRelease {
 
   private void release(Consumer<@Nullable Boolean> then) {
     engine.delayedReleases().remove(this);
-    engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
+    engine.releaseOrHandOver(
+        new LeaseEngine.UnsentRelease(name, owner, releaseRetryWindowNanos, then));
   }
 
   /** Warns if closing the {@code LeaseLock} frees the lease earlier or later than requested. */

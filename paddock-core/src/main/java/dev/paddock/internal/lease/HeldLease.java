@@ -85,7 +85,7 @@ final class HeldLease implements Lease {
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
     Duration renewFor = options.holdTimeMax();
-    long wantedMillis = LeaseTerms.wantedMillis(options);
+    long wantedMillis = LeaseTerms.wantedLeaseMillis(options);
     this.fullDurationRequired =
         wantedMillis > LeaseTerms.clampToStore(wantedMillis, engine.store());
     this.renewing = renewFor != null || fullDurationRequired;
@@ -132,16 +132,16 @@ final class HeldLease implements Lease {
   }
 
   /** Returns the lease time, or the rest of the minimum hold if that is longer. */
-  private long wantedMillis() {
+  private long wantedLeaseMillis() {
     return Math.max(leaseTimeMillis, (holdLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
   }
 
-  private long leaseMillis() {
-    return LeaseTerms.clampToStore(wantedMillis(), engine.store());
+  private long clampedLeaseMillis() {
+    return LeaseTerms.clampToStore(wantedLeaseMillis(), engine.store());
   }
 
   private long renewalIntervalNanos() {
-    return leaseMillis() * 1_000_000L / 3;
+    return clampedLeaseMillis() * 1_000_000L / 3;
   }
 
   private void armLossTimer() {
@@ -177,7 +177,7 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       long until = renewing ? holdUntilNanos : validUntilNanos;
-      return Math.max(1, Math.min(leaseMillis(), (until - env.nanoTime()) / 1_000_000L));
+      return Math.max(1, Math.min(clampedLeaseMillis(), (until - env.nanoTime()) / 1_000_000L));
     } finally {
       lock.unlock();
     }
@@ -196,7 +196,7 @@ final class HeldLease implements Lease {
   private boolean lastsLongEnough() {
     // Stop renewing up to 10% of a lease time early, because renewFor is only an upper bound. If
     // the holder needs the full duration, stop only about 1% early.
-    long leaseMillis = leaseMillis();
+    long leaseMillis = clampedLeaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
     return holdUntilNanos - validUntilNanos < slackNanos;
@@ -422,7 +422,7 @@ final class HeldLease implements Lease {
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension() {
-    long wantedMillis = wantedMillis();
+    long wantedMillis = wantedLeaseMillis();
     long leaseMillis = LeaseTerms.clampToStore(wantedMillis, engine.store());
     if (wantedMillis > leaseMillis) {
       return sendExtension(Duration.ofMillis(wantedMillis));
@@ -577,7 +577,7 @@ final class HeldLease implements Lease {
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)
             .extendOrRelease(then);
       } else {
-        engine.releaseOrHandOver(new LeaseEngine.Release(name, owner, retryNanos, then));
+        engine.releaseOrHandOver(new LeaseEngine.UnsentRelease(name, owner, retryNanos, then));
       }
     }
     return result;

@@ -41,8 +41,9 @@ public final class LeaseConnection {
         new RetryingStoreOpener<>(
             env,
             () -> {
-              LeaseStore store = wording.open(() -> factory.open(env, options));
-              return wording.build(() -> new LeaseEngine(env, store, options, listeners, identity));
+              LeaseStore store = wording.openRewordingErrors(() -> factory.open(env, options));
+              return wording.buildWithWording(
+                  () -> new LeaseEngine(env, store, options, listeners, identity));
             },
             late -> late.store().close());
     if (startWithoutStore) {

@@ -59,8 +59,8 @@ public final class LeaseEngine {
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
   private final Set<DelayedRelease> delayedReleases = ConcurrentHashMap.newKeySet();
-  private final Queue<CleanUp> pausedCleanUps = new ConcurrentLinkedQueue<>();
-  private final Queue<SentCleanUp> sentCleanUps = new ConcurrentLinkedQueue<>();
+  private final Queue<BackgroundRelease> pausedBackgroundReleases = new ConcurrentLinkedQueue<>();
+  private final Queue<SentBackgroundRelease> sentBackgroundReleases = new ConcurrentLinkedQueue<>();
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -74,16 +74,17 @@ public final class LeaseEngine {
   /** Another owner holds the lease, which expires in {@code leftMillis} (0 if unknown). */
   record Refusal(long leftMillis) implements AcquireAnswer {}
 
-  record Release(String name, String owner, long retryNanos, Consumer<@Nullable Boolean> then) {}
+  record UnsentRelease(
+      String name, String owner, long retryWindowNanos, Consumer<@Nullable Boolean> onResult) {}
 
-  private record CleanUp(
+  private record BackgroundRelease(
       String name, String owner, long giveUpAtNanos, boolean wasAcquired, long pauseMillis) {
-    CleanUp withPause(long millis) {
-      return new CleanUp(name, owner, giveUpAtNanos, wasAcquired, millis);
+    BackgroundRelease withPause(long millis) {
+      return new BackgroundRelease(name, owner, giveUpAtNanos, wasAcquired, millis);
     }
   }
 
-  private record SentCleanUp(String name, CompletableFuture<Boolean> mayHaveReleased) {}
+  private record SentBackgroundRelease(String name, CompletableFuture<Boolean> mayHaveReleased) {}
 
   /** The future of an acquire. Its value is empty if another owner holds the lease. */
   static final class AcquireFuture extends CompletableFuture<Optional<Lease>> {
@@ -158,13 +159,13 @@ public final class LeaseEngine {
 
   void runCallback(Runnable task) {
     try {
-      env.executor().execute(() -> runLogged(task));
+      env.executor().execute(() -> runAndLogFailure(task));
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "shut down before a callback could run", e);
     }
   }
 
-  private static void runLogged(Runnable task) {
+  private static void runAndLogFailure(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
@@ -184,7 +185,7 @@ public final class LeaseEngine {
               + StoreKey.of(name)
               + "\"");
     }
-    Limits.utf8("the name of a lease", name);
+    Limits.encodeUtf8("the name of a lease", name);
     return name;
   }
 
@@ -304,7 +305,7 @@ public final class LeaseEngine {
     long startNanos = env.nanoTime();
     PendingAcquire pending = new PendingAcquire();
     if (options.waitTime().isZero()) {
-      attemptOnce(name, options, pending.result);
+      acquireWithoutWaiting(name, options, pending.result);
     } else {
       LeaseQueue.LeaseWaiter waiter = new LeaseQueue.LeaseWaiter(options, pending.result);
       LeaseQueue queue =
@@ -336,8 +337,8 @@ public final class LeaseEngine {
    * someone else is doing the work. The attempt therefore fails instead if it may have been blocked
    * by a lease that this process is still releasing.
    */
-  private void attemptOnce(String name, LeaseOptions options, AcquireFuture result) {
-    CompletionStage<Boolean> mayHaveReleased = flushCleanUps(name);
+  private void acquireWithoutWaiting(String name, LeaseOptions options, AcquireFuture result) {
+    CompletionStage<Boolean> mayHaveReleased = flushBackgroundReleases(name);
     StoreCallback<AcquireAnswer> complete =
         (answer, error) -> {
           if (error != null) {
@@ -361,23 +362,23 @@ public final class LeaseEngine {
                 });
           }
         };
-    attempt(name, options, LeaseRequest.Waiting.NOBODY, null, complete);
+    requestLease(name, options, LeaseRequest.Waiting.NOBODY, null, complete);
   }
 
   /**
    * Sends a lock's pending background releases now. Completes with true if any of them may have
    * freed a lease that this process still had in the store.
    */
-  private CompletionStage<Boolean> flushCleanUps(String name) {
+  private CompletionStage<Boolean> flushBackgroundReleases(String name) {
     // Iterate over a copy, because a release that fails immediately joins the queue again.
-    if (!pausedCleanUps.isEmpty()) {
-      pausedCleanUps.stream()
+    if (!pausedBackgroundReleases.isEmpty()) {
+      pausedBackgroundReleases.stream()
           .filter(c -> c.name().equals(name))
           .toList()
-          .forEach(this::resumeCleanUp);
+          .forEach(this::resumeBackgroundRelease);
     }
     CompletionStage<Boolean> any = CompletableFuture.completedFuture(false);
-    for (SentCleanUp sent : sentCleanUps) {
+    for (SentBackgroundRelease sent : sentBackgroundReleases) {
       if (sent.name().equals(name)) {
         any = any.thenCombine(sent.mayHaveReleased(), Boolean::logicalOr);
       }
@@ -410,24 +411,24 @@ public final class LeaseEngine {
   }
 
   /** Requests the lease, and retries if concurrent requests blocked each other. Calls back once. */
-  void attempt(
+  void requestLease(
       String name,
       LeaseOptions options,
       LeaseRequest.Waiting waiting,
-      @Nullable Release predecessor,
+      @Nullable UnsentRelease predecessor,
       StoreCallback<AcquireAnswer> answer) {
-    attempt(name, options, waiting, predecessor, null, answer);
+    requestLease(name, options, waiting, predecessor, null, answer);
   }
 
-  private void attempt(
+  private void requestLease(
       String name,
       LeaseOptions options,
       LeaseRequest.Waiting waiting,
-      @Nullable Release predecessor,
+      @Nullable UnsentRelease predecessor,
       @Nullable Long contestedSinceNanos,
       StoreCallback<AcquireAnswer> answer) {
     String owner = newOwner();
-    long leaseMillis = LeaseTerms.clampToStore(LeaseTerms.wantedMillis(options), store());
+    long leaseMillis = LeaseTerms.clampToStore(LeaseTerms.wantedLeaseMillis(options), store());
     long sentNanos = env.nanoTime();
     long sentWallMillis = env.wallMillis();
     LeaseRequest request =
@@ -449,23 +450,23 @@ public final class LeaseEngine {
           }
           if (error != null) {
             if (error.mayHaveHappened()) {
-              cleanUp(name, owner, leaseMillis);
+              releaseInBackground(name, owner, leaseMillis);
             }
             answer.accept(null, error);
           } else if (reply != null && reply.contested()) {
             long since = contestedSinceNanos == null ? env.nanoTime() : contestedSinceNanos;
             if (env.nanoTime() - since < gateway.timeoutMillis() * 1_000_000L) {
-              attempt(name, options, waiting, null, since, answer);
+              requestLease(name, options, waiting, null, since, answer);
             } else {
               failAcquire(name, "kept colliding with other requests, and nobody got it", answer);
             }
           } else if (reply != null) {
-            handleReply(request, reply, sentNanos, sentWallMillis, answer);
+            onAcquireReply(request, reply, sentNanos, sentWallMillis, answer);
           }
         },
         late -> {
           if (late.status() == LeaseReply.Status.GRANTED) {
-            cleanUp(name, owner, leaseMillis);
+            releaseInBackground(name, owner, leaseMillis);
           }
         });
   }
@@ -474,19 +475,20 @@ public final class LeaseEngine {
    * Finishes releasing the previous holder's lease after an attempt to hand it to a local waiter.
    * The reply is null if that attempt failed.
    */
-  private void completeHandover(Release predecessor, @Nullable LeaseReply reply) {
+  private void completeHandover(UnsentRelease predecessor, @Nullable LeaseReply reply) {
     if (reply == null) {
-      long untilNanos = env.nanoTime() + predecessor.retryNanos();
-      cleanUp(new CleanUp(predecessor.name(), predecessor.owner(), untilNanos, true, 0));
-      predecessor.then().accept(null);
+      long untilNanos = env.nanoTime() + predecessor.retryWindowNanos();
+      releaseInBackground(
+          new BackgroundRelease(predecessor.name(), predecessor.owner(), untilNanos, true, 0));
+      predecessor.onResult().accept(null);
     } else if (reply.handedOver()) {
-      predecessor.then().accept(true);
+      predecessor.onResult().accept(true);
     } else {
       sendRelease(predecessor);
     }
   }
 
-  private void handleReply(
+  private void onAcquireReply(
       LeaseRequest request,
       LeaseReply reply,
       long sentNanos,
@@ -499,7 +501,7 @@ public final class LeaseEngine {
             env.nanoTime() - sentNanos >= validMillis * 1_000_000L
                 || env.wallMillis() - sentWallMillis >= validMillis;
         if (expired || isClosed()) {
-          cleanUp(request.name(), request.owner(), request.leaseMillis());
+          releaseInBackground(request.name(), request.owner(), request.leaseMillis());
           failAcquire(
               request.name(),
               expired
@@ -573,33 +575,34 @@ public final class LeaseEngine {
         () -> store().release(name, owner),
         (released, error) -> {
           if (error != null) {
-            cleanUp(new CleanUp(name, owner, untilNanos, true, MIN_BACKOFF_MILLIS));
+            releaseInBackground(
+                new BackgroundRelease(name, owner, untilNanos, true, MIN_BACKOFF_MILLIS));
           }
           then.accept(released);
         },
         null);
   }
 
-  void sendRelease(Release release) {
-    release(release.name(), release.owner(), release.retryNanos(), release.then());
+  void sendRelease(UnsentRelease release) {
+    release(release.name(), release.owner(), release.retryWindowNanos(), release.onResult());
   }
 
-  void releaseOrHandOver(Release release) {
+  void releaseOrHandOver(UnsentRelease release) {
     LeaseQueue queue = queues.get(release.name());
     if (queue != null && store().inOrder()) {
-      queue.release(release);
+      queue.releaseOrHandOver(release);
     } else {
       sendRelease(release);
     }
   }
 
   /** Releases the lease that a failed attempt may have created. */
-  private void cleanUp(String name, String owner, long leaseMillis) {
+  private void releaseInBackground(String name, String owner, long leaseMillis) {
     long untilNanos = env.nanoTime() + (leaseMillis + gateway.timeoutMillis()) * 1_000_000L;
-    cleanUp(new CleanUp(name, owner, untilNanos, false, 0));
+    releaseInBackground(new BackgroundRelease(name, owner, untilNanos, false, 0));
   }
 
-  private void cleanUp(CleanUp task) {
+  private void releaseInBackground(BackgroundRelease task) {
     if (isClosed()) {
       if (task.wasAcquired()) {
         warnUnreleased(task.name());
@@ -610,26 +613,26 @@ public final class LeaseEngine {
       }
       emitCleanedUp(task.name(), task.owner(), null);
     } else if (task.pauseMillis() == 0) {
-      sendCleanUp(task);
+      sendBackgroundRelease(task);
     } else {
-      pausedCleanUps.add(task);
-      schedule(() -> resumeCleanUp(task), task.pauseMillis() * 1_000_000L);
+      pausedBackgroundReleases.add(task);
+      schedule(() -> resumeBackgroundRelease(task), task.pauseMillis() * 1_000_000L);
     }
   }
 
-  private void resumeCleanUp(CleanUp task) {
-    if (pausedCleanUps.remove(task)) {
+  private void resumeBackgroundRelease(BackgroundRelease task) {
+    if (pausedBackgroundReleases.remove(task)) {
       if (isClosed()) {
-        cleanUp(task);
+        releaseInBackground(task);
       } else {
-        sendCleanUp(task);
+        sendBackgroundRelease(task);
       }
     }
   }
 
-  private void sendCleanUp(CleanUp task) {
-    SentCleanUp sent = new SentCleanUp(task.name(), new CompletableFuture<>());
-    sentCleanUps.add(sent);
+  private void sendBackgroundRelease(BackgroundRelease task) {
+    SentBackgroundRelease sent = new SentBackgroundRelease(task.name(), new CompletableFuture<>());
+    sentBackgroundReleases.add(sent);
     gateway.<Boolean>call(
         "RELEASE",
         task.name(),
@@ -639,11 +642,11 @@ public final class LeaseEngine {
             emitCleanedUp(task.name(), task.owner(), released);
           } else {
             long millis = Math.max(MIN_BACKOFF_MILLIS, task.pauseMillis());
-            cleanUp(
+            releaseInBackground(
                 task.withPause(
                     Math.min(MAX_BACKOFF_MILLIS, millis + (long) (millis * randomUnit()))));
           }
-          sentCleanUps.remove(sent);
+          sentBackgroundReleases.remove(sent);
           sent.mayHaveReleased().complete(!Boolean.FALSE.equals(released));
         },
         null);
@@ -705,7 +708,7 @@ public final class LeaseEngine {
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
         .forEach(lease -> lease.markLost(LeaseEvent.LossReason.CLOSED));
     delayedReleases.forEach(DelayedRelease::onClose);
-    pausedCleanUps.forEach(this::resumeCleanUp);
+    pausedBackgroundReleases.forEach(this::resumeBackgroundRelease);
     deadlines.expireAll();
     store().close();
     env.close();

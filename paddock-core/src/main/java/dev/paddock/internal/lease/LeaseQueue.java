@@ -41,8 +41,8 @@ final class LeaseQueue {
   private static final long UNSUBSCRIBED_POLL_MILLIS = 50;
   private static final long JITTER_MILLIS = 5;
   private static final int HANDOVERS_PER_TURN = 2;
-  private static final long TIME_SLICE_NANOS = 10_000_000L;
-  private static final long LINGER_NANOS = 100_000_000L;
+  private static final long TURN_DURATION_NANOS = 10_000_000L;
+  private static final long SUBSCRIPTION_LINGER_NANOS = 100_000_000L;
 
   private final LeaseEngine engine;
   private final String name;
@@ -51,9 +51,9 @@ final class LeaseQueue {
   private @Nullable LeaseWaiter requestingWaiter;
   private boolean storeKnowsOfWaiters;
   private boolean retryImmediately;
-  private int handovers;
+  private int handoversThisTurn;
   private boolean handingOver;
-  private long sliceStartNanos;
+  private long turnStartNanos;
   private boolean waitedForTurn = true;
   private @Nullable HeldLease localHolder;
   private Environment.@Nullable Timer lingerTimer;
@@ -92,7 +92,7 @@ final class LeaseQueue {
             if (localHolder != null && localHolder.isValid() && subscribed) {
               schedulePoll(localHolder.remaining().toMillis());
             } else {
-              attempt();
+              requestLease();
             }
           }
         });
@@ -149,7 +149,8 @@ final class LeaseQueue {
   private void linger() {
     if (lingerTimer == null && subscription != null && !waiters.isEmpty()) {
       engine.retainQueue(this);
-      lingerTimer = engine.schedule(() -> serial.execute(this::onLingerEnd), LINGER_NANOS);
+      lingerTimer =
+          engine.schedule(() -> serial.execute(this::onLingerEnd), SUBSCRIPTION_LINGER_NANOS);
     }
   }
 
@@ -159,11 +160,11 @@ final class LeaseQueue {
     engine.releaseQueue(this);
   }
 
-  private void attempt() {
-    attempt(null);
+  private void requestLease() {
+    requestLease(null);
   }
 
-  private void attempt(LeaseEngine.@Nullable Release predecessor) {
+  private void requestLease(LeaseEngine.@Nullable UnsentRelease predecessor) {
     cancelPoll();
     LeaseWaiter head = waiters.peekFirst();
     if (head == null) {
@@ -173,7 +174,7 @@ final class LeaseQueue {
     retryImmediately = false;
     requestingWaiter = head;
     storeKnowsOfWaiters = waiters.size() > 1;
-    engine.attempt(
+    engine.requestLease(
         name,
         head.options,
         storeKnowsOfWaiters ? LeaseRequest.Waiting.OTHERS : LeaseRequest.Waiting.REQUESTER,
@@ -204,10 +205,10 @@ final class LeaseQueue {
       // Start a new turn, with a fresh allowance of local handovers, only if this process had to
       // wait for the lock.
       if (waitedForTurn && !handingOver) {
-        handovers = 0;
-        sliceStartNanos = engine.env().nanoTime();
+        handoversThisTurn = 0;
+        turnStartNanos = engine.env().nanoTime();
       } else {
-        handovers++;
+        handoversThisTurn++;
       }
       waitedForTurn = false;
       // Send another request, so that the store learns of the remaining waiters. Skip it if a new
@@ -227,7 +228,7 @@ final class LeaseQueue {
     if (waiters.isEmpty()) {
       stopIfIdle();
     } else if (retryImmediately) {
-      attempt();
+      requestLease();
     } else {
       subscribe();
       schedulePoll(leftMillis);
@@ -254,28 +255,28 @@ final class LeaseQueue {
                     }));
   }
 
-  void release(LeaseEngine.Release release) {
+  void releaseOrHandOver(LeaseEngine.UnsentRelease release) {
     serial.execute(() -> onRelease(release));
   }
 
-  private void onRelease(LeaseEngine.Release release) {
+  private void onRelease(LeaseEngine.UnsentRelease release) {
     localHolder = null;
     if (requestingWaiter != null || waiters.isEmpty() || engine.isClosed()) {
       engine.sendRelease(release);
-    } else if (handovers >= HANDOVERS_PER_TURN
-        && engine.env().nanoTime() - sliceStartNanos >= TIME_SLICE_NANOS) {
+    } else if (handoversThisTurn >= HANDOVERS_PER_TURN
+        && engine.env().nanoTime() - turnStartNanos >= TURN_DURATION_NANOS) {
       if (!storeKnowsOfWaiters) {
-        attempt();
+        requestLease();
       }
       engine.sendRelease(release);
     } else if (engine.store().handsOver()) {
       handingOver = true;
-      attempt(release);
+      requestLease(release);
     } else {
       engine.sendRelease(release);
       if (waiters.size() > 1) {
         handingOver = true;
-        attempt();
+        requestLease();
       }
     }
   }
@@ -285,7 +286,7 @@ final class LeaseQueue {
     if (requestingWaiter != null) {
       retryImmediately = true;
     } else if (!waiters.isEmpty()) {
-      attempt();
+      requestLease();
     }
   }
 
@@ -310,7 +311,7 @@ final class LeaseQueue {
   private void onPoll() {
     waitedForTurn = true;
     if (requestingWaiter == null) {
-      attempt();
+      requestLease();
     }
   }
 

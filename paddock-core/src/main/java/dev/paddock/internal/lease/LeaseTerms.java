@@ -27,7 +27,7 @@ public final class LeaseTerms {
   }
 
   /** Returns a new lease's duration, which covers the minimum hold in case the holder crashes. */
-  static long wantedMillis(LeaseOptions options) {
+  static long wantedLeaseMillis(LeaseOptions options) {
     return Math.max(
         Limits.millisRoundedUp(options.leaseTime()), Limits.millisRoundedUp(options.holdAtLeast()));
   }

@@ -72,11 +72,11 @@ public final class LeasedWork {
       value = scope.run(work);
     } catch (Throwable e) {
       interrupter.end();
-      scope.end().join();
+      scope.releaseUnlessInUse().join();
       throw e;
     }
     interrupter.end();
-    return new LeaseRun<>(true, value, scope.end().join());
+    return new LeaseRun<>(true, value, scope.releaseUnlessInUse().join());
   }
 
   /** Runs asynchronous work, and holds the lease until the work's stage completes. */
@@ -137,7 +137,7 @@ public final class LeasedWork {
   }
 
   private void releaseThen(WorkScope scope, Consumer<LeaseOutcome> then) {
-    CompletionStage<LeaseOutcome> ending = scope.end();
+    CompletionStage<LeaseOutcome> ending = scope.releaseUnlessInUse();
     ending.thenAcceptAsync(then, engine.callerExecutor());
   }
 }

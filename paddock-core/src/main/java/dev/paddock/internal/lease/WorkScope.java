@@ -25,7 +25,7 @@ public final class WorkScope {
    * A lease shared with nested calls. It takes over the release, because a nested call may outlive
    * the enclosing work.
    */
-  public interface Sharing {
+  public interface NestedCallLease {
     /** Called when the work ends. The future may complete on a store's I/O thread. */
     CompletableFuture<LeaseOutcome> leave();
   }
@@ -35,7 +35,7 @@ public final class WorkScope {
 
   private final Lease lease;
   private @Nullable WorkScope outer;
-  private volatile @Nullable Sharing sharing;
+  private volatile @Nullable NestedCallLease nestedCallLease;
 
   WorkScope(Object leaseLock, Lease lease) {
     this.leaseLock = leaseLock;
@@ -47,17 +47,17 @@ public final class WorkScope {
    *
    * @param begin wraps each lease the first time it is shared; all callers must use the same type
    */
-  public static <S extends Sharing> List<S> share(
+  public static <S extends NestedCallLease> List<S> shareEnclosingLeases(
       Class<S> kind, BiFunction<Object, Lease, S> begin) {
     List<S> shared = new ArrayList<>();
     for (WorkScope scope = CURRENT.get(); scope != null; scope = scope.outer) {
       if (scope.lease.outcome().orElse(null) == LeaseOutcome.RELEASED) {
         continue;
       }
-      Sharing sharing = scope.sharing;
+      NestedCallLease sharing = scope.nestedCallLease;
       if (sharing == null) {
         sharing = begin.apply(scope.leaseLock, scope.lease);
-        scope.sharing = sharing;
+        scope.nestedCallLease = sharing;
       }
       shared.add(kind.cast(sharing));
     }
@@ -74,8 +74,8 @@ public final class WorkScope {
     }
   }
 
-  CompletableFuture<LeaseOutcome> end() {
-    Sharing shared = sharing;
+  CompletableFuture<LeaseOutcome> releaseUnlessInUse() {
+    NestedCallLease shared = nestedCallLease;
     return shared == null ? DirectCalls.releaseAfter(lease, Duration.ZERO) : shared.leave();
   }
 }

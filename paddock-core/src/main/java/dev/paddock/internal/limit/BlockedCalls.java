@@ -19,23 +19,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedCalls {
   /** Prefix for a key that a caller waits for, so that a refresh of it gets priority. */
-  static final String FOREGROUND = "F";
+  static final String CALLER_WAIT_PREFIX = "F";
 
   /** Prefix for a key that a loader waits for, and could load with its own permit. */
-  static final String NESTED = "N";
+  static final String LOADER_WAIT_PREFIX = "N";
 
   /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
-  static final String POSSIBLE_DEADLOCK = "B";
+  static final String POSSIBLE_DEADLOCK_TOKEN = "B";
 
   /**
    * Token sent while the reserved permit is in use. It keeps this process's report active, so that
    * processes without a reserved permit continue to leave one permit free.
    */
-  static final String RESERVED = "R";
+  static final String RESERVED_PERMIT_TOKEN = "R";
 
   static final long DEADLOCK_SUSPICION_NANOS = 1_000_000_000L;
   static final long FOREGROUND_REPORT_DELAY_NANOS = 250_000_000L;
-  private static final int MAX_TOKENS = 32;
+  private static final int MAX_WAIT_TOKENS = 32;
 
   static final class Wait {
     /** The digest of the awaited key; null if its cache does not use this limit. */
@@ -73,24 +73,25 @@ final class BlockedCalls {
   }
 
   /** Encodes the oldest waits for the other processes, starting with those of permit holders. */
-  List<String> tokens(long now) {
+  List<String> waitTokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
     for (Wait wait : waitsWithPermit) {
       if (wait.keyDigest != null
-          && tokens.size() < MAX_TOKENS
+          && tokens.size() < MAX_WAIT_TOKENS
           && Permit.findBorrowable(wait.heldPermits) != null) {
-        tokens.add(NESTED + wait.keyDigest);
+        tokens.add(LOADER_WAIT_PREFIX + wait.keyDigest);
       } else if (wait.keyDigest == null
           && now - wait.startNanos >= DEADLOCK_SUSPICION_NANOS
           && !wait.heldPermits.get(0).released) {
-        tokens.add(POSSIBLE_DEADLOCK);
+        tokens.add(POSSIBLE_DEADLOCK_TOKEN);
       }
     }
     for (Wait wait : waitsWithoutPermit) {
-      if (tokens.size() >= MAX_TOKENS || now - wait.startNanos < FOREGROUND_REPORT_DELAY_NANOS) {
+      if (tokens.size() >= MAX_WAIT_TOKENS
+          || now - wait.startNanos < FOREGROUND_REPORT_DELAY_NANOS) {
         break;
       }
-      tokens.add(FOREGROUND + wait.keyDigest);
+      tokens.add(CALLER_WAIT_PREFIX + wait.keyDigest);
     }
     return List.copyOf(tokens);
   }

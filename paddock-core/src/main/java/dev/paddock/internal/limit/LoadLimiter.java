@@ -36,9 +36,9 @@ public final class LoadLimiter {
     /** Returns false for a refresh, which has a lower priority. */
     boolean needsValue();
 
-    boolean isNested();
+    boolean isInsideLoader();
 
-    List<Permit> permits();
+    List<Permit> enclosingLoadPermits();
   }
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -50,7 +50,7 @@ public final class LoadLimiter {
   public final TimeoutBalance timeoutBalance;
 
   final LoadLimit limit;
-  private final String cache;
+  private final String cacheName;
   final EngineContext engine;
   private final Serial serial = new Serial(LoadLimiter::logBug);
   private final PermitLease lease;
@@ -60,28 +60,31 @@ public final class LoadLimiter {
   /** All waiting permit requests. Each other set of requests in this class is a subset of it. */
   private final Set<Permit> queued = new LinkedHashSet<>();
 
-  private final Set<Permit> foreground = new LinkedHashSet<>();
-  private final Set<Permit> refreshes = new LinkedHashSet<>();
+  private final Set<Permit> queuedForeground = new LinkedHashSet<>();
+  private final Set<Permit> queuedRefreshes = new LinkedHashSet<>();
   private final Set<Permit> foregroundAtBulkhead = new LinkedHashSet<>();
-  private final Set<Permit> borrowers = new LinkedHashSet<>();
+  private final Set<Permit> queuedPermitBorrowers = new LinkedHashSet<>();
   private final Set<Permit> queuedWithConnection = new LinkedHashSet<>();
 
-  /** New requests, which move to {@link #reported} when the next report is sent to the store. */
-  private final Set<Permit> unreported = new LinkedHashSet<>();
+  /**
+   * New requests, which move to {@link #reportedRequests} when the next report is sent to the
+   * store.
+   */
+  private final Set<Permit> unreportedRequests = new LinkedHashSet<>();
 
-  private final Set<Permit> reported = new LinkedHashSet<>();
+  private final Set<Permit> reportedRequests = new LinkedHashSet<>();
 
   /** Queue lengths by cache. Refreshes count separately, so that they can't crowd out callers. */
   private final Map<String, AtomicInteger> foregroundQueueLengths = new HashMap<>();
 
   private final Map<String, AtomicInteger> refreshQueueLengths = new HashMap<>();
 
-  private Set<String> remoteWaits = new HashSet<>();
+  private Set<String> peerWaitTokens = new HashSet<>();
 
   /** The number of permits in use, excluding the one reserved for loads with a connection. */
-  private int running;
+  private int permitsInUse;
 
-  private int runningReserved;
+  private int reservedPermitsInUse;
   private int overtakesInARow;
   private int runningForeground;
   private long lastGrantNanos;
@@ -89,13 +92,14 @@ public final class LoadLimiter {
   private boolean waitCheckScheduled;
   private volatile LoadLimitState state;
 
-  LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
+  LoadLimiter(EngineContext engine, String cacheName, LoadLimit limit) {
     this.engine = engine;
     this.timeoutBalance = new TimeoutBalance(engine.env());
     this.limit = limit;
-    this.cache = cache;
+    this.cacheName = cacheName;
     this.lease =
-        new PermitLease(engine, cache, limit, false, this::execute, this::onPeerWaitTokens);
+        new PermitLease(
+            engine, cacheName, limit, false, this::updateAndGrant, this::onPeerWaitTokens);
     this.state = lease.state(0, 0, 0);
     this.lastGrantNanos = engine.env().nanoTime();
   }
@@ -111,7 +115,7 @@ public final class LoadLimiter {
 
   /** Registers with the store before any load, to learn how many permits to use in an outage. */
   void start() {
-    execute(lease::reportSoon);
+    updateAndGrant(lease::reportSoon);
   }
 
   /**
@@ -119,16 +123,16 @@ public final class LoadLimiter {
    *
    * @param permanently false to register again with the next load
    */
-  public CompletableFuture<Boolean> leave(boolean permanently) {
+  public CompletableFuture<Boolean> unregister(boolean permanently) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     CompletableFuture<Boolean> reserveDone = new CompletableFuture<>();
-    execute(
+    updateAndGrant(
         () -> {
-          lease.leave(permanently, done);
+          lease.unregister(permanently, done);
           if (reservedLease == null) {
             reserveDone.complete(true);
           } else {
-            reservedLease.leave(permanently, reserveDone);
+            reservedLease.unregister(permanently, reserveDone);
           }
         });
     return done.thenCombine(reserveDone, Boolean::logicalAnd);
@@ -136,17 +140,17 @@ public final class LoadLimiter {
 
   /** Reserves a permit for loads with a database connection, if the limit is at least 2. */
   public void reservePermit() {
-    execute(
+    updateAndGrant(
         () -> {
           if (reservedLease == null && limit.permits() > 1) {
             lease.excludeReservedPermit();
             reservedLease =
                 new PermitLease(
                     engine,
-                    cache,
+                    cacheName,
                     limit,
                     true,
-                    this::execute,
+                    this::updateAndGrant,
                     waits ->
                         queuedWithConnection.forEach(
                             permit -> permit.reserveRequestAnswered = true));
@@ -156,11 +160,11 @@ public final class LoadLimiter {
 
   /** Checks for an outage, because the application's own Redis command got no reply. */
   public void suspectOutage() {
-    execute(lease::suspectOutage);
+    updateAndGrant(lease::suspectOutage);
   }
 
   public void request(Permit permit, boolean parked) {
-    execute(
+    updateAndGrant(
         () -> {
           if (permit.released) {
             return;
@@ -168,25 +172,25 @@ public final class LoadLimiter {
           permit.awaitsBulkhead = parked;
           queued.add(permit);
           if (!parked) {
-            unreported.add(permit);
+            unreportedRequests.add(permit);
           }
           for (KeyDemand claim : permit.demands) {
             claim.permit = permit;
-            applyDemand(permit, claim);
+            mergeDemand(permit, claim);
           }
-          if (isAwaitedByPeer(permit, BlockedCalls.NESTED)) {
+          if (isAwaitedByPeer(permit, BlockedCalls.LOADER_WAIT_PREFIX)) {
             lease.reportSoon();
           }
         });
   }
 
   public void onBulkheadAdmitted(Permit permit) {
-    execute(
+    updateAndGrant(
         () -> {
           if (queued.contains(permit) && permit.awaitsBulkhead) {
             permit.awaitsBulkhead = false;
-            unreported.add(permit);
-            updateSubsets(permit);
+            unreportedRequests.add(permit);
+            updateQueueSubsets(permit);
           }
         });
   }
@@ -198,37 +202,37 @@ public final class LoadLimiter {
    */
   public void addWaiter(KeyDemand claim, Waiter call, boolean withConnection) {
     boolean urgent = call.needsValue();
-    execute(
+    updateAndGrant(
         () -> {
           claim.foreground |= urgent;
-          claim.nested |= call.isNested();
+          claim.hasWaitingLoader |= call.isInsideLoader();
           claim.hasDbConnection |= withConnection;
           claim.borrowablePermits.addAll(permitsHeldBy(call));
           if (claim.permit != null && queued.contains(claim.permit)) {
-            applyDemand(claim.permit, claim);
+            mergeDemand(claim.permit, claim);
           }
         });
   }
 
   private List<Permit> permitsHeldBy(Waiter call) {
-    List<Permit> lenders = new ArrayList<>(call.permits());
+    List<Permit> lenders = new ArrayList<>(call.enclosingLoadPermits());
     lenders.removeIf(permit -> permit.limiter != this || permit.released);
     return lenders;
   }
 
-  private void applyDemand(Permit permit, KeyDemand claim) {
+  private void mergeDemand(Permit permit, KeyDemand claim) {
     permit.foreground |= claim.foreground;
-    permit.nested |= claim.nested;
+    permit.awaitedByLoader |= claim.hasWaitingLoader;
     permit.hasDbConnection |= claim.hasDbConnection;
     permit.borrowablePermits.addAll(claim.borrowablePermits);
-    updateSubsets(permit);
+    updateQueueSubsets(permit);
   }
 
-  private void updateSubsets(Permit permit) {
-    setMembership(foreground, permit, permit.foreground && !permit.awaitsBulkhead);
-    setMembership(refreshes, permit, !permit.foreground && !permit.awaitsBulkhead);
+  private void updateQueueSubsets(Permit permit) {
+    setMembership(queuedForeground, permit, permit.foreground && !permit.awaitsBulkhead);
+    setMembership(queuedRefreshes, permit, !permit.foreground && !permit.awaitsBulkhead);
     setMembership(foregroundAtBulkhead, permit, permit.foreground && permit.awaitsBulkhead);
-    setMembership(borrowers, permit, !permit.borrowablePermits.isEmpty());
+    setMembership(queuedPermitBorrowers, permit, !permit.borrowablePermits.isEmpty());
     setMembership(queuedWithConnection, permit, permit.hasDbConnection && !permit.awaitsBulkhead);
   }
 
@@ -242,9 +246,9 @@ public final class LoadLimiter {
 
   private void dequeue(Permit permit) {
     if (queued.remove(permit)) {
-      updateSubsets(permit);
-      unreported.remove(permit);
-      reported.remove(permit);
+      updateQueueSubsets(permit);
+      unreportedRequests.remove(permit);
+      reportedRequests.remove(permit);
       permit.borrowablePermits.clear();
       if (permit.queueLength != null) {
         permit.queueLength.decrementAndGet();
@@ -253,16 +257,16 @@ public final class LoadLimiter {
   }
 
   void release(Permit permit) {
-    execute(
+    updateAndGrant(
         () -> {
           dequeue(permit);
           if (permit.sharingLoads != null) {
             permit.sharingLoads.remove(permit);
-            if (permit.reserved) {
-              runningReserved -= permit.sharingLoads.isEmpty() ? 1 : 0;
+            if (permit.usesReservedPermit) {
+              reservedPermitsInUse -= permit.sharingLoads.isEmpty() ? 1 : 0;
             } else {
               runningForeground -= permit.foreground ? 1 : 0;
-              running -= permit.sharingLoads.isEmpty() ? 1 : 0;
+              permitsInUse -= permit.sharingLoads.isEmpty() ? 1 : 0;
             }
             permit.sharingLoads = null;
           }
@@ -282,23 +286,23 @@ public final class LoadLimiter {
     if (wait.heldPermits.isEmpty() && (key == null || !call.needsValue())) {
       return () -> {};
     }
-    execute(
+    updateAndGrant(
         () -> {
           blockedCalls.add(wait);
           if (key != null && Permit.findBorrowable(wait.heldPermits) != null) {
             lease.reportSoon();
           }
         });
-    return () -> execute(() -> blockedCalls.remove(wait));
+    return () -> updateAndGrant(() -> blockedCalls.remove(wait));
   }
 
-  private void execute(Runnable change) {
+  private void updateAndGrant(Runnable change) {
     serial.execute(
         () -> {
           change.run();
           grantAvailable();
-          report();
-          state = lease.state(running, runningReserved, queued.size());
+          reportDemand();
+          state = lease.state(permitsInUse, reservedPermitsInUse, queued.size());
         });
   }
 
@@ -306,10 +310,10 @@ public final class LoadLimiter {
     if (engine.isClosed()) {
       return;
     }
-    for (Permit permit : List.copyOf(borrowers)) {
+    for (Permit permit : List.copyOf(queuedPermitBorrowers)) {
       Deque<Permit> users = Permit.findBorrowable(permit.borrowablePermits);
       if (users != null) {
-        permit.reserved = users.getLast().reserved;
+        permit.usesReservedPermit = users.getLast().usesReservedPermit;
         users.add(permit);
         grantTo(permit, users);
       }
@@ -317,18 +321,18 @@ public final class LoadLimiter {
 
     if (reservedLease != null
         && !queuedWithConnection.isEmpty()
-        && runningReserved < reservedLease.allowedLoads()
+        && reservedPermitsInUse < reservedLease.allowedLoads()
         && lease.mayUseReserve(reservedLease)) {
       Permit permit = queuedWithConnection.iterator().next();
-      permit.reserved = true;
-      runningReserved++;
+      permit.usesReservedPermit = true;
+      reservedPermitsInUse++;
       grantTo(permit, new ArrayDeque<>(List.of(permit)));
     }
-    while (running < lease.allowedLoads()) {
+    while (permitsInUse < lease.allowedLoads()) {
       Set<Permit> next =
-          foreground.isEmpty() && (lease.allowsRefresh() || !foregroundAtBulkhead.isEmpty())
-              ? refreshes
-              : foreground;
+          queuedForeground.isEmpty() && (lease.allowsRefresh() || !foregroundAtBulkhead.isEmpty())
+              ? queuedRefreshes
+              : queuedForeground;
       if (next.isEmpty()) {
         return;
       }
@@ -347,63 +351,65 @@ public final class LoadLimiter {
   }
 
   private void grantTo(Permit permit) {
-    running++;
+    permitsInUse++;
     grantTo(permit, new ArrayDeque<>(List.of(permit)));
   }
 
   private void grantTo(Permit permit, Deque<Permit> users) {
     dequeue(permit);
     permit.sharingLoads = users;
-    runningForeground += permit.foreground && !permit.reserved ? 1 : 0;
-    state = lease.state(running, runningReserved, queued.size());
+    runningForeground += permit.foreground && !permit.usesReservedPermit ? 1 : 0;
+    state = lease.state(permitsInUse, reservedPermitsInUse, queued.size());
     permit.listener.accept(Outcome.GRANTED);
   }
 
-  private void report() {
-    int wanted = running + foreground.size() + refreshes.size();
+  private void reportDemand() {
+    int wanted = permitsInUse + queuedForeground.size() + queuedRefreshes.size();
     // While callers wait for a maxConcurrentLoads permit, report refreshes as urgent too, because
     // the refreshes may hold those permits.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted
-            : foreground.isEmpty()
-                ? Math.min(running, runningForeground)
-                : running + foreground.size();
-    if (lease.needsReport(running, urgent, wanted)) {
-      reported.addAll(unreported);
-      unreported.clear();
-      lease.report(running, urgent, wanted, waitTokens());
+            : queuedForeground.isEmpty()
+                ? Math.min(permitsInUse, runningForeground)
+                : permitsInUse + queuedForeground.size();
+    if (lease.needsReport(permitsInUse, urgent, wanted)) {
+      reportedRequests.addAll(unreportedRequests);
+      unreportedRequests.clear();
+      lease.reportDemand(permitsInUse, urgent, wanted, waitTokens());
     }
-    int wantedReserved = runningReserved + queuedWithConnection.size();
+    int wantedReserved = reservedPermitsInUse + queuedWithConnection.size();
     if (reservedLease != null
-        && reservedLease.needsReport(runningReserved, wantedReserved, wantedReserved)) {
-      reservedLease.report(runningReserved, wantedReserved, wantedReserved, List.of());
+        && reservedLease.needsReport(reservedPermitsInUse, wantedReserved, wantedReserved)) {
+      reservedLease.reportDemand(reservedPermitsInUse, wantedReserved, wantedReserved, List.of());
     }
     if (!lease.isAwaitingReply()) {
-      queueOrRefuse(reported);
-      queueOrRefuse(unreported);
+      queueOrRefuse(reportedRequests);
+      queueOrRefuse(unreportedRequests);
     }
     if (!waitCheckScheduled && !blockedCalls.isEmpty()) {
       waitCheckScheduled = true;
-      engine.schedule(() -> execute(this::checkWaits), BlockedCalls.FOREGROUND_REPORT_DELAY_NANOS);
+      engine.schedule(
+          () -> updateAndGrant(this::reportBlockedCalls),
+          BlockedCalls.FOREGROUND_REPORT_DELAY_NANOS);
     }
   }
 
   private List<String> waitTokens() {
-    List<String> tokens = new ArrayList<>(blockedCalls.tokens(engine.env().nanoTime()));
-    if (runningReserved > 0) {
-      tokens.add(BlockedCalls.RESERVED);
+    List<String> tokens = new ArrayList<>(blockedCalls.waitTokens(engine.env().nanoTime()));
+    if (reservedPermitsInUse > 0) {
+      tokens.add(BlockedCalls.RESERVED_PERMIT_TOKEN);
     }
     return tokens;
   }
 
-  private void checkWaits() {
+  private void reportBlockedCalls() {
     waitCheckScheduled = false;
     List<String> tokens = waitTokens();
     if (!tokens.equals(lease.reportedWaits())) {
       lease.reportSoon();
     }
-    if (tokens.contains(BlockedCalls.POSSIBLE_DEADLOCK)) {
+    if (tokens.contains(BlockedCalls.POSSIBLE_DEADLOCK_TOKEN)) {
       breakDeadlock();
     }
   }
@@ -423,7 +429,7 @@ public final class LoadLimiter {
       permits.remove(permit);
       AtomicInteger length =
           (permit.foreground ? foregroundQueueLengths : refreshQueueLengths)
-              .computeIfAbsent(permit.cache, cache -> new AtomicInteger());
+              .computeIfAbsent(permit.cacheName, cache -> new AtomicInteger());
       if (length.get() >= permit.maxQueued && permit.borrowablePermits.isEmpty()) {
         dequeue(permit);
         permit.listener.accept(Outcome.REFUSED);
@@ -441,30 +447,31 @@ public final class LoadLimiter {
 
   private void onPeerWaitTokens(List<String> waits) {
     grantAvailable();
-    remoteWaits = new HashSet<>(waits);
-    if (!remoteWaits.isEmpty() && !engine.isClosed()) {
+    peerWaitTokens = new HashSet<>(waits);
+    if (!peerWaitTokens.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
         for (KeyDemand claim : permit.demands) {
-          if (remoteWaits.contains(BlockedCalls.NESTED + claim.keyDigest)) {
+          if (peerWaitTokens.contains(BlockedCalls.LOADER_WAIT_PREFIX + claim.keyDigest)) {
             claim.yieldLease.run();
           }
         }
-        if (!permit.foreground && isAwaitedByPeer(permit, BlockedCalls.FOREGROUND)) {
+        if (!permit.foreground && isAwaitedByPeer(permit, BlockedCalls.CALLER_WAIT_PREFIX)) {
           permit.foreground = true;
-          updateSubsets(permit);
+          updateQueueSubsets(permit);
         }
       }
     }
     grantAvailable();
-    if (remoteWaits.contains(BlockedCalls.POSSIBLE_DEADLOCK)) {
+    if (peerWaitTokens.contains(BlockedCalls.POSSIBLE_DEADLOCK_TOKEN)) {
       breakDeadlock();
     }
-    queueOrRefuse(reported);
+    queueOrRefuse(reportedRequests);
   }
 
   private boolean isAwaitedByPeer(Permit permit, String how) {
-    return !remoteWaits.isEmpty()
-        && permit.demands.stream().anyMatch(claim -> remoteWaits.contains(how + claim.keyDigest));
+    return !peerWaitTokens.isEmpty()
+        && permit.demands.stream()
+            .anyMatch(claim -> peerWaitTokens.contains(how + claim.keyDigest));
   }
 
   /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */
@@ -476,7 +483,7 @@ public final class LoadLimiter {
     }
     deadlockBreakingPermit =
         queued.stream()
-            .filter(permit -> permit.nested && permit.startNanos - before <= 0)
+            .filter(permit -> permit.awaitedByLoader && permit.startNanos - before <= 0)
             .findFirst()
             .orElse(null);
     if (deadlockBreakingPermit != null) {

@@ -52,6 +52,6 @@ public final class LoadLimiters {
   }
 
   public List<CompletableFuture<Boolean>> stop() {
-    return byName.values().stream().map(limiter -> limiter.leave(true)).toList();
+    return byName.values().stream().map(limiter -> limiter.unregister(true)).toList();
   }
 }

@@ -35,7 +35,7 @@ public final class Permit {
     final String keyDigest;
     final Set<Permit> borrowablePermits = new LinkedHashSet<>();
     boolean foreground;
-    boolean nested;
+    boolean hasWaitingLoader;
     boolean hasDbConnection;
     @Nullable Permit permit;
 
@@ -51,7 +51,7 @@ public final class Permit {
   public final LoadLimiter limiter;
   final List<KeyDemand> demands;
   final Consumer<Outcome> listener;
-  final String cache;
+  final String cacheName;
   final int maxQueued;
   final long startNanos;
 
@@ -59,7 +59,7 @@ public final class Permit {
   final Set<Permit> borrowablePermits = new LinkedHashSet<>();
 
   boolean foreground;
-  boolean nested;
+  boolean awaitedByLoader;
 
   /** Whether the load will run on a database connection that a waiting caller already holds. */
   boolean hasDbConnection;
@@ -68,7 +68,7 @@ public final class Permit {
   boolean reserveRequestAnswered;
 
   /** Whether this is the permit that is reserved for loads with a database connection. */
-  boolean reserved;
+  boolean usesReservedPermit;
 
   /** Whether the load is still waiting for its {@code maxConcurrentLoads} permit. */
   boolean awaitsBulkhead;
@@ -80,7 +80,7 @@ public final class Permit {
   @Nullable Deque<Permit> sharingLoads;
 
   volatile boolean released;
-  private volatile Environment.@Nullable Timer expiry;
+  private volatile Environment.@Nullable Timer expiryTimer;
 
   public Permit(
       LoadLimiter limiter,
@@ -88,7 +88,7 @@ public final class Permit {
       List<KeyDemand> demands,
       Consumer<Outcome> listener) {
     this.limiter = limiter;
-    this.cache = config.name();
+    this.cacheName = config.name();
     this.maxQueued = config.maxQueuedLoads();
     this.startNanos = limiter.engine.env().nanoTime();
     this.demands = demands;
@@ -120,7 +120,7 @@ public final class Permit {
 
   /** Schedules the permit's release, in case an asynchronous load never completes. */
   public void scheduleExpiry(Duration maxLoadTime, CacheEvents events) {
-    expiry =
+    expiryTimer =
         limiter.engine.schedule(
             () -> {
               events.loadLimitDegraded(
@@ -136,7 +136,7 @@ public final class Permit {
     if (!released) {
       released = true;
       limiter.release(this);
-      Environment.Timer timer = expiry;
+      Environment.Timer timer = expiryTimer;
       if (timer != null) {
         timer.cancel();
       }

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PermitLease {
   /** How long an idle process still counts when the permits are divided up for an outage. */
-  private static final long MEMBERSHIP_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long IDLE_REGISTRATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  private static final long MEMBERSHIP_GRACE_MILLIS = 10_000;
+  private static final long REGISTRATION_GRACE_MILLIS = 10_000;
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -47,18 +47,18 @@ final class PermitLease {
   /** How long to wait for a reply before a suspected outage is treated as real. */
   private static final long OUTAGE_PROBE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private static final String UNREACHABLE = "cannot be coordinated through the store";
+  private static final String STORE_UNREACHABLE_REASON = "cannot be coordinated through the store";
 
   private final EngineContext engine;
   private final CacheEvents events;
-  private final String cache;
+  private final String cacheName;
   private final LoadLimit limit;
-  private final boolean isReserve;
+  private final boolean forReservedPermit;
   private final StoreKey key;
   private final String id;
   private final Executor serial;
   private final Consumer<List<String>> onPeerWaitTokens;
-  private final List<CompletableFuture<Boolean>> pendingLeaves = new ArrayList<>();
+  private final List<CompletableFuture<Boolean>> pendingUnregistrations = new ArrayList<>();
 
   private int limitSize;
   private int reservedPermits;
@@ -71,13 +71,13 @@ final class PermitLease {
   private boolean reportInProgress;
   private boolean usingLocalShare;
   private boolean unsupportedByStore;
-  private boolean leaving;
+  private boolean shuttingDown;
   private boolean lastReportFailed;
   private boolean outageSuspected;
   private long replyCount;
 
   private boolean isRegistered;
-  private long joinedNanos;
+  private long registeredAtNanos;
   private int processCount;
 
   /** The process count before an idle period, kept because the store forgets idle processes. */
@@ -91,20 +91,20 @@ final class PermitLease {
 
   PermitLease(
       EngineContext engine,
-      String cache,
+      String cacheName,
       LoadLimit limit,
-      boolean isReserve,
+      boolean forReservedPermit,
       Executor serial,
       Consumer<List<String>> onPeerWaitTokens) {
     this.engine = engine;
-    this.events = new CacheEvents(engine, cache);
-    this.cache = cache;
+    this.events = new CacheEvents(engine, cacheName);
+    this.cacheName = cacheName;
     this.limit = limit;
-    this.isReserve = isReserve;
-    this.limitSize = isReserve ? 1 : limit.permits();
+    this.forReservedPermit = forReservedPermit;
+    this.limitSize = forReservedPermit ? 1 : limit.permits();
     // "/reserve" goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
     // with another limit, because limit names contain no slash.
-    this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
+    this.key = StoreKey.of("pdk:limit:{" + limit.name() + (forReservedPermit ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
     this.onPeerWaitTokens = onPeerWaitTokens;
@@ -130,10 +130,10 @@ final class PermitLease {
   }
 
   int allowedLoads() {
-    return usingLocalShare || isValid(leaseStartNanos) ? allowedLoads : 0;
+    return usingLocalShare || isWithinLeaseTime(leaseStartNanos) ? allowedLoads : 0;
   }
 
-  private boolean isValid(long sentNanos) {
+  private boolean isWithinLeaseTime(long sentNanos) {
     return engine.env().nanoTime() - sentNanos < limit.leaseTime().toNanos();
   }
 
@@ -153,15 +153,15 @@ final class PermitLease {
   private int localPermitShare() {
     int count = Math.max(processCount, formerProcessCount);
     return unsupportedByStore
-        ? sizeInEffect()
-        : count == 0 ? 1 : Math.max(1, sizeInEffect() / count);
+        ? effectiveLimitSize()
+        : count == 0 ? 1 : Math.max(1, effectiveLimitSize() / count);
   }
 
   private int fallbackShare() {
     return Math.max(1, localPermitShare() - reservedPermits);
   }
 
-  private int sizeInEffect() {
+  private int effectiveLimitSize() {
     return (unsupportedByStore ? limitSize : Math.min(limitSize, lastReply.permits()))
         + reservedPermits;
   }
@@ -169,7 +169,7 @@ final class PermitLease {
   LoadLimitState state(int running, int runningReserved, int queued) {
     return new LoadLimitState(
         limit.name(),
-        sizeInEffect(),
+        effectiveLimitSize(),
         Math.max(heldPermits, running) + runningReserved,
         running + runningReserved,
         queued,
@@ -197,19 +197,19 @@ final class PermitLease {
                     outageSuspected = false;
                     // Report even if idle, because only a reply shows that the store is back.
                     reportDue = true;
-                    useLocalShare(UNREACHABLE);
+                    useLocalShare(STORE_UNREACHABLE_REASON);
                   }
                 }),
         OUTAGE_PROBE_TIMEOUT_NANOS);
   }
 
-  void leave(boolean permanently, CompletableFuture<Boolean> done) {
-    leaving |= permanently;
+  void unregister(boolean permanently, CompletableFuture<Boolean> done) {
+    shuttingDown |= permanently;
     if (unsupportedByStore || !(isRegistered || reportInProgress)) {
       deactivate();
       done.complete(true);
     } else {
-      pendingLeaves.add(done);
+      pendingUnregistrations.add(done);
       reportDue = true;
     }
   }
@@ -219,10 +219,12 @@ final class PermitLease {
    * repeated, because the store sends a notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
-    if (reportInProgress || unsupportedByStore || (engine.isClosed() && pendingLeaves.isEmpty())) {
+    if (reportInProgress
+        || unsupportedByStore
+        || (engine.isClosed() && pendingUnregistrations.isEmpty())) {
       return false;
     }
-    boolean surplus = running < heldPermits && (lastReply.contended() || leaving);
+    boolean surplus = running < heldPermits && (lastReply.contended() || shuttingDown);
     boolean shortage =
         (foreground > Math.max(running, lastRequest.foreground())
                 && lastRequest.foreground() <= heldPermits)
@@ -244,12 +246,12 @@ final class PermitLease {
         wanted,
         waits,
         isRegistered ? processCount : 0,
-        leaving || !pendingLeaves.isEmpty()
+        shuttingDown || !pendingUnregistrations.isEmpty()
             ? 0
-            : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
+            : TimeUnit.NANOSECONDS.toMillis(IDLE_REGISTRATION_NANOS) + REGISTRATION_GRACE_MILLIS);
   }
 
-  void report(int running, int foreground, int wanted, List<String> waits) {
+  void reportDemand(int running, int foreground, int wanted, List<String> waits) {
     timer.cancel();
     reportDue = false;
     reportInProgress = true;
@@ -259,8 +261,8 @@ final class PermitLease {
     PermitRequest request =
         newRequest(lastRequest.sequence() + 1, heldPermits, foreground, wanted, waits);
     lastRequest = request;
-    List<CompletableFuture<Boolean>> stops = List.copyOf(pendingLeaves);
-    pendingLeaves.clear();
+    List<CompletableFuture<Boolean>> stops = List.copyOf(pendingUnregistrations);
+    pendingUnregistrations.clear();
     Gateway gateway = engine.gateway();
     Duration sinceFailure = gateway.timeSinceLastFailure();
     boolean lastTry =
@@ -268,7 +270,7 @@ final class PermitLease {
             || (sinceFailure != null && sinceFailure.toMillis() < gateway.timeoutMillis());
     long sentNanos = engine.env().nanoTime();
     gateway.callIfAvailable(
-        cache,
+        cacheName,
         "PERMITS",
         key,
         () -> gateway.store().syncPermits(request),
@@ -276,12 +278,12 @@ final class PermitLease {
             serial.execute(
                 () -> {
                   reportInProgress = false;
-                  if (answer != null && isValid(sentNanos)) {
+                  if (answer != null && isWithinLeaseTime(sentNanos)) {
                     onReply(answer, sentNanos);
                   } else {
                     onFailure(lastTry);
                   }
-                  if (!stops.isEmpty() && pendingLeaves.isEmpty() && isIdle()) {
+                  if (!stops.isEmpty() && pendingUnregistrations.isEmpty() && isIdle()) {
                     // Send no more requests, as they would register this process again.
                     reportDue = false;
                     deactivate();
@@ -302,7 +304,7 @@ final class PermitLease {
     outageSuspected = false;
     if (answer.processes() == 0) {
       unsupportedByStore = true;
-      pendingLeaves.forEach(done -> done.complete(true));
+      pendingUnregistrations.forEach(done -> done.complete(true));
       useLocalShare("is not supported by this store");
       return;
     }
@@ -314,7 +316,7 @@ final class PermitLease {
               + " permits here but "
               + (answer.permits() + reservedPermits)
               + " in another process; the smaller number applies");
-    } else if (!isReserve) {
+    } else if (!forReservedPermit) {
       events.loadLimitRestored(limit.name());
     }
     lastReply = answer;
@@ -325,9 +327,9 @@ final class PermitLease {
     usingLocalShare = false;
     if (!isRegistered) {
       isRegistered = true;
-      joinedNanos = sentNanos;
+      registeredAtNanos = sentNanos;
       formerProcessCount = Math.max(formerProcessCount, processCount);
-    } else if (sentNanos - joinedNanos >= MEMBERSHIP_NANOS) {
+    } else if (sentNanos - registeredAtNanos >= IDLE_REGISTRATION_NANOS) {
       formerProcessCount = 0;
     }
     processCount = answer.processes();
@@ -353,14 +355,14 @@ final class PermitLease {
     }
     scheduleNext(RETRY_NANOS);
     if (lastRequest.wanted() > 0) {
-      useLocalShare(UNREACHABLE);
+      useLocalShare(STORE_UNREACHABLE_REASON);
     }
   }
 
   private void useLocalShare(String cause) {
     usingLocalShare = true;
     allowedLoads = fallbackShare();
-    if (!isReserve) {
+    if (!forReservedPermit) {
       events.loadLimitDegraded(
           limit.name(),
           cause + ", so this process uses " + localPermitShare() + " of its permits independently");
@@ -383,7 +385,7 @@ final class PermitLease {
                         next.run();
                       }
                     }),
-            isIdle() ? MEMBERSHIP_NANOS : Math.max(0, nanos));
+            isIdle() ? IDLE_REGISTRATION_NANOS : Math.max(0, nanos));
   }
 
   /**

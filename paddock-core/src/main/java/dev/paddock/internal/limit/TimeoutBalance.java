@@ -27,7 +27,7 @@ public final class TimeoutBalance {
 
   private final Environment env;
   private final ShortLock lock = new ShortLock();
-  private volatile long timeoutNanos;
+  private volatile long lastTimeoutDurationNanos;
   private volatile long lastTimeoutAtNanos;
   private volatile int expiryInTimeouts;
 
@@ -38,19 +38,19 @@ public final class TimeoutBalance {
     this.env = env;
   }
 
-  public void add(long loadNanos, boolean timedOut) {
+  public void recordLoad(long loadNanos, boolean timedOut) {
     if (!timedOut && netTimeouts == 0) {
       return;
     }
     lock.lock();
     try {
-      double before = isRecent() ? netTimeouts : 0;
+      double before = isLastTimeoutRecent() ? netTimeouts : 0;
       if (timedOut) {
-        timeoutNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
+        lastTimeoutDurationNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
         lastTimeoutAtNanos = env.nanoTime();
       }
       expiryInTimeouts = timedOut ? IDLE_EXPIRY_FACTOR : RECOVERY_EXPIRY_FACTOR;
-      double share = (double) loadNanos / timeoutNanos;
+      double share = (double) loadNanos / lastTimeoutDurationNanos;
       netTimeouts = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_TIMEOUTS));
     } finally {
       lock.unlock();
@@ -59,15 +59,15 @@ public final class TimeoutBalance {
 
   /** Returns whether the balance has not expired, and rounds to at least this many timeouts. */
   public boolean hasRecentTimeouts(int timeouts) {
-    return Math.round(netTimeouts) >= timeouts && isRecent();
+    return Math.round(netTimeouts) >= timeouts && isLastTimeoutRecent();
   }
 
-  private boolean isRecent() {
-    return env.nanoTime() - lastTimeoutAtNanos < expiryInTimeouts * timeoutNanos;
+  private boolean isLastTimeoutRecent() {
+    return env.nanoTime() - lastTimeoutAtNanos < expiryInTimeouts * lastTimeoutDurationNanos;
   }
 
   /** Returns whether a call has lasted {@code timeouts} times as long as the latest timeout. */
-  public boolean hasOutlasted(long startNanos, int timeouts) {
-    return env.nanoTime() - startNanos >= timeouts * timeoutNanos;
+  public boolean hasOutlastedTimeouts(long startNanos, int timeouts) {
+    return env.nanoTime() - startNanos >= timeouts * lastTimeoutDurationNanos;
   }
 }

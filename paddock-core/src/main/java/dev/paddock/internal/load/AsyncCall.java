@@ -35,9 +35,9 @@ public final class AsyncCall<K, V> extends Call<K, V> {
     super(key, storeKey, loader, options, startNanos, refresh);
     // Let the future's callbacks borrow the enclosing loader's permits for their own cache calls.
     this.executor =
-        permits.isEmpty()
+        enclosingLoadPermits.isEmpty()
             ? executor
-            : task -> executor.execute(() -> LoadStack.runWithPermits(permits, task));
+            : task -> executor.execute(() -> LoadStack.runWithPermits(enclosingLoadPermits, task));
   }
 
   @Override
@@ -82,7 +82,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public void onLoadDone() {}
+  public void onLoaderReturned() {}
 
   @Override
   public boolean hasEnded() {
@@ -90,7 +90,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public boolean blocks() {
+  public boolean blocksCallerThread() {
     return false;
   }
 

@@ -41,8 +41,8 @@ final class BatchPermit<K, V> {
   static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
     List<Permit.KeyDemand> claims = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
-      if (run.permits != null && run.permits.demand != null) {
-        claims.add(run.permits.demand);
+      if (run.permits != null && run.permits.permitDemand != null) {
+        claims.add(run.permits.permitDemand);
       }
     }
     return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);
@@ -55,7 +55,7 @@ final class BatchPermit<K, V> {
           onDone = then;
           for (LoadRun<K, V> run : runs) {
             if (run.permits != null) {
-              run.permits.onBatchRequest(() -> serial.execute(() -> leave(run)));
+              run.permits.onBatchPermitRequested(() -> serial.execute(() -> removeLoad(run)));
             }
           }
           permit.limiter.request(permit, false);
@@ -69,7 +69,7 @@ final class BatchPermit<K, V> {
     done = outcome == Outcome.GRANTED;
     for (LoadRun<K, V> run : runs) {
       if (run.permits != null) {
-        run.permits.onBatchPermit(outcome);
+        run.permits.onBatchPermitOutcome(outcome);
       }
     }
     if (done) {
@@ -77,7 +77,7 @@ final class BatchPermit<K, V> {
     }
   }
 
-  private void leave(LoadRun<K, V> run) {
+  private void removeLoad(LoadRun<K, V> run) {
     if (done || !runs.remove(run)) {
       return;
     }

@@ -26,13 +26,13 @@ public final class BlockingCall<K, V> extends Call<K, V> {
    *
    * An accepted step is always either run or dropped: when the thread leaves, it sets the mailbox to CLOSED and drops the remaining steps. A dropped load passes to another caller.
    */
-  private static final class Mail {
-    static final Mail CLOSED = new Mail(() -> {}, null);
+  private static final class QueuedStep {
+    static final QueuedStep CLOSED = new QueuedStep(() -> {}, null);
 
     final Step step;
-    @Nullable Mail below;
+    @Nullable QueuedStep below;
 
-    Mail(Step step, @Nullable Mail below) {
+    QueuedStep(Step step, @Nullable QueuedStep below) {
       this.step = step;
       this.below = below;
     }
@@ -40,11 +40,11 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   private record Failed(Throwable cause) {}
 
-  private static final VarHandle MAILBOX = varHandle("mailbox", Mail.class);
+  private static final VarHandle MAILBOX = varHandle("mailbox", QueuedStep.class);
   private static final VarHandle OUTCOME = varHandle("outcome", Object.class);
 
   private final Thread thread = Thread.currentThread();
-  private volatile @Nullable Mail mailbox; // Updated through MAILBOX.
+  private volatile @Nullable QueuedStep mailbox; // Updated through MAILBOX.
 
   /** A {@link Lookup} or a {@link Failed}; null until the call ends. Updated through OUTCOME. */
   private volatile @Nullable Object outcome;
@@ -73,9 +73,9 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     if (outcome != null) {
       return false;
     }
-    Mail mail = new Mail(step, null);
-    Mail top = mailbox;
-    while (top != Mail.CLOSED) {
+    QueuedStep mail = new QueuedStep(step, null);
+    QueuedStep top = mailbox;
+    while (top != QueuedStep.CLOSED) {
       mail.below = top;
       if (MAILBOX.compareAndSet(this, top, mail)) {
         LockSupport.unpark(thread);
@@ -88,7 +88,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @Override
   public void answer(Lookup<V> value) {
-    end(value);
+    setOutcomeAndWake(value);
   }
 
   @Override
@@ -99,17 +99,17 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   @Override
   public void fail(Throwable error) {
-    end(new Failed(error));
+    setOutcomeAndWake(new Failed(error));
   }
 
-  private void end(Object result) {
+  private void setOutcomeAndWake(Object result) {
     if (OUTCOME.compareAndSet(this, null, result)) {
       LockSupport.unpark(thread);
     }
   }
 
   @Override
-  public void onLoadDone() {
+  public void onLoaderReturned() {
     loaderReturned = true;
   }
 
@@ -119,7 +119,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   @Override
-  public boolean blocks() {
+  public boolean blocksCallerThread() {
     return true;
   }
 
@@ -133,7 +133,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     boolean interrupted = false;
     try {
       while (outcome == null) {
-        Mail mail = mailbox == null ? null : (Mail) MAILBOX.getAndSet(this, null);
+        QueuedStep mail = mailbox == null ? null : (QueuedStep) MAILBOX.getAndSet(this, null);
         if (mail != null) {
           runOldestFirst(mail);
           continue;
@@ -144,7 +144,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
           // Keep waiting if this caller's loader has returned. Only storing the value remains, and
           // that has a timeout.
           if (!loaderReturned) {
-            end(
+            setOutcomeAndWake(
                 new Failed(
                     new PaddockInterruptedException(
                         "interrupted while waiting for " + storeKey, null)));
@@ -153,10 +153,10 @@ public final class BlockingCall<K, V> extends Call<K, V> {
       }
     } catch (Error e) {
       // End only this call, because a loader's Error has already been reported to its flight.
-      end(new Failed(e));
+      setOutcomeAndWake(new Failed(e));
       throw e;
     } finally {
-      drop((Mail) MAILBOX.getAndSet(this, Mail.CLOSED));
+      dropSteps((QueuedStep) MAILBOX.getAndSet(this, QueuedStep.CLOSED));
       if (interrupted) {
         thread.interrupt();
       }
@@ -165,8 +165,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   /** Runs queued steps until the call ends, and drops the rest. */
-  private void runOldestFirst(Mail newest) {
-    Mail oldest = reversed(newest);
+  private void runOldestFirst(QueuedStep newest) {
+    QueuedStep oldest = reversed(newest);
     try {
       while (oldest != null && outcome == null) {
         Step step = oldest.step;
@@ -174,15 +174,15 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         step.run();
       }
     } finally {
-      drop(oldest);
+      dropSteps(oldest);
     }
   }
 
-  private static @Nullable Mail reversed(Mail newest) {
-    Mail reversed = null;
-    Mail next = newest;
+  private static @Nullable QueuedStep reversed(QueuedStep newest) {
+    QueuedStep reversed = null;
+    QueuedStep next = newest;
     while (next != null) {
-      Mail below = next.below;
+      QueuedStep below = next.below;
       next.below = reversed;
       reversed = next;
       next = below;
@@ -190,8 +190,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     return reversed;
   }
 
-  private static void drop(@Nullable Mail first) {
-    for (Mail mail = first; mail != null; mail = mail.below) {
+  private static void dropSteps(@Nullable QueuedStep first) {
+    for (QueuedStep mail = first; mail != null; mail = mail.below) {
       mail.step.dropped();
     }
   }

@@ -68,7 +68,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  final List<Permit> callerPermits = LoadStack.permits();
+  final List<Permit> callerPermits = LoadStack.borrowablePermits();
 
   private final CacheParts<K, V> cache;
   private final Environment env;
@@ -129,7 +129,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     return () -> LoadStack.runWithPermits(callerPermits, task);
   }
 
-  public void expect(List<? extends Call<K, V>> calls) {
+  public void expectKeysOf(List<? extends Call<K, V>> calls) {
     lock.lock();
     try {
       calls.forEach(call -> expectedKeys.add(call.storeKey));
@@ -203,7 +203,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   }
 
   /** Starts no more batches. Other callers take over the keys that are not in a batch yet. */
-  public void leave() {
+  public void onCallerLeft() {
     List<KeyLoad<K, V>> given;
     lock.lock();
     try {

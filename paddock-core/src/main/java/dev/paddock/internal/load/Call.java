@@ -40,16 +40,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   private final Claimant claimant;
 
   /** Whether this is a call of {@code Cache.refresh}. */
-  final boolean refresh;
+  final boolean explicitRefresh;
 
-  public final boolean nested = LoadStack.isLoading();
+  public final boolean insideLoader = LoadStack.isLoading();
 
-  final List<Permit> permits;
+  final List<Permit> enclosingLoadPermits;
 
   public final NextAttempt nextAttempt;
 
   private CallerContext context = CallerContext.NONE;
-  private boolean fromBatch;
+  private boolean fromBulkLoader;
   private boolean bypassesCache;
 
   private @Nullable StoredEntry tagCheckedEntry;
@@ -86,19 +86,19 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
       @Nullable Loader<K, V> loader,
       CallOptions<K, V> options,
       long startNanos,
-      boolean refresh) {
+      boolean explicitRefresh) {
     this.key = key;
     this.storeKey = storeKey;
     this.loader = loader;
     this.options = options;
     this.startNanos = startNanos;
     this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
-    this.refresh = refresh;
-    this.nextAttempt = new NextAttempt(refresh);
-    this.permits =
+    this.explicitRefresh = explicitRefresh;
+    this.nextAttempt = new NextAttempt(explicitRefresh);
+    this.enclosingLoadPermits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
-            : nested ? LoadStack.permits() : List.of();
+            : insideLoader ? LoadStack.borrowablePermits() : List.of();
   }
 
   /** Reports an avoided load if the call missed or waited. Returns false if it was a hit. */
@@ -136,7 +136,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   public void setNesting(boolean fromBatch, boolean direct) {
-    this.fromBatch = fromBatch;
+    this.fromBulkLoader = fromBatch;
     this.bypassesCache = direct;
   }
 
@@ -144,8 +144,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
    * Returns whether the cache's own bulk loader made the call. Such a call loads instead of
    * waiting, because two batches could otherwise wait for each other.
    */
-  boolean isFromBatch() {
-    return fromBatch;
+  boolean isFromBulkLoader() {
+    return fromBulkLoader;
   }
 
   /** Returns whether the call bypasses the cache, because waiting for its key could deadlock. */
@@ -202,7 +202,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public abstract void fail(Throwable failure);
 
   /** Called when this caller's own loader has returned, and only storing the value remains. */
-  public abstract void onLoadDone();
+  public abstract void onLoaderReturned();
 
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
   public void onWaitStarted() {}
@@ -232,7 +232,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Returns whether the call has been answered, has failed or has been cancelled. */
   public abstract boolean hasEnded();
 
-  public abstract boolean blocks();
+  public abstract boolean blocksCallerThread();
 
   /** Returns the entry whose tags this call has already found valid, if any. */
   public @Nullable StoredEntry tagCheckedEntry() {
@@ -289,29 +289,29 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   private boolean accepts(EntryPolicy<V> policy, StoredEntry entry, boolean inWindow) {
-    return !refresh
+    return !explicitRefresh
         && (inWindow || (refreshing && policy.isFresh(storeKey, entry)))
         && canUse(policy, entry);
   }
 
   /** Returns the thread-local state to restore around the loader. A blocking call needs none. */
   CallerContext stepContext() {
-    return blocks() ? CallerContext.NONE : context;
+    return blocksCallerThread() ? CallerContext.NONE : context;
   }
 
   @Override
   public boolean needsValue() {
-    return !refresh && !refreshing;
+    return !explicitRefresh && !refreshing;
   }
 
   @Override
-  public boolean isNested() {
-    return nested;
+  public boolean isInsideLoader() {
+    return insideLoader;
   }
 
   @Override
-  public List<Permit> permits() {
-    return permits;
+  public List<Permit> enclosingLoadPermits() {
+    return enclosingLoadPermits;
   }
 
   void registerKeyWait(LoadLimiter limiter) {
@@ -329,9 +329,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /** Reports this wait to every other load limit of which an enclosing loader holds a permit. */
   void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
-    if (!permits.isEmpty()) {
+    if (!enclosingLoadPermits.isEmpty()) {
       endOtherLimitWaits =
-          permits.stream()
+          enclosingLoadPermits.stream()
               .map(permit -> permit.limiter)
               .filter(limiter -> limiter != own)
               .distinct()

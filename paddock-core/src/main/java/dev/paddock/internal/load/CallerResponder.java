@@ -10,7 +10,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Otherwise;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.load.Fallbacks.Reason;
-import dev.paddock.internal.load.WaitPolicy.NextStep;
+import dev.paddock.internal.load.WaitPolicy.WaiterAction;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -45,14 +45,14 @@ final class CallerResponder<K, V> {
   void serve(List<Call<K, V>> served, @Nullable StoredEntry entry) {
     for (Call<K, V> call : served) {
       callers.endWait(call, WaitEnd.ANSWERED);
-      call.execute(() -> table.reads.useAcquired(call, entry));
+      call.execute(() -> table.readCallbacks.serveAcquiredEntry(call, entry));
     }
   }
 
   /** Serves all callers that can use a value which was loaded earlier in this outage. */
   void serveOutageValues() {
     for (Call<K, V> call : callers.all()) {
-      if (table.serveOutageValue(call)) {
+      if (table.tryServeOutageValue(call)) {
         callers.remove(call);
         callers.endWait(call, WaitEnd.ANSWERED);
       }
@@ -63,11 +63,11 @@ final class CallerResponder<K, V> {
   void deliver(LoadAttempt<K, V> load, Call<K, V> call) {
     callers.endWait(call, WaitEnd.ANSWERED);
     if (call == load.loadingCall) {
-      call.answer(LoadedValue.toLookup(load.run().value()));
-    } else if (!load.isSharedWith(call)) {
-      redirect(call, NextStep.ALONE, UnstoredOutcome.UNSTORED);
+      call.answer(LoadedValue.toLookup(load.currentRun().value()));
+    } else if (!load.mayShareWith(call)) {
+      redirect(call, WaiterAction.LOAD_ALONE, UnstoredOutcome.UNSTORED);
     } else {
-      table.share(call, load.result());
+      table.shareValue(call, load.result());
     }
   }
 
@@ -81,9 +81,9 @@ final class CallerResponder<K, V> {
 
   /** Handles a caller that has exceeded {@code maxWait}: it loads, gets a fallback, or fails. */
   void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
-    if (call.isFromBatch()) {
+    if (call.isFromBulkLoader()) {
       call.bypassCache();
-      table.loadDirectly(call, requireNonNull(call.loader));
+      table.loadWithoutCache(call, requireNonNull(call.loader));
     } else if (queued) {
       table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
     } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
@@ -98,11 +98,12 @@ final class CallerResponder<K, V> {
   }
 
   /** Refuses callers that wait in vain for a permit, because the loads ahead keep timing out. */
-  void endFutileWaits() {
+  void refuseFutilePermitWaits() {
     for (Call<K, V> call : callers.all()) {
       if (table.waitPolicy.stopsWaitingForPermit(call) && callers.remove(call)) {
         callers.endWait(call, WaitEnd.TIMED_OUT);
-        table.fallbacks.refusePermit(call, table.waitPolicy.recentUnstored.failureFor(call));
+        table.fallbacks.refusePermit(
+            call, table.waitPolicy.recentUnstored.sharableFailureFor(call));
       }
     }
   }
@@ -111,24 +112,26 @@ final class CallerResponder<K, V> {
     for (Call<K, V> call : calls) {
       callers.endWait(call, WaitEnd.ANSWERED);
     }
-    table.reads.startOver(calls);
+    table.readCallbacks.startOver(calls);
   }
 
   /**
    * Decides whether each caller keeps waiting, loads or fails, after the loads that it waited for
    * have ended without storing a value.
    *
-   * @param tally the number of loads per outcome, as {@link UnstoredOutcome#countIn} decodes it
+   * @param tally the number of loads per outcome, as {@link UnstoredOutcome#decodeCount} decodes it
    * @param granted whether this flight has the lease now, so that one caller can load here
    */
   void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
     // Process OVERLOADED first, so that any other outcome resets the key's overloaded state.
     for (UnstoredOutcome ending :
         List.of(UnstoredOutcome.OVERLOADED, UnstoredOutcome.FAILED, UnstoredOutcome.UNSTORED)) {
-      long loads = ending.countIn(tally);
+      long loads = ending.decodeCount(tally);
       if (loads > 0) {
         List<Call<K, V>> waiters =
-            callers.all().stream().filter(call -> !table.waitPolicy.sharesUncached(call)).toList();
+            callers.all().stream()
+                .filter(call -> !table.waitPolicy.acceptsUncachedResults(call))
+                .toList();
         table.waitPolicy.onNothingStored(
             key,
             ending,
@@ -137,7 +140,7 @@ final class CallerResponder<K, V> {
             waiters,
             (call, next) -> {
               boolean loadsHere =
-                  granted && next.alone() && call == waiters.get(waiters.size() - 1);
+                  granted && next.loadsAlone() && call == waiters.get(waiters.size() - 1);
               if (!loadsHere && !next.retries()) {
                 callers.remove(call);
                 redirect(call, next, ending);
@@ -153,7 +156,7 @@ final class CallerResponder<K, V> {
     waiters.forEach(call -> callers.endWait(call, WaitEnd.FAILED));
     waiters.removeIf(Call::hasEnded);
     List<Call<K, V>> again = new ArrayList<>();
-    BiConsumer<Call<K, V>, NextStep> then =
+    BiConsumer<Call<K, V>, WaiterAction> then =
         (call, next) -> {
           if (next.retries()) {
             again.add(call);
@@ -165,7 +168,8 @@ final class CallerResponder<K, V> {
       table.waitPolicy.onNothingStored(key, ending, 0, load.loadNanos(), waiters, then);
     } else {
       for (Call<K, V> call : waiters) {
-        then.accept(call, call.history().hasRetried() ? NextStep.ALONE : NextStep.RETRY);
+        then.accept(
+            call, call.history().hasRetried() ? WaiterAction.LOAD_ALONE : WaiterAction.RETRY);
         call.history().markRetried();
       }
     }
@@ -175,15 +179,15 @@ final class CallerResponder<K, V> {
   }
 
   /** Gives a caller that was removed from the flight a failure, a stale value or another load. */
-  void redirect(Call<K, V> call, NextStep next, UnstoredOutcome ending) {
+  void redirect(Call<K, V> call, WaiterAction next, UnstoredOutcome ending) {
     callers.endWait(call, ending == UnstoredOutcome.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
     if (storeCondition.get() == StoreCondition.FAILED) {
       call.nextAttempt.onStoreFailed();
     }
-    if (table.waitPolicy.sharesUncached(call)) {
+    if (table.waitPolicy.acceptsUncachedResults(call)) {
       // Callers of the Cache API keep sharing one load, even if an annotated method uses the same
       // key.
-      table.reads.startOver(List.of(call));
+      table.readCallbacks.startOver(List.of(call));
     } else if (next.failure() != null) {
       table.fallbacks.shareTimeout(call, next.failure(), () -> table.loadWithoutWaiting(call));
     } else if (ending == UnstoredOutcome.UNSTORED || !table.fallbacks.serveStale(call)) {

@@ -38,23 +38,23 @@ final class Callers<K, V> {
   }
 
   private final EngineContext engine;
-  private final String cache;
+  private final String cacheName;
   private final @Nullable LoadLimiter limiter;
   private final Consumer<Runnable> serial;
   private final Consumer<Call<K, V>> onMaxWait;
   private final WaitTimer timer;
-  private final WaitCounter waits;
+  private final WaitCounter waitCounter;
   private final Set<Call<K, V>> earlyArrivals = new LinkedHashSet<>();
   private final Set<Call<K, V>> lateArrivals = new LinkedHashSet<>();
 
   Callers(
       CacheParts<K, V> parts,
-      WaitCounter waits,
+      WaitCounter waitCounter,
       Consumer<Runnable> serial,
       Consumer<Call<K, V>> onMaxWait) {
-    this.waits = waits;
+    this.waitCounter = waitCounter;
     this.engine = parts.engine();
-    this.cache = parts.config().name();
+    this.cacheName = parts.config().name();
     this.limiter = parts.limiter();
     this.serial = serial;
     this.timer = new WaitTimer(engine.env(), serial);
@@ -154,23 +154,23 @@ final class Callers<K, V> {
     call.registerWaitWithOtherLimits(limiter);
     long now = engine.env().nanoTime();
     timers.waitingSinceNanos = now;
-    waits.onStart();
+    waitCounter.onStart();
     WaitObserver observer =
         call.loader instanceof WaitObserver own ? own : call.claimant().observer();
     if (observer != null) {
       engine.events().runSafely(observer, () -> timers.onWaitEnd = observer.waitBegins());
     }
     long left =
-        call.isFromBatch()
+        call.isFromBulkLoader()
             ? 0
             : call.options.maxWait().toNanos()
                 - (now - call.firstStartNanos() - timers.queuedNanos);
     // Use the timer even if no time is left, so that no caller is removed during an iteration.
-    timers.maxWait = timer.start(() -> expire(call), left);
+    timers.maxWait = timer.start(() -> timeOutWait(call), left);
   }
 
   /** Excludes the time spent queued for a loader thread from each caller's {@code maxWait}. */
-  void onAdmitted() {
+  void excludeQueueTime() {
     all().forEach(call -> call.timers().queuedNanos = engine.env().nanoTime() - call.startNanos);
   }
 
@@ -186,7 +186,7 @@ final class Callers<K, V> {
     }
   }
 
-  private void expire(Call<K, V> call) {
+  private void timeOutWait(Call<K, V> call) {
     if (call.timers().waitingSinceNanos != NOT_WAITING && remove(call)) {
       endWait(call, WaitEnd.TIMED_OUT);
       onMaxWait.accept(call);
@@ -226,7 +226,7 @@ final class Callers<K, V> {
     }
     long nanos = engine.env().nanoTime() - timers.waitingSinceNanos;
     timers.waitingSinceNanos = NOT_WAITING;
-    waits.onEnd();
+    waitCounter.onEnd();
     Consumer<WaitEnd> listener = timers.onWaitEnd;
     if (listener != null) {
       timers.onWaitEnd = null;
@@ -234,7 +234,9 @@ final class Callers<K, V> {
     }
     if (engine.events().hasListeners()) {
       Duration waited = Duration.ofNanos(nanos);
-      engine.events().emit(new CacheEvent.WaitEnded(cache, call.storeKey.toString(), waited, end));
+      engine
+          .events()
+          .emit(new CacheEvent.WaitEnded(cacheName, call.storeKey.toString(), waited, end));
     }
   }
 }

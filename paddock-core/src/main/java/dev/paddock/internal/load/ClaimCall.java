@@ -92,7 +92,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   /** Ends the caller's wait without a value or a lease. */
-  public void release() {
+  public void stopWaiting() {
     if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
       Runnable endWait = onCallerLeft;
       if (endWait != null) {
@@ -102,7 +102,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  public CompletableFuture<?> waiting() {
+  public CompletableFuture<?> whenWaitStarts() {
     return waitStarted;
   }
 
@@ -135,7 +135,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  public void onLoadDone() {}
+  public void onLoaderReturned() {}
 
   @Override
   public boolean hasEnded() {
@@ -143,7 +143,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   }
 
   @Override
-  public boolean blocks() {
+  public boolean blocksCallerThread() {
     return grantingLoader.blocking;
   }
 }

@@ -144,7 +144,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
     }
     if (engine.isClosed()) {
       // Drop the batch, because closing has already failed its callers.
-      batch.load.leave();
+      batch.load.onCallerLeft();
     } else {
       batch.load.resume();
     }

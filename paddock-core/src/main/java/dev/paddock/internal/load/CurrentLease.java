@@ -21,7 +21,7 @@ final class CurrentLease {
     this.key = key;
   }
 
-  void take(FillLease granted) {
+  void set(FillLease granted) {
     lease = granted;
   }
 
@@ -30,7 +30,7 @@ final class CurrentLease {
     return lease;
   }
 
-  @Nullable FillLease owned() {
+  @Nullable FillLease getIfOwned() {
     FillLease held = lease;
     return held == null || held.borrowed ? null : held;
   }
@@ -40,7 +40,7 @@ final class CurrentLease {
   }
 
   void startRenewing() {
-    FillLease owned = owned();
+    FillLease owned = getIfOwned();
     if (owned != null) {
       owned.start();
     }
@@ -50,13 +50,13 @@ final class CurrentLease {
   void stopRenewing() {
     FillLease held = lease;
     if (held != null) {
-      held.end();
+      held.stopRenewing();
     }
   }
 
   /** Releases an owned lease, but remembers it so that the load can still store its value. */
   void releaseEarly() {
-    FillLease owned = owned();
+    FillLease owned = getIfOwned();
     if (owned != null) {
       writer.releaseEarly(key, owned.owner);
     }
@@ -78,7 +78,7 @@ final class CurrentLease {
     if (held == null) {
       return;
     }
-    held.end();
+    held.stopRenewing();
     if (!held.borrowed && ending != null) {
       writer.release(key, held.owner, ending);
     } else if (!held.borrowed) {

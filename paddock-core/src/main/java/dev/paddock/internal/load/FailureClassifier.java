@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailureClassifier {
   private static final int MAX_CAUSES = 20;
-  private static final String SQL = "java.sql.SQLException";
-  private static final String R2DBC = "io.r2dbc.spi.R2dbcException";
-  private static final String GRPC = "io.grpc.StatusException";
-  private static final String GRPC_UNCHECKED = "io.grpc.StatusRuntimeException";
-  private static final String FAILED_ROLLBACK =
+  private static final String SQL_EXCEPTION = "java.sql.SQLException";
+  private static final String R2DBC_EXCEPTION = "io.r2dbc.spi.R2dbcException";
+  private static final String GRPC_EXCEPTION = "io.grpc.StatusException";
+  private static final String GRPC_RUNTIME_EXCEPTION = "io.grpc.StatusRuntimeException";
+  private static final String FAILED_ROLLBACK_EXCEPTION =
       "org.springframework.transaction.TransactionSystemException";
-  private static final String REST = "org.springframework.web.client.HttpServerErrorException";
-  private static final String WEB_CLIENT =
+  private static final String HTTP_SERVER_EXCEPTION =
+      "org.springframework.web.client.HttpServerErrorException";
+  private static final String WEB_CLIENT_EXCEPTION =
       "org.springframework.web.reactive.function.client.WebClientResponseException";
 
   /** The built-in rules. If a rule that excludes an overload matches, it overrides all others. */
@@ -54,7 +55,7 @@ public final class FailureClassifier {
 
           // Database pools
           overloadRule("com.alibaba.druid.pool.GetConnectionTimeoutException"),
-          overloadRule(SQL, FailureClassifier::isFromCommonsPool),
+          overloadRule(SQL_EXCEPTION, FailureClassifier::isFromCommonsPool),
           overloadRule(
               "java.sql.SQLTransientConnectionException", FailureClassifier::gotNoConnection),
           overloadRule("org.apache.tomcat.jdbc.pool.PoolExhaustedException"),
@@ -78,10 +79,10 @@ public final class FailureClassifier {
           // HTTP and gRPC error responses
           overloadRule("feign.FeignException$GatewayTimeout"),
           overloadRule("feign.FeignException$ServiceUnavailable"),
-          overloadRule(REST + "$GatewayTimeout"),
-          overloadRule(REST + "$ServiceUnavailable"),
-          overloadRule(WEB_CLIENT + "$GatewayTimeout"),
-          overloadRule(WEB_CLIENT + "$ServiceUnavailable"),
+          overloadRule(HTTP_SERVER_EXCEPTION + "$GatewayTimeout"),
+          overloadRule(HTTP_SERVER_EXCEPTION + "$ServiceUnavailable"),
+          overloadRule(WEB_CLIENT_EXCEPTION + "$GatewayTimeout"),
+          overloadRule(WEB_CLIENT_EXCEPTION + "$ServiceUnavailable"),
           grpcOverloadRule("DEADLINE_EXCEEDED"),
           grpcOverloadRule("UNAVAILABLE"));
 
@@ -89,7 +90,7 @@ public final class FailureClassifier {
    * Generic wrappers, which warnings omit. A user who copied one from a warning into the list of
    * overload exceptions would make every failure count as an overload.
    */
-  private static final List<String> WRAPPERS =
+  private static final List<String> WRAPPER_EXCEPTIONS =
       List.of(
           "java.util.concurrent.CompletionException",
           "java.util.concurrent.ExecutionException",
@@ -102,22 +103,27 @@ public final class FailureClassifier {
    * What the engine needs to know about a failed load.
    *
    * @param overload whether the load timed out or found its source unavailable
-   * @param denied whether its caller was denied access, so that no other caller may get the failure
-   * @param types the class names of the failure and its causes. Warnings show no messages, which
-   *     may contain user data
+   * @param accessDenied whether its caller was denied access, so that no other caller may get the
+   *     failure
+   * @param exceptionClassNames the class names of the failure and its causes. Warnings show no
+   *     messages, which may contain user data
    */
-  record Classification(Throwable thrown, boolean overload, boolean denied, List<String> types) {}
+  record Classification(
+      Throwable thrown, boolean overload, boolean accessDenied, List<String> exceptionClassNames) {}
 
   private FailureClassifier() {}
 
   static Classification classify(Throwable failure, List<Class<? extends Throwable>> added) {
     List<Throwable> causes = causes(failure);
     boolean denied =
-        causes.stream().anyMatch(cause -> typeOf(cause, FailureClassifier::isSecurity) != null);
+        causes.stream()
+            .anyMatch(
+                cause ->
+                    findClassInHierarchy(cause, FailureClassifier::isSecurityException) != null);
     List<String> types =
         causes.stream()
             .map(cause -> cause.getClass().getName())
-            .filter(type -> !WRAPPERS.contains(type))
+            .filter(type -> !WRAPPER_EXCEPTIONS.contains(type))
             .distinct()
             .toList();
     return new Classification(
@@ -158,7 +164,8 @@ public final class FailureClassifier {
   }
 
   private static Rule overloadRule(String type, Predicate<Throwable> condition) {
-    return new Rule(true, cause -> typeOf(cause, type::equals) != null && condition.test(cause));
+    return new Rule(
+        true, cause -> findClassInHierarchy(cause, type::equals) != null && condition.test(cause));
   }
 
   /** Matches an SQL state together with an error code, because codes differ between vendors. */
@@ -167,13 +174,16 @@ public final class FailureClassifier {
         true,
         cause ->
             state.equals(sqlState(cause))
-                && (code.equals(invokeGetter(cause, SQL, "getErrorCode"))
-                    || code.equals(invokeGetter(cause, R2DBC, "getErrorCode"))));
+                && (code.equals(invokeGetter(cause, SQL_EXCEPTION, "getErrorCode"))
+                    || code.equals(invokeGetter(cause, R2DBC_EXCEPTION, "getErrorCode"))));
   }
 
   private static Rule grpcOverloadRule(String code) {
     return new Rule(
-        true, cause -> hasGrpcCode(cause, GRPC, code) || hasGrpcCode(cause, GRPC_UNCHECKED, code));
+        true,
+        cause ->
+            hasGrpcCode(cause, GRPC_EXCEPTION, code)
+                || hasGrpcCode(cause, GRPC_RUNTIME_EXCEPTION, code));
   }
 
   private static boolean hasGrpcCode(Throwable failure, String type, String code) {
@@ -184,8 +194,8 @@ public final class FailureClassifier {
   }
 
   private static @Nullable Object sqlState(Throwable failure) {
-    Object state = invokeGetter(failure, SQL, "getSQLState");
-    return state != null ? state : invokeGetter(failure, R2DBC, "getSqlState");
+    Object state = invokeGetter(failure, SQL_EXCEPTION, "getSQLState");
+    return state != null ? state : invokeGetter(failure, R2DBC_EXCEPTION, "getSqlState");
   }
 
   /**
@@ -217,7 +227,9 @@ public final class FailureClassifier {
    */
   private static boolean hasLostItsConnection(Throwable failure) {
     Throwable cause = failure.getCause();
-    return cause != null && typeOf(cause, SQL::equals) != null && isAboutTheConnection(cause);
+    return cause != null
+        && findClassInHierarchy(cause, SQL_EXCEPTION::equals) != null
+        && isAboutTheConnection(cause);
   }
 
   /**
@@ -232,7 +244,7 @@ public final class FailureClassifier {
     return !(sqlState(sqlFailure) instanceof String state) || state.startsWith("08");
   }
 
-  private static boolean isSecurity(String type) {
+  private static boolean isSecurityException(String type) {
     return type.equals("java.lang.SecurityException")
         || type.equals("java.security.GeneralSecurityException")
         || type.startsWith("org.springframework.security.");
@@ -246,7 +258,7 @@ public final class FailureClassifier {
       if (cause != null) {
         all.add(cause);
       }
-      if (invokeGetter(all.get(i), FAILED_ROLLBACK, "getApplicationException")
+      if (invokeGetter(all.get(i), FAILED_ROLLBACK_EXCEPTION, "getApplicationException")
           instanceof Throwable hidden) {
         all.add(hidden);
       }
@@ -254,7 +266,7 @@ public final class FailureClassifier {
     return all;
   }
 
-  private static @Nullable Class<?> typeOf(Object object, Predicate<String> name) {
+  private static @Nullable Class<?> findClassInHierarchy(Object object, Predicate<String> name) {
     Class<?> type = object.getClass();
     while (type != null && !name.test(type.getName())) {
       type = type.getSuperclass();
@@ -264,7 +276,7 @@ public final class FailureClassifier {
 
   /** Calls a getter of the named type. Returns null if the object has another type. */
   private static @Nullable Object invokeGetter(Object object, String typeName, String getter) {
-    Class<?> type = typeOf(object, typeName::equals);
+    Class<?> type = findClassInHierarchy(object, typeName::equals);
     try {
       return type == null ? null : type.getMethod(getter).invoke(object);
     } catch (ReflectiveOperationException | LinkageError e) {

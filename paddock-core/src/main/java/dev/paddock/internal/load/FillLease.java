@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Its expiry is measured on the monotonic clock from <em>before</em> the request was sent, so it
  * never ends in the store earlier than here. The loss is reported slightly early, by a tenth of the
  * lease and at most 100 ms. A failed or late renewal does not prove a loss, so renewal continues at
- * every third of the lease until the store refuses it or {@link #end} is called.
+ * every third of the lease until the store refuses it or {@link #stopRenewing} is called.
  */
 final class FillLease {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -42,7 +42,7 @@ final class FillLease {
   private final Environment env;
   private final Gateway gateway;
   private final Events<CacheEvent> events;
-  private final String cache;
+  private final String cacheName;
   private final StoreKey key;
   private final long leaseMillis;
   private final long graceMillis;
@@ -77,7 +77,7 @@ final class FillLease {
       Environment env,
       Gateway gateway,
       Events<CacheEvent> events,
-      String cache,
+      String cacheName,
       StoreKey key,
       String owner,
       AcquireReply reply,
@@ -89,7 +89,7 @@ final class FillLease {
     this.env = env;
     this.gateway = gateway;
     this.events = events;
-    this.cache = cache;
+    this.cacheName = cacheName;
     this.key = key;
     this.owner = owner;
     this.epoch = reply.epoch();
@@ -158,7 +158,7 @@ final class FillLease {
       lock.unlock();
     }
     gateway.call(
-        cache,
+        cacheName,
         "EXTEND",
         key,
         () -> gateway.store().extend(key, owner, epoch, leaseMillis, graceMillis),
@@ -202,7 +202,7 @@ final class FillLease {
     }
     if (renewed) {
       if (events.hasListeners()) {
-        events.emit(new CacheEvent.LeaseRenewed(cache, key.toString()));
+        events.emit(new CacheEvent.LeaseRenewed(cacheName, key.toString()));
       }
     } else if (outcome != null) {
       reportLoss(toNotify, outcome);
@@ -217,7 +217,7 @@ final class FillLease {
 
   private void reportLoss(List<Runnable> callbacks, @Nullable ExtendOutcome outcome) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LeaseLost(cache, key.toString(), outcome));
+      events.emit(new CacheEvent.LeaseLost(cacheName, key.toString(), outcome));
     }
     callbacks.forEach(this::runCallback);
   }
@@ -280,7 +280,7 @@ final class FillLease {
   }
 
   /** Stops the timers, without releasing the lease in the store. Idempotent. */
-  void end() {
+  void stopRenewing() {
     boolean toNotify;
     long now;
     long margin;
@@ -302,7 +302,7 @@ final class FillLease {
     if (toNotify && events.hasListeners()) {
       events.emit(
           new CacheEvent.LeaseEnded(
-              cache,
+              cacheName,
               key.toString(),
               Duration.ofMillis(leaseMillis),
               Duration.ofNanos(now - sentNanos),

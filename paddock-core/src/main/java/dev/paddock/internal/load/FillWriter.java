@@ -135,7 +135,9 @@ final class FillWriter {
     long grace = graceMillis(leaseSizing.leaseMillis());
     pendingOutcomeReports.put(key, owner);
     var unused =
-        release(key, () -> gateway.store().releaseAndTally(key, owner, grace, ending.weight))
+        release(
+                key,
+                () -> gateway.store().releaseAndTally(key, owner, grace, ending.counterIncrement))
             .thenRun(() -> pendingOutcomeReports.remove(key, owner));
   }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is no class per state, because states share data: a subscription lasts through many
  * polls, and a load outlives its timeout. {@link CallerResponder} and {@link
- * LoadAttempt.StartState} keep the first and last stages independent of each other.
+ * LoadAttempt.StartConditions} keep the first and last stages independent of each other.
  */
 public final class Flight<K, V> {
   final long id;
@@ -58,7 +58,7 @@ public final class Flight<K, V> {
   private volatile FlightState state = FlightState.NEW;
 
   /** The loader to run even if no caller is left; null if the flight exists only for callers. */
-  private @Nullable BackgroundLoad<K, V> background;
+  private @Nullable BackgroundLoad<K, V> backgroundLoad;
 
   /** The permit for a loader thread or a background refresh, granted or queued. */
   private LoadGate.@Nullable Ticket admission;
@@ -77,8 +77,8 @@ public final class Flight<K, V> {
     this.engine = cache.engine();
     this.key = key;
     this.timer = new RestartableTimer(engine);
-    this.lease = new CurrentLease(table.writer, key);
-    this.callers = new Callers<>(cache, table.waits, serial::execute, this::onMaxWait);
+    this.lease = new CurrentLease(table.fillWriter, key);
+    this.callers = new Callers<>(cache, table.waitCounter, serial::execute, this::onMaxWait);
     this.responder = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);
     this.hedging = new Hedging<>(this, table, callers, responder, serial);
@@ -99,11 +99,11 @@ public final class Flight<K, V> {
     serial.execute(
         () -> {
           boolean joined = !callers.isEmpty();
-          background = refresh;
+          backgroundLoad = refresh;
           first.forEach(this::addLateCaller);
           acquisition.skipStore(
               !first.isEmpty()
-                  && callers.all().stream().allMatch(call -> call.nextAttempt.hasStoreFailed()));
+                  && callers.all().stream().allMatch(call -> call.nextAttempt.skipsStore()));
           if (engine.isClosed()) {
             abort();
           } else if (limit == null || joined) {
@@ -149,8 +149,8 @@ public final class Flight<K, V> {
               holder == null
                   ? CompletableFuture.completedFuture(false)
                   : close
-                      ? table.writer.release(key, holder, 0)
-                      : table.writer.releaseEarly(key, holder);
+                      ? table.fillWriter.release(key, holder, 0)
+                      : table.fillWriter.releaseEarly(key, holder);
           if (close) {
             abort();
           }
@@ -168,8 +168,8 @@ public final class Flight<K, V> {
   }
 
   /** Returns whether a read would most likely miss and join this flight. */
-  boolean isMissKnown() {
-    return acquisition.isMissKnown();
+  boolean lastReadMissed() {
+    return acquisition.lastReadMissed();
   }
 
   public boolean holdsLease() {
@@ -199,8 +199,8 @@ public final class Flight<K, V> {
     }
   }
 
-  void detachOthers() {
-    table.detach(key, this);
+  void detachOtherFlights() {
+    table.detachLoads(key, this);
   }
 
   // ---------------------------------------------------------------- admission
@@ -221,7 +221,7 @@ public final class Flight<K, V> {
 
   private void onAdmitted() {
     if (state == FlightState.NEW) {
-      callers.onAdmitted();
+      callers.excludeQueueTime();
       acquire();
     }
   }
@@ -244,12 +244,12 @@ public final class Flight<K, V> {
 
   private void onJoin(Call<K, V> call) {
     switch (state) {
-      case DONE, ABANDONED -> table.reads.startOver(List.of(call));
+      case DONE, ABANDONED -> table.readCallbacks.startOver(List.of(call));
       case NEW -> {
         addLateCaller(call);
         acquisition.skipStore(
-            storeCondition() == StoreCondition.FAILED && call.nextAttempt.hasStoreFailed());
-        if (admission != null && (background != null || !table.waitsForThread(call))) {
+            storeCondition() == StoreCondition.FAILED && call.nextAttempt.skipsStore());
+        if (admission != null && (backgroundLoad != null || !table.mayQueueForThread(call))) {
           releaseAdmission();
           onAdmitted();
         } else if (table.fallbacks.hasFallback(call)) {
@@ -258,8 +258,8 @@ public final class Flight<K, V> {
       }
       case QUEUED, LOADING -> {
         if (cannotUseResult(call)) {
-          table.stopJoins(key, this);
-          table.reads.startOver(List.of(call));
+          table.makeUnjoinable(key, this);
+          table.readCallbacks.startOver(List.of(call));
           return;
         }
         addLateCaller(call);
@@ -267,7 +267,7 @@ public final class Flight<K, V> {
       }
       case BACKING_OFF -> {
         // The store may have recovered, so skip it only if it has already failed for this call.
-        acquisition.skipStore(call.nextAttempt.hasStoreFailed());
+        acquisition.skipStore(call.nextAttempt.skipsStore());
         addLateCaller(call);
         acquire();
       }
@@ -301,11 +301,11 @@ public final class Flight<K, V> {
   private void onLoadTimeout(Call<K, V> call) {
     callers.remove(call);
     callers.endWait(call, WaitEnd.TIMED_OUT);
-    if (callers.isEmpty() && background == null) {
+    if (callers.isEmpty() && backgroundLoad == null) {
       if (state == FlightState.WAITING) {
         finish();
       } else if (state == FlightState.ACQUIRING || supervisor.isQueued()) {
-        background =
+        backgroundLoad =
             state == FlightState.LOADING
                 ? new BackgroundLoad<>(call, requireNonNull(call.loader))
                 : BackgroundLoad.of(call);
@@ -320,7 +320,7 @@ public final class Flight<K, V> {
       supervisor.leaveBatchOf(call);
     }
     if (state == FlightState.WAITING && callers.isEmpty()) {
-      if (background == null) {
+      if (backgroundLoad == null) {
         finish();
       } else {
         backOff(retryAfter().toMillis());
@@ -330,17 +330,17 @@ public final class Flight<K, V> {
 
   /** Refreshes in the background with this call's loader, if no other caller is left to load. */
   void keepLoaderForRefresh(Call<K, V> call) {
-    if (callers.isEmpty() && background == null) {
-      background = BackgroundLoad.of(call);
+    if (callers.isEmpty() && backgroundLoad == null) {
+      backgroundLoad = BackgroundLoad.of(call);
     }
   }
 
-  @Nullable BackgroundLoad<K, V> background() {
-    return background;
+  @Nullable BackgroundLoad<K, V> backgroundLoad() {
+    return backgroundLoad;
   }
 
   void cancelBackground() {
-    background = null;
+    backgroundLoad = null;
   }
 
   /** Returns the time left on the key's lease, whoever holds it. */
@@ -362,7 +362,7 @@ public final class Flight<K, V> {
     if (!finishIfUnneeded()) {
       callers.markAllArrivedEarly();
       state = FlightState.ACQUIRING;
-      acquisition.attempt();
+      acquisition.requestValueOrLease();
     }
   }
 
@@ -378,8 +378,8 @@ public final class Flight<K, V> {
   }
 
   void backOff(long millis) {
-    if (background != null) {
-      background.skip();
+    if (backgroundLoad != null) {
+      backgroundLoad.withdrawFromBatch();
     }
     releaseAdmission();
     state = FlightState.BACKING_OFF;
@@ -393,7 +393,7 @@ public final class Flight<K, V> {
     List<Call<K, V>> served = callers.earlyArrivals();
     List<Call<K, V>> again = callers.lateArrivals();
     // Serve the callers first, because finish() makes a system call to unsubscribe.
-    table.stopJoins(key, this);
+    table.makeUnjoinable(key, this);
     table.unregister(this);
     responder.serve(served, entry);
     finish();
@@ -401,9 +401,12 @@ public final class Flight<K, V> {
   }
 
   void onGranted() {
-    if (callers.isEmpty() && admission == null && background != null && !background.isBatch()) {
+    if (callers.isEmpty()
+        && admission == null
+        && backgroundLoad != null
+        && !backgroundLoad.isBatch()) {
       // The load has become a background refresh, so it counts towards the limit on refreshes.
-      admission = table.refreshes.enter(() -> {});
+      admission = table.refreshLimit.enter(() -> {});
       if (admission == null || !admission.isAdmitted()) {
         onLoadRefused();
         return;
@@ -424,8 +427,8 @@ public final class Flight<K, V> {
 
   /** Releases a queued load's lease to another process that needs the key and has a permit. */
   void yieldLease(long nanos) {
-    if (lease.owned() != null) {
-      supervisor.end(false);
+    if (lease.getIfOwned() != null) {
+      supervisor.stopSupervising(false);
       lease.release();
       callers.all().forEach(call -> call.nextAttempt.forceIfRefresh());
       acquisition.reset();
@@ -436,7 +439,7 @@ public final class Flight<K, V> {
 
   /** Gives up a load that got no permit. Callers get a stale value, a fallback or an exception. */
   void onLoadRefused() {
-    supervisor.end(false);
+    supervisor.stopSupervising(false);
     cache.events().loadRefused(key);
     lease.release();
     if (callers.isEmpty()) {
@@ -449,7 +452,7 @@ public final class Flight<K, V> {
   void beginLoad() {
     callers.markAllArrivedEarly();
     state = FlightState.LOADING;
-    supervisor.begin(acquisition.startState());
+    supervisor.startAttempt(acquisition.startState());
   }
 
   void startFilling() {
@@ -459,17 +462,17 @@ public final class Flight<K, V> {
   /** Lets another load of the key start, although this load may still return a result. */
   void abandon() {
     lease.stopRenewing();
-    supervisor.end(false);
+    supervisor.stopSupervising(false);
     releaseAdmission();
     hedging.close();
-    table.stopJoins(key, this);
+    table.makeUnjoinable(key, this);
     state = FlightState.ABANDONED;
   }
 
   /** Ends the flight and releases its lease if nobody needs the load. Returns whether it did. */
   boolean finishIfUnneeded() {
     callers.removeEnded();
-    if (!callers.isEmpty() || background != null) {
+    if (!callers.isEmpty() || backgroundLoad != null) {
       return false;
     }
     lease.release();
@@ -517,11 +520,11 @@ public final class Flight<K, V> {
 
   /** Ends the flight and returns its callers, whose retries will now start a new flight. */
   List<Call<K, V>> finish() {
-    if (background != null) {
-      background.skip();
+    if (backgroundLoad != null) {
+      backgroundLoad.withdrawFromBatch();
     }
-    supervisor.end(state == FlightState.LOADING);
-    table.stopJoins(key, this);
+    supervisor.stopSupervising(state == FlightState.LOADING);
+    table.makeUnjoinable(key, this);
     table.unregister(this);
     releaseAdmission();
     state = FlightState.DONE;

@@ -30,57 +30,59 @@ import org.jspecify.annotations.Nullable;
 
 /** The in-flight loads of one cache: starts them, lets calls join them, and limits their number. */
 public final class FlightTable<K, V> {
-  private static final int MAX_REFRESHES = 64;
+  private static final int MAX_CONCURRENT_REFRESHES = 64;
   private static final int MAX_QUEUED_REFRESHES = 10_000;
   private static final int MAX_LOADER_THREADS = 256;
 
   public final WaitPolicy waitPolicy;
-  public final WaitCounter waits = new WaitCounter();
+  public final WaitCounter waitCounter = new WaitCounter();
   public final KeysInDoubt keysInDoubt;
   final CacheParts<K, V> cache;
-  final ReadCallbacks<K, V> reads;
+  final ReadCallbacks<K, V> readCallbacks;
   final Fallbacks<K, V> fallbacks;
   final LeaseSizing leaseSizing;
-  final FillWriter writer;
+  final FillWriter fillWriter;
   final Receipts receipts;
   final LoadGate.Partition bulkhead;
 
-  private final LoadGate refreshGate = new LoadGate(MAX_REFRESHES, MAX_QUEUED_REFRESHES);
-  final LoadGate.Partition refreshes = refreshGate.partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
-  private final LoadGate.Partition loaderThreads =
+  private final LoadGate refreshGate = new LoadGate(MAX_CONCURRENT_REFRESHES, MAX_QUEUED_REFRESHES);
+  final LoadGate.Partition refreshLimit =
+      refreshGate.partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
+  private final LoadGate.Partition loaderThreadLimit =
       new LoadGate(MAX_LOADER_THREADS, LoadGate.NO_LIMIT)
           .partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
-  private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
+  private final Map<StoreKey, Flight<K, V>> joinableFlights = new ConcurrentHashMap<>();
 
   /** The flights of calls that {@linkplain NextAttempt#isInProcess avoid the store}. */
-  private final Map<StoreKey, Flight<K, V>> localOnlyFlights = new ConcurrentHashMap<>();
+  private final Map<StoreKey, Flight<K, V>> inProcessFlights = new ConcurrentHashMap<>();
 
   /** All flights by ID. They are sorted so that closing is deterministic. */
-  private final Map<Long, Flight<K, V>> all = new ConcurrentSkipListMap<>();
+  private final Map<Long, Flight<K, V>> flightsById = new ConcurrentSkipListMap<>();
 
   /** All flights by key. The sets are accessed only inside the map's atomic operations. */
-  private final Map<StoreKey, Set<Flight<K, V>>> byKey = new ConcurrentHashMap<>();
+  private final Map<StoreKey, Set<Flight<K, V>>> flightsByKey = new ConcurrentHashMap<>();
 
-  private final AtomicLong ids = new AtomicLong();
+  private final AtomicLong lastFlightId = new AtomicLong();
 
-  public FlightTable(CacheParts<K, V> cache, LoadGate gate, ReadCallbacks<K, V> reads) {
+  public FlightTable(CacheParts<K, V> cache, LoadGate gate, ReadCallbacks<K, V> readCallbacks) {
     this.cache = cache;
-    this.reads = reads;
+    this.readCallbacks = readCallbacks;
     this.waitPolicy = new WaitPolicy(cache);
 
     this.leaseSizing =
         new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
-    this.writer = new FillWriter(cache, leaseSizing);
+    this.fillWriter = new FillWriter(cache, leaseSizing);
     this.keysInDoubt = new KeysInDoubt(cache);
     this.receipts = new Receipts(cache, keysInDoubt);
     this.bulkhead =
         gate.partition(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
     this.fallbacks =
-        new Fallbacks<>(cache, reads, new WaitExceptions(cache, bulkhead.hasProcessLimit()));
+        new Fallbacks<>(
+            cache, readCallbacks, new WaitExceptions(cache, bulkhead.hasProcessLimit()));
   }
 
   /** Keeps one permit of each load limit for callers that hold a database connection. */
-  public void reservePermits() {
+  public void reserveConnectionHolderPermits() {
     bulkhead.reservePermit();
     if (cache.limiter() != null) {
       cache.limiter().reservePermit();
@@ -96,21 +98,21 @@ public final class FlightTable<K, V> {
   /** Releases the fill leases and the unused permits. Running loads continue. */
   public CompletableFuture<?> releaseLeases() {
     List<CompletableFuture<?>> releases = new ArrayList<>();
-    all().forEach(flight -> releases.add(flight.stop(false)));
+    allFlights().forEach(flight -> releases.add(flight.stop(false)));
     if (cache.limiter() != null) {
-      releases.add(cache.limiter().leave(false));
+      releases.add(cache.limiter().unregister(false));
     }
     return CompletableFuture.allOf(releases.toArray(CompletableFuture[]::new));
   }
 
-  public Collection<Flight<K, V>> all() {
-    return all.values();
+  public Collection<Flight<K, V>> allFlights() {
+    return flightsById.values();
   }
 
   /** Returns whether a read would most likely find nothing and join a flight. */
   public boolean isMissKnown(StoreKey key) {
-    Flight<K, V> flight = joinable.get(key);
-    return flight != null && flight.isMissKnown();
+    Flight<K, V> flight = joinableFlights.get(key);
+    return flight != null && flight.lastReadMissed();
   }
 
   /**
@@ -129,24 +131,24 @@ public final class FlightTable<K, V> {
         sharing.add(call);
       }
     }
-    Flight<K, V> running = sharing.isEmpty() ? null : beginOrFind(sharing, missing);
+    Flight<K, V> running = sharing.isEmpty() ? null : startIfAbsent(sharing, missing);
     if (running != null) {
       sharing.forEach(running::join);
     }
   }
 
   /** Returns the key's joinable flight, or starts one for the calls and returns null. */
-  private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
+  private @Nullable Flight<K, V> startIfAbsent(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
-        calls.get(0).nextAttempt.isInProcess() ? localOnlyFlights : joinable;
+        calls.get(0).nextAttempt.isInProcess() ? inProcessFlights : joinableFlights;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
-          new Flight<>(ids.incrementAndGet(), this, key, FlightMode.SHARED, null, missing);
+          new Flight<>(lastFlightId.incrementAndGet(), this, key, FlightMode.SHARED, null, missing);
       running = flights.putIfAbsent(key, flight);
       if (running == null) {
-        begin(flight, calls, null);
+        registerAndStart(flight, calls, null);
       }
     }
     return running;
@@ -158,31 +160,31 @@ public final class FlightTable<K, V> {
    * @param early whether the entry is still fresh
    * @return false if the key already has a joinable flight
    */
-  public boolean refresh(Call<K, V> call, StoredEntry entry, boolean early) {
-    if (joinable.containsKey(call.storeKey)) {
+  public boolean tryStartRefresh(Call<K, V> call, StoredEntry entry, boolean early) {
+    if (joinableFlights.containsKey(call.storeKey)) {
       return false;
     }
     Flight<K, V> flight = newFlight(call.storeKey, FlightMode.SHARED, early ? entry : null);
-    if (joinable.putIfAbsent(call.storeKey, flight) != null) {
+    if (joinableFlights.putIfAbsent(call.storeKey, flight) != null) {
       return false;
     }
     if (cache.config().refreshOnCaller()) {
       call.startRefreshing(entry);
-      begin(flight, List.of(call), null);
+      registerAndStart(flight, List.of(call), null);
     } else {
-      begin(flight, List.of(), LoadAttempt.BackgroundLoad.of(call));
+      registerAndStart(flight, List.of(), LoadAttempt.BackgroundLoad.of(call));
     }
     return true;
   }
 
   /** Starts an early refresh in an adopted cache, in a flight that other callers cannot join. */
-  public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
+  public void startUnsharedRefresh(ClaimCall<K, V> call, StoredEntry due) {
     call.startRefreshing(null);
-    begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
+    registerAndStart(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
   }
 
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
-  public boolean refreshBatch(Call.Step step) {
+  public boolean trySubmitRefreshBatch(Call.Step step) {
     if (cache.limiter() != null) {
       // Skip the refresh queue, where the batch could deadlock: it already holds a fleet-wide
       // permit, which the refreshes ahead of it may be waiting for.
@@ -213,25 +215,25 @@ public final class FlightTable<K, V> {
   }
 
   /** Starts one load for several calls. Nobody can join it, and nothing is stored. */
-  void loadTogether(List<Call<K, V>> calls) {
-    begin(newFlight(calls.get(0).storeKey, FlightMode.PRIVATE, null), calls, null);
+  void loadPrivatelyTogether(List<Call<K, V>> calls) {
+    registerAndStart(newFlight(calls.get(0).storeKey, FlightMode.PRIVATE, null), calls, null);
   }
 
   /** Starts a flight for one caller. No other caller can join it. */
   void loadAlone(Call<K, V> call, FlightMode mode) {
-    begin(newFlight(call.storeKey, mode, null), List.of(call), null);
+    registerAndStart(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
 
   private Flight<K, V> newFlight(StoreKey key, FlightMode mode, @Nullable StoredEntry early) {
-    return new Flight<>(ids.incrementAndGet(), this, key, mode, early, false);
+    return new Flight<>(lastFlightId.incrementAndGet(), this, key, mode, early, false);
   }
 
-  private void begin(
+  private void registerAndStart(
       Flight<K, V> flight,
       List<Call<K, V>> calls,
       LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
-    all.put(flight.id, flight);
-    byKey.compute(
+    flightsById.put(flight.id, flight);
+    flightsByKey.compute(
         flight.key(),
         (key, known) -> {
           Set<Flight<K, V>> flights = known == null ? new HashSet<>(2) : known;
@@ -240,22 +242,22 @@ public final class FlightTable<K, V> {
         });
     LoadGate.Partition limit = null;
     if (background != null) {
-      limit = background.isBatch() ? null : refreshes;
-    } else if (!bulkhead.isLimited() && calls.stream().allMatch(this::waitsForThread)) {
-      limit = loaderThreads;
+      limit = background.isBatch() ? null : refreshLimit;
+    } else if (!bulkhead.isLimited() && calls.stream().allMatch(this::mayQueueForThread)) {
+      limit = loaderThreadLimit;
     }
     flight.begin(calls, background, limit);
   }
 
   /** Returns whether a call's load needs an executor thread and can safely queue for one. */
-  boolean waitsForThread(Call<K, V> call) {
-    return !call.blocks()
-        && !call.nested
+  boolean mayQueueForThread(Call<K, V> call) {
+    return !call.blocksCallerThread()
+        && !call.insideLoader
         && !LoadRun.isAsynchronous(requireNonNull(call.loader))
         && !cache.loadsOnExecutor();
   }
 
-  public void loadDirectly(Call<K, V> call, Loader<K, V> loader) {
+  public void loadWithoutCache(Call<K, V> call, Loader<K, V> loader) {
     LoadRun<K, V> run =
         new LoadRun<>(
             call.key,
@@ -270,7 +272,7 @@ public final class FlightTable<K, V> {
               Throwable failure = ended.failure();
               if (failure == null) {
                 call.answer(LoadedValue.toLookup(ended.value()));
-              } else if (ended.failedByInterrupt() && call.blocks()) {
+              } else if (ended.failedByInterrupt() && call.blocksCallerThread()) {
                 call.fail(
                     new PaddockInterruptedException(
                         "interrupted while loading " + call.storeKey, failure));
@@ -278,7 +280,7 @@ public final class FlightTable<K, V> {
                 fallbacks.answer(call, Fallbacks.Reason.OWN_LOAD_FAILED, Duration.ZERO, failure);
               }
             });
-    run.callerPermits = call.permits;
+    run.callerPermits = call.enclosingLoadPermits;
     call.execute(
         new Call.Step() {
           @Override
@@ -293,25 +295,25 @@ public final class FlightTable<K, V> {
         });
   }
 
-  public boolean serveOutageValue(Call<K, V> call) {
+  public boolean tryServeOutageValue(Call<K, V> call) {
     LoadedValue<V> kept =
-        call.refresh || !call.options.isStaleAllowed()
+        call.explicitRefresh || !call.options.isStaleAllowed()
             ? null
             : cache.local().outageValue(call.storeKey);
     if (kept == null) {
       return false;
     }
-    cache.events().outageServed(call.storeKey);
-    share(call, kept);
+    cache.events().outageValueServed(call.storeKey);
+    shareValue(call, kept);
     return true;
   }
 
   /** Answers with another caller's value, or with a copy of it. */
-  void share(Call<K, V> call, LoadedValue<V> loaded) {
-    share(call, loaded, () -> loadAlone(call, FlightMode.PRIVATE));
+  void shareValue(Call<K, V> call, LoadedValue<V> loaded) {
+    shareValue(call, loaded, () -> loadAlone(call, FlightMode.PRIVATE));
   }
 
-  void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
+  void shareValue(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
       call.reportAvoidedLoad(cache.events());
       call.answer(LoadedValue.toLookup(loaded.value()));
@@ -320,7 +322,7 @@ public final class FlightTable<K, V> {
     EntryCoder.Payload payload = loaded.payload();
     call.execute(
         () -> {
-          V copy = payload == null ? null : cache.coder().copy(payload);
+          V copy = payload == null ? null : cache.coder().decodeCopy(payload);
           if (copy == null && cache.coder().requiresCopies) {
             ifNotCopied.run();
           } else {
@@ -331,48 +333,48 @@ public final class FlightTable<K, V> {
   }
 
   /** Discards the local copies of a key and keeps new callers from joining its current load. */
-  public void detach(StoreKey key) {
-    detach(key, null);
+  public void detachLoads(StoreKey key) {
+    detachLoads(key, null);
   }
 
-  void detach(StoreKey key, @Nullable Flight<K, V> except) {
+  void detachLoads(StoreKey key, @Nullable Flight<K, V> except) {
     cache.local().changed(key);
-    byKey.computeIfPresent(
+    flightsByKey.computeIfPresent(
         key,
         (same, flights) -> {
           flights.stream().filter(each -> each != except).forEach(Flight::markKeyChanged);
           return flights;
         });
-    Flight<K, V> flight = joinable.get(key);
-    if (flight != null && flight != except && joinable.remove(key, flight)) {
+    Flight<K, V> flight = joinableFlights.get(key);
+    if (flight != null && flight != except && joinableFlights.remove(key, flight)) {
       flight.endIfBackingOff();
     }
   }
 
   /**
-   * Returns a live view of the keys of {@link #localOnlyFlights}. Removing a key keeps new callers
+   * Returns a live view of the keys of {@link #inProcessFlights}. Removing a key keeps new callers
    * from joining its flight.
    */
-  public Set<StoreKey> inProcessKeys() {
-    return localOnlyFlights.keySet();
+  public Set<StoreKey> inProcessFlightKeys() {
+    return inProcessFlights.keySet();
   }
 
   boolean isJoinable(StoreKey key, Flight<K, V> flight) {
-    return joinable.get(key) == flight || localOnlyFlights.get(key) == flight;
+    return joinableFlights.get(key) == flight || inProcessFlights.get(key) == flight;
   }
 
-  public void detachAll(Predicate<StoreKey> test) {
-    all.values().stream().map(Flight::key).filter(test).forEach(this::detach);
+  public void detachMatchingLoads(Predicate<StoreKey> test) {
+    flightsById.values().stream().map(Flight::key).filter(test).forEach(this::detachLoads);
   }
 
-  void stopJoins(StoreKey key, Flight<K, V> flight) {
-    joinable.remove(key, flight);
-    localOnlyFlights.remove(key, flight);
+  void makeUnjoinable(StoreKey key, Flight<K, V> flight) {
+    joinableFlights.remove(key, flight);
+    inProcessFlights.remove(key, flight);
   }
 
   void unregister(Flight<K, V> flight) {
-    all.remove(flight.id);
-    byKey.computeIfPresent(
+    flightsById.remove(flight.id);
+    flightsByKey.computeIfPresent(
         flight.key(),
         (key, flights) -> flights.remove(flight) && flights.isEmpty() ? null : flights);
   }

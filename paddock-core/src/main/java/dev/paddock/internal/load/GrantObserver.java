@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public interface GrantObserver {
   GrantObserver NONE = (stored, timeToLive, loadNanos) -> {};
 
-  default boolean accepts(byte[] bytes) {
+  default boolean mayStore(byte[] bytes) {
     return true;
   }
 

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class GrantedLoad<K, V> implements Grant {
   private final LoadRun<K, V> run;
   private final LoadAttempt<K, V> attempt;
-  private final Executor scope = LoadStack.capturePermits();
+  private final Executor inheritedPermitsExecutor = LoadStack.capturePermits();
   private final AtomicBoolean ended = new AtomicBoolean();
-  private final AtomicReference<CompletableFuture<?>> ownWrites =
+  private final AtomicReference<CompletableFuture<?>> loaderWrites =
       new AtomicReference<>(completedFuture(true));
 
   private final GrantObserver observer;
@@ -50,44 +50,45 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   /** Returns whether the load is still running, and shares an engine with the given cache. */
-  public boolean isOpenIn(CacheParts<?, ?> cache) {
+  public boolean isRunningInEngine(CacheParts<?, ?> cache) {
     return attempt.sharesEngineWith(cache) && !ended.get();
   }
 
   /** Returns false if this process has changed the key since the load began. */
-  public boolean isCurrent() {
+  public boolean isKeyUnchanged() {
     // Do not use the attempt's change counter. It is shared between keys, so a large transaction's
     // writes to other keys would look like a change to this one.
-    return !(attempt.keyChangedLocally || attempt.unregistered) || attempt.flight.isJoinable();
+    return !(attempt.keyChangedLocally || attempt.flightUnregistered)
+        || attempt.flight.isJoinable();
   }
 
-  public void markAvoided() {
+  public void markLoadAvoided() {
     attempt.loadAvoided = true;
   }
 
   /** Keeps new callers from joining the other loads of its key in this process. */
-  public void detachOthers() {
-    attempt.flight.detachOthers();
-    attempt.ignoreOneChange();
+  public void detachOtherLoads() {
+    attempt.flight.detachOtherFlights();
+    attempt.ignoreOwnWrite();
   }
 
   /** Returns the lease's owner ID, or null if the load owns no lease. */
-  public @Nullable String owner() {
-    return attempt.owner();
+  public @Nullable String leaseOwner() {
+    return attempt.leaseOwner();
   }
 
-  /** Returns the lease's epoch, which an invalidation changes. Requires an {@link #owner}. */
-  public long epoch() {
-    return attempt.epoch();
+  /** Returns the lease's epoch, which an invalidation changes. Requires an {@link #leaseOwner}. */
+  public long leaseEpoch() {
+    return attempt.leaseEpoch();
   }
 
-  public void fillAfter(CompletableFuture<?> write) {
-    ownWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
+  public void delayFillUntil(CompletableFuture<?> write) {
+    loaderWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
   }
 
   @Override
   public boolean isStorable() {
-    return isCurrent() && (attempt.storable || attempt.storeCondition.isOutage());
+    return isKeyUnchanged() && (attempt.mayStoreResult || attempt.storeCondition.isOutage());
   }
 
   @Override
@@ -102,7 +103,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean isConfirming() {
-    return attempt.reason == Reason.CONFIRMATION;
+    return attempt.loadReason == Reason.CONFIRMATION;
   }
 
   @Override
@@ -112,12 +113,12 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean followsUnseenDelete() {
-    return attempt.reason == Reason.UNSEEN_DELETE;
+    return attempt.loadReason == Reason.UNSEEN_DELETE;
   }
 
   @Override
   public boolean wasStoredUnderLease() {
-    return owner() != null && attempt.resultHandled.getNow(null) == FillOutcome.STORED;
+    return leaseOwner() != null && attempt.resultHandled.getNow(null) == FillOutcome.STORED;
   }
 
   @Override
@@ -132,13 +133,13 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public Executor scope() {
-    return scope;
+  public Executor permitScope() {
+    return inheritedPermitsExecutor;
   }
 
   @Override
   public CompletableFuture<Fill> fill(byte[] bytes, @Nullable Duration timeToLive) {
-    if (!observer.accepts(bytes)) {
+    if (!observer.mayStore(bytes)) {
       return skip().thenApply(skipped -> Fill.SKIPPED);
     }
     if (!ended.compareAndSet(false, true)) {
@@ -146,10 +147,10 @@ public final class GrantedLoad<K, V> implements Grant {
     }
     filledTtl = timeToLive;
     V payload = cast(RawValues.payload(bytes, timeToLive));
-    return requireNonNull(ownWrites.get())
+    return requireNonNull(loaderWrites.get())
         .thenCompose(
             written -> {
-              run.endGranted(payload, null);
+              run.completeGrantedLoad(payload, null);
               return resultHandled.thenApply(this::toFillResult);
             });
   }
@@ -158,10 +159,10 @@ public final class GrantedLoad<K, V> implements Grant {
     if (FillWriter.provesNotInvalidated(outcome)) {
       return outcome == FillOutcome.SUPERSEDED ? Fill.SUPERSEDED : Fill.STORED;
     }
-    if (outcome == FillOutcome.INVALIDATED || !attempt.isCurrent()) {
+    if (outcome == FillOutcome.INVALIDATED || !attempt.isKeyUnchanged()) {
       return Fill.REFUSED;
     }
-    return attempt.storable
+    return attempt.mayStoreResult
         ? Fill.FAILED
         : attempt.storeCondition.isOutage() ? Fill.UNPROTECTED : Fill.SKIPPED;
   }
@@ -170,7 +171,7 @@ public final class GrantedLoad<K, V> implements Grant {
   public CompletableFuture<?> skip() {
     if (ended.compareAndSet(false, true)) {
       run.skipCaching();
-      run.endGranted(null, null);
+      run.completeGrantedLoad(null, null);
     }
     return resultHandled;
   }
@@ -178,7 +179,7 @@ public final class GrantedLoad<K, V> implements Grant {
   @Override
   public CompletableFuture<?> fail(Throwable failure) {
     if (ended.compareAndSet(false, true)) {
-      run.endGranted(null, failure);
+      run.completeGrantedLoad(null, failure);
     }
     return resultHandled;
   }
@@ -200,7 +201,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public void releaseEarly() {
-    attempt.supervisor.releaseEarly(attempt);
+    attempt.supervisor.releaseLeaseEarly(attempt);
   }
 
   @Override

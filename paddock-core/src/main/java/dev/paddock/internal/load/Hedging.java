@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
-  record LeaseTerms(long encodedStatus, long epoch, long seq) {
+  record LeaseTerms(long encodedStatus, long takeOverEpoch, long takeOverSeq) {
     static final LeaseTerms NONE = new LeaseTerms(0, StoredEntry.NO_EPOCH, 0);
   }
 
-  private record Holder(long epoch, long seq, LoadStatus status, long sinceNanos) {}
+  private record LeaseHolder(long epoch, long seq, LoadStatus status, long loadStartNanos) {}
 
-  private record FormerWaiter<K, V>(Call<K, V> call, boolean arrivedEarly) {}
+  private record FormerWaiter<K, V>(Call<K, V> call, boolean arrivedBeforeLoad) {}
 
   /**
    * The delay before waiters learn that a value awaits a commit. Most commits come sooner, which
@@ -56,7 +56,7 @@ final class Hedging<K, V> {
   private final Serial serial;
   private final List<FormerWaiter<K, V>> formerWaiters = new ArrayList<>();
 
-  private @Nullable Holder holder;
+  private @Nullable LeaseHolder holder;
 
   /** Whether the store has refused to let this flight take over the current holder's lease. */
   private boolean takeoverRefused;
@@ -65,19 +65,19 @@ final class Hedging<K, V> {
   private @Nullable AcquireReply leaseToTakeOver;
 
   private LeaseTerms leaseTerms = LeaseTerms.NONE;
-  private int hedges;
+  private int hedgeCount;
 
-  private boolean followsEarlierLoad;
+  private boolean waitedForEarlierLoad;
 
-  private CompletionStage<?> statusUpdates = CompletableFuture.completedFuture(true);
+  private CompletionStage<?> lastStatusUpdate = CompletableFuture.completedFuture(true);
 
-  private @Nullable LoadAttempt<K, V> load;
+  private @Nullable LoadAttempt<K, V> runningLoad;
   private @Nullable LoadStatus loadStatus;
   private long runningSinceNanos;
-  private int nestedLoads;
+  private int nestedLoadCount;
   private @Nullable FillLease ownedLease;
-  private boolean overdue;
-  private Environment.@Nullable Timer timer;
+  private boolean loadOverdue;
+  private Environment.@Nullable Timer overdueTimer;
   private long timerDueNanos;
 
   Hedging(
@@ -97,9 +97,9 @@ final class Hedging<K, V> {
 
   /** Chooses which waiter runs a hedged load or a retry. */
   void chooseLeader() {
-    if (policy.isAdaptive() && (followsEarlierLoad || hedges > 0) && !callers.isEmpty()) {
+    if (policy.isAdaptive() && (waitedForEarlierLoad || hedgeCount > 0) && !callers.isEmpty()) {
       callers.markAllArrivedEarly();
-      callers.putFirst(WaitPolicy.chooseNextLoader(callers.earlyArrivals(), hedges));
+      callers.putFirst(WaitPolicy.chooseNextLoader(callers.earlyArrivals(), hedgeCount));
     }
   }
 
@@ -113,12 +113,12 @@ final class Hedging<K, V> {
     if (!policy.isAdaptive()) {
       return LeaseTerms.NONE;
     }
-    Holder overtaken = nanosUntilTakeover() <= 0 ? holder : null;
-    hedges = overtaken != null ? overtaken.status.hedges() + 1 : hedgesWithoutLease();
+    LeaseHolder overtaken = nanosUntilTakeover() <= 0 ? holder : null;
+    hedgeCount = overtaken != null ? overtaken.status.hedges() + 1 : hedgesWithoutLease();
     chooseLeader();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
-    long encoded = policy.loadStatusFor(leader, hedges).encode();
+    long encoded = policy.loadStatusFor(leader, hedgeCount).encode();
     leaseTerms =
         overtaken == null
             ? new LeaseTerms(encoded, StoredEntry.NO_EPOCH, 0)
@@ -151,24 +151,24 @@ final class Hedging<K, V> {
       return;
     }
     long now = engine.env().nanoTime();
-    Holder before = holder;
+    LeaseHolder before = holder;
     boolean same = before != null && before.epoch == reply.epoch() && before.seq == reply.seq();
-    takeoverRefused = same && (takeoverRefused || leaseTerms.epoch != StoredEntry.NO_EPOCH);
+    takeoverRefused = same && (takeoverRefused || leaseTerms.takeOverEpoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
       LoadStatus noted = LoadStatus.decode(reply.note());
       // Keep the load's original start time while it waits for its transaction to commit.
       if (before != null && same && noted.phase() == Phase.COMMITTING) {
-        since = before.sinceNanos;
+        since = before.loadStartNanos;
       }
-      holder = new Holder(reply.epoch(), reply.seq(), noted, since);
+      holder = new LeaseHolder(reply.epoch(), reply.seq(), noted, since);
     } else if (!same) {
-      long usual = policy.loadStatusFor(callers.all().get(0), 0).usualMillis();
+      long usual = policy.loadStatusFor(callers.all().get(0), 0).usualLoadMillis();
       LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_CONNECTION);
-      holder = new Holder(reply.epoch(), reply.seq(), guess, now);
+      holder = new LeaseHolder(reply.epoch(), reply.seq(), guess, now);
     }
-    hedges = hedgesWithoutLease();
-    followsEarlierLoad = true;
+    hedgeCount = hedgesWithoutLease();
+    waitedForEarlierLoad = true;
     for (Call<K, V> call : callers.all()) {
       call.history()
           .addLoad(reply.epoch(), reply.seq(), LoadStatus.decode(reply.note()).hedges() > 0);
@@ -178,15 +178,18 @@ final class Hedging<K, V> {
 
   /** Returns how long the lease holder's load has been running, or 0 if unknown. */
   long holderElapsedNanos() {
-    return holder == null ? 0 : engine.env().nanoTime() - holder.sinceNanos;
+    return holder == null ? 0 : engine.env().nanoTime() - holder.loadStartNanos;
   }
 
   boolean hasWaitedTooOften() {
     return callers.all().stream()
-        .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
+        .anyMatch(
+            call ->
+                !mayAwaitAnotherLoad(call)
+                    && call.history().awaitedLoads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
-  void onJoined(Call<K, V> call) {
+  void onCallerJoined(Call<K, V> call) {
     if (holder != null) {
       call.history().addLoad(holder.epoch, holder.seq, holder.status.hedges() > 0);
       trySkipCommitWait(call, holder.status);
@@ -199,17 +202,18 @@ final class Hedging<K, V> {
    * renew thousands of leases.
    */
   void onCommitPending(@Nullable FillLease lease, long waitNanos) {
-    LoadAttempt<K, V> deferred = load;
+    LoadAttempt<K, V> deferred = runningLoad;
     if (deferred == null) {
       return;
     }
     Runnable notifyWaiters =
         () -> {
-          if (load == deferred) {
+          if (runningLoad == deferred) {
             loadStatus =
-                new LoadStatus(requireNonNull(loadStatus).usualMillis(), hedges, Phase.COMMITTING);
+                new LoadStatus(
+                    requireNonNull(loadStatus).usualLoadMillis(), hedgeCount, Phase.COMMITTING);
             if (lease != null) {
-              lease.end();
+              lease.stopRenewing();
             }
             publishLoadStatus(lease, loadStatus, waitNanos / 1_000_000L);
             waiters().forEach(this::scheduleOverdueCheck);
@@ -229,37 +233,41 @@ final class Hedging<K, V> {
             && call.claimant().hasDeferredPuts()
             && callers.remove(call);
     if (leaves) {
-      responder.redirect(call, WaitPolicy.NextStep.ALONE, UnstoredOutcome.UNSTORED);
+      responder.redirect(call, WaitPolicy.WaiterAction.LOAD_ALONE, UnstoredOutcome.UNSTORED);
     }
     return leaves;
   }
 
-  boolean mayWait(Call<K, V> call) {
-    return !policy.isAdaptive() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
+  boolean mayAwaitAnotherLoad(Call<K, V> call) {
+    return !policy.isAdaptive() || call.history().awaitedLoads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
   /** Returns the time until one of the callers takes over the holder's lease. */
   long nanosUntilTakeover() {
     return holder == null
-        ? WaitPolicy.NEVER
-        : callers.all().stream().mapToLong(this::nanosUntilTakeover).min().orElse(WaitPolicy.NEVER);
+        ? WaitPolicy.NEVER_NANOS
+        : callers.all().stream()
+            .mapToLong(this::nanosUntilTakeover)
+            .min()
+            .orElse(WaitPolicy.NEVER_NANOS);
   }
 
   long nanosUntilTakeover(Call<K, V> call) {
-    Holder other = holder;
+    LeaseHolder other = holder;
     return other == null || takeoverRefused || call.hasEnded()
-        ? WaitPolicy.NEVER
+        ? WaitPolicy.NEVER_NANOS
         : WaitPolicy.hedgeDelayNanos(other.status, call.claimant().holdsConnection())
-            - (engine.env().nanoTime() - other.sinceNanos);
+            - (engine.env().nanoTime() - other.loadStartNanos);
   }
 
-  void onGranted(AcquireReply reply) {
+  void onLeaseGranted(AcquireReply reply) {
     holder = null;
     if (leaseToTakeOver != null) {
-      policy.warnings.reportExpectedLoad(callers.all().get(0));
+      policy.warnings.reportExpectedExtraLoad(callers.all().get(0));
     }
-    if (leaseTerms.epoch == StoredEntry.NO_EPOCH || reply.epoch() != leaseTerms.epoch) {
-      hedges = hedgesWithoutLease();
+    if (leaseTerms.takeOverEpoch == StoredEntry.NO_EPOCH
+        || reply.epoch() != leaseTerms.takeOverEpoch) {
+      hedgeCount = hedgesWithoutLease();
       return;
     }
     callers.removeEnded();
@@ -268,21 +276,21 @@ final class Hedging<K, V> {
   }
 
   /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
-  void onQueued(@Nullable FillLease lease) {
-    publishLoadStatus(lease, new LoadStatus(0, hedges, Phase.QUEUED), 0);
+  void onQueuedForPermit(@Nullable FillLease lease) {
+    publishLoadStatus(lease, new LoadStatus(0, hedgeCount, Phase.QUEUED), 0);
   }
 
-  void onStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
+  void onLoadStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
     if (!policy.isAdaptive()) {
       return;
     }
     Call<K, V> loadingCall = requireNonNull(started.loadingCall);
-    if (hedges > 0 && load != started) {
+    if (hedgeCount > 0 && runningLoad != started) {
       policy.warnings.reportHedge(loadingCall);
     }
-    load = started;
+    runningLoad = started;
     ownedLease = lease;
-    loadStatus = policy.loadStatusFor(loadingCall, hedges);
+    loadStatus = policy.loadStatusFor(loadingCall, hedgeCount);
     runningSinceNanos = engine.env().nanoTime();
     publishLoadStatus(lease, loadStatus, 0);
     waiters().forEach(this::scheduleOverdueCheck);
@@ -295,25 +303,27 @@ final class Hedging<K, V> {
         && leaseTerms.encodedStatus != 0
         && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
       leaseTerms = new LeaseTerms(actual.encode(), StoredEntry.NO_EPOCH, 0);
-      statusUpdates =
-          statusUpdates.thenCompose(
+      lastStatusUpdate =
+          lastStatusUpdate.thenCompose(
               sent ->
-                  table.writer.publishLoadStatus(flight.key(), lease, actual.encode(), minMillis));
+                  table.fillWriter.publishLoadStatus(
+                      flight.key(), lease, actual.encode(), minMillis));
     }
   }
 
   /** Schedules a check for the time at which this waiter considers the load overdue. */
   void scheduleOverdueCheck(Call<K, V> waiter) {
-    if (load == null || trySkipCommitWait(waiter, requireNonNull(loadStatus))) {
+    if (runningLoad == null || trySkipCommitWait(waiter, requireNonNull(loadStatus))) {
       return;
     }
     long nanos = nanosUntilOverdue(waiter);
     long due = engine.env().nanoTime() + nanos;
     if (nanos < table.cache.config().maxLoadTime().toNanos()
-        && (timer == null || due - timerDueNanos < 0)) {
+        && (overdueTimer == null || due - timerDueNanos < 0)) {
       cancelTimer();
       timerDueNanos = due;
-      timer = engine.schedule(() -> serial.execute(this::checkOverdue), Math.max(0, nanos));
+      overdueTimer =
+          engine.schedule(() -> serial.execute(this::hedgeIfOverdue), Math.max(0, nanos));
     }
   }
 
@@ -322,10 +332,12 @@ final class Hedging<K, V> {
     // If this load owns the lease, use the shortest hedge delay that any waiter in the fleet could
     // have. Local waiters are then already watching the store when another process starts a hedge.
     boolean early =
-        ownedLease != null ? policy.expectsConnections() : waiter.claimant().holdsConnection();
+        ownedLease != null
+            ? policy.waitersMayHoldConnections()
+            : waiter.claimant().holdsConnection();
     long patience =
         mayBeNested(waiter)
-            ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoads)
+            ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
             : WaitPolicy.hedgeDelayNanos(running, early);
     return patience - (engine.env().nanoTime() - runningSinceNanos);
   }
@@ -335,7 +347,7 @@ final class Hedging<K, V> {
   }
 
   private Call<K, V> loadingCall() {
-    return requireNonNull(requireNonNull(load).loadingCall);
+    return requireNonNull(requireNonNull(runningLoad).loadingCall);
   }
 
   private List<Call<K, V>> waiters() {
@@ -345,9 +357,9 @@ final class Hedging<K, V> {
     return waiters;
   }
 
-  private void checkOverdue() {
+  private void hedgeIfOverdue() {
     cancelTimer();
-    if (load == null) {
+    if (runningLoad == null) {
       return;
     }
     List<Call<K, V>> due = waiters().stream().filter(call -> nanosUntilOverdue(call) <= 0).toList();
@@ -355,16 +367,16 @@ final class Hedging<K, V> {
     if (!nested.isEmpty()) {
       // The running load may be waiting for these calls, so they load separately. Their result is
       // not stored, so that it cannot displace the running load's.
-      nestedLoads++;
-      overdue = true;
+      nestedLoadCount++;
+      loadOverdue = true;
       nested.forEach(this::removeWaiter);
       policy.warnings.reportHedge(nested.get(0));
-      table.loadTogether(nested);
+      table.loadPrivatelyTogether(nested);
     }
     if (due.size() > nested.size()) {
-      overdue = true;
+      loadOverdue = true;
       if (ownedLease == null) {
-        waiters().forEach(call -> call.history().setHedgesWithoutLease(hedges + 1));
+        waiters().forEach(call -> call.history().setHedgesWithoutLease(hedgeCount + 1));
       }
       moveWaitersAway(loadingCall());
     } else {
@@ -374,14 +386,14 @@ final class Hedging<K, V> {
 
   /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
   void moveWaitersAway(@Nullable Call<K, V> loading) {
-    table.stopJoins(flight.key(), flight);
+    table.makeUnjoinable(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
     others.removeIf(call -> call == loading || call.hasEnded());
     for (Call<K, V> call : others) {
-      call.nextAttempt.leaveLoad();
+      call.nextAttempt.prepareToChangeFlight();
       removeWaiter(call);
     }
-    table.reads.startOver(others);
+    table.readCallbacks.startOver(others);
   }
 
   private void removeWaiter(Call<K, V> call) {
@@ -390,7 +402,7 @@ final class Hedging<K, V> {
     callers.endWait(call, WaitEnd.ANSWERED);
   }
 
-  boolean isAwaited(Call<K, V> loadingCall) {
+  boolean hasWaitersBesides(Call<K, V> loadingCall) {
     return callers.all().stream().anyMatch(call -> call != loadingCall && !call.hasEnded())
         || formerWaiters.stream().anyMatch(each -> !each.call.hasEnded());
   }
@@ -400,10 +412,10 @@ final class Hedging<K, V> {
    *
    * @param late tests whether a waiter that joined after the load began may use the result
    */
-  List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
+  List<Call<K, V>> eligibleFormerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
     for (FormerWaiter<K, V> each : formerWaiters) {
-      if (!each.call.chosenToLoad && (each.arrivedEarly || late.test(each.call))) {
+      if (!each.call.chosenToLoad && (each.arrivedBeforeLoad || late.test(each.call))) {
         waiters.add(each.call);
       }
     }
@@ -418,31 +430,31 @@ final class Hedging<K, V> {
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
     // Skip the duration if a second load may have overtaken this one. The second load may have
     // blocked it, which would make the duration too long.
-    if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
+    if (nestedLoadCount == 0 && (first || (outcome == null && !loadOverdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),
           ended.loadNanos(),
-          requireNonNull(loadStatus).usualMillis(),
-          hedges > 0 || outcome == FillOutcome.STORED_LATE);
+          requireNonNull(loadStatus).usualLoadMillis(),
+          hedgeCount > 0 || outcome == FillOutcome.STORED_LATE);
     }
   }
 
   void stopOverdueChecks() {
     cancelTimer();
-    load = null;
+    runningLoad = null;
   }
 
   /** Counts the load in each waiter's history when its caller is interrupted or gives up. */
   void onLeaderLeft() {
     FillLease lost = ownedLease;
     if (lost != null) {
-      callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedges > 0));
+      callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedgeCount > 0));
     } else {
       callers.all().forEach(call -> call.history().addLoad());
     }
-    followsEarlierLoad = true;
-    overdue = false;
-    nestedLoads = 0;
+    waitedForEarlierLoad = true;
+    loadOverdue = false;
+    nestedLoadCount = 0;
   }
 
   void close() {
@@ -451,9 +463,9 @@ final class Hedging<K, V> {
   }
 
   private void cancelTimer() {
-    if (timer != null) {
-      timer.cancel();
-      timer = null;
+    if (overdueTimer != null) {
+      overdueTimer.cancel();
+      overdueTimer = null;
     }
   }
 }

@@ -23,58 +23,58 @@ import org.jspecify.annotations.Nullable;
  * active.
  */
 final class HolderWatch {
-  private static final long FIRST_POLL_NANOS = 50_000_000L;
-  private static final long SUBSCRIBED_POLL_NANOS = 500_000_000L;
-  static final long MAX_POLL_NANOS = 1_000_000_000L;
+  private static final long INITIAL_POLL_INTERVAL_NANOS = 50_000_000L;
+  private static final long SUBSCRIBED_POLL_INTERVAL_NANOS = 500_000_000L;
+  static final long MAX_POLL_INTERVAL_NANOS = 1_000_000_000L;
   private static final long TAKEOVER_JITTER_NANOS = 20_000_000L;
 
   private final EngineContext engine;
   private final CacheEvents events;
   private final StoreKey key;
-  private final Consumer<Runnable> serial;
+  private final Consumer<Runnable> serialExecutor;
   private final Runnable poll;
-  private final Predicate<StoredEntry> tryServe;
+  private final Predicate<StoredEntry> tryServeValue;
 
-  private boolean waiting;
-  private boolean notified;
+  private boolean awaitingNextPoll;
+  private boolean notifiedDuringPoll;
   private @Nullable StoredEntry notifiedValue;
   private @Nullable HintSubscription subscription;
-  private long pollIntervalNanos = FIRST_POLL_NANOS;
+  private long pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
   private Environment.@Nullable Timer timer;
   private long nextPollNanos;
 
   /**
    * Creates an idle watch. Both callbacks run in the flight's serialized tasks.
    *
-   * @param tryServe serves the value in a notification, or returns false if it can't be used
+   * @param tryServeValue serves the value in a notification, or returns false if it can't be used
    */
   HolderWatch(
       EngineContext engine,
       CacheEvents events,
       StoreKey key,
-      Consumer<Runnable> serial,
+      Consumer<Runnable> serialExecutor,
       Runnable poll,
-      Predicate<StoredEntry> tryServe) {
+      Predicate<StoredEntry> tryServeValue) {
     this.engine = engine;
     this.events = events;
     this.key = key;
-    this.serial = serial;
+    this.serialExecutor = serialExecutor;
     this.poll = poll;
-    this.tryServe = tryServe;
+    this.tryServeValue = tryServeValue;
   }
 
   /** Buffers notifications until the poll is answered, because its reply may predate them. */
   void onPollSent() {
-    waiting = false;
-    notified = false;
+    awaitingNextPoll = false;
+    notifiedDuringPoll = false;
     notifiedValue = null;
     cancelTimer();
   }
 
   /** Schedules the next poll, given the time that is left on the holder's lease. */
   void awaitHolder(long leftNanos) {
-    waiting = true;
-    if (notified) {
+    awaitingNextPoll = true;
+    if (notifiedDuringPoll) {
       serveOrPoll(notifiedValue);
       return;
     }
@@ -83,12 +83,15 @@ final class HolderWatch {
           engine
               .gateway()
               .store()
-              .subscribe(key, entry -> serial.accept(() -> onNotification(entry)));
+              .subscribe(key, entry -> serialExecutor.accept(() -> onNotification(entry)));
       subscription = opened;
-      opened.ready().whenComplete((ready, error) -> serial.accept(() -> onReady(opened, ready)));
+      opened
+          .ready()
+          .whenComplete(
+              (ready, error) -> serialExecutor.accept(() -> onSubscribeResult(opened, ready)));
     }
     long delay = (long) (pollIntervalNanos * (0.75 + 0.5 * engine.randomUnit()));
-    pollIntervalNanos = Math.min(pollIntervalNanos * 2, MAX_POLL_NANOS);
+    pollIntervalNanos = Math.min(pollIntervalNanos * 2, MAX_POLL_INTERVAL_NANOS);
     // Add jitter, so that the waiting processes do not all poll at the same moment.
     long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_JITTER_NANOS * engine.randomUnit());
     schedulePoll(Math.min(delay, takeover));
@@ -96,7 +99,7 @@ final class HolderWatch {
 
   /** Moves the next poll forward if it is due later than the given delay. */
   void pollWithin(long nanos) {
-    if (waiting && nanos < nextPollNanos - engine.env().nanoTime()) {
+    if (awaitingNextPoll && nanos < nextPollNanos - engine.env().nanoTime()) {
       schedulePoll(Math.max(0, nanos));
     }
   }
@@ -104,38 +107,38 @@ final class HolderWatch {
   private void schedulePoll(long nanos) {
     cancelTimer();
     nextPollNanos = engine.env().nanoTime() + nanos;
-    timer = engine.env().schedule(() -> serial.accept(this::onTimer), nanos);
+    timer = engine.env().schedule(() -> serialExecutor.accept(this::onTimer), nanos);
   }
 
   private void onTimer() {
-    if (waiting) {
+    if (awaitingNextPoll) {
       poll.run();
     }
   }
 
   private void onNotification(@Nullable StoredEntry entry) {
-    if (waiting) {
+    if (awaitingNextPoll) {
       serveOrPoll(entry);
     } else {
-      notified = true;
+      notifiedDuringPoll = true;
       notifiedValue = entry == null ? notifiedValue : entry;
     }
   }
 
   private void serveOrPoll(@Nullable StoredEntry entry) {
-    if (entry == null || !tryServe.test(entry)) {
+    if (entry == null || !tryServeValue.test(entry)) {
       poll.run();
     }
   }
 
   // Compared by identity, to ignore a subscription that has since been closed.
   @SuppressWarnings("ReferenceEquality")
-  private void onReady(HintSubscription opened, @Nullable Boolean ready) {
+  private void onSubscribeResult(HintSubscription opened, @Nullable Boolean ready) {
     if (opened == subscription) {
-      events.subscribed(Boolean.TRUE.equals(ready));
+      events.subscribeCompleted(Boolean.TRUE.equals(ready));
     }
     if (opened == subscription && Boolean.TRUE.equals(ready)) {
-      pollIntervalNanos = SUBSCRIBED_POLL_NANOS;
+      pollIntervalNanos = SUBSCRIBED_POLL_INTERVAL_NANOS;
       onNotification(null);
     }
   }
@@ -147,7 +150,7 @@ final class HolderWatch {
       subscription.close();
       subscription = null;
     }
-    pollIntervalNanos = FIRST_POLL_NANOS;
+    pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
   }
 
   private void cancelTimer() {

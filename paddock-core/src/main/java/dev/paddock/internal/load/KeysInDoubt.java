@@ -30,10 +30,11 @@ public final class KeysInDoubt {
   private final String cacheName;
   private final ConfirmLoads confirmLoads;
 
-  private final LruMap<StoreKey, Long> deletes = new LruMap<>(MAX_KEYS);
+  private final LruMap<StoreKey, Long> deleteNoticedAtNanos = new LruMap<>(MAX_KEYS);
 
   private final AtomicBoolean anyDeleteNoticed = new AtomicBoolean();
-  private volatile Supplier<String> suggestedSetting = () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
+  private volatile Supplier<String> confirmAlwaysSetting =
+      () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
 
   KeysInDoubt(CacheParts<?, ?> cache) {
     this.engine = cache.engine();
@@ -45,7 +46,7 @@ public final class KeysInDoubt {
   void recordIfUnseenDelete(StoreKey key, Reason reason) {
     if (confirmLoads == ConfirmLoads.AUTO
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
-      deletes.put(key, engine.env().nanoTime());
+      deleteNoticedAtNanos.put(key, engine.env().nanoTime());
       if (anyDeleteNoticed.compareAndSet(false, true)) {
         // Log only at INFO, as a clear during a load or a Redis eviction also looks like a delete.
         LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + unseenDeleteMessage());
@@ -53,8 +54,8 @@ public final class KeysInDoubt {
     }
   }
 
-  public void setSuggestedSetting(Supplier<String> always) {
-    suggestedSetting = always;
+  public void setConfirmAlwaysSetting(Supplier<String> always) {
+    confirmAlwaysSetting = always;
   }
 
   /** Returns advice about keys that are deleted without Paddock, or null if none was noticed. */
@@ -69,11 +70,11 @@ public final class KeysInDoubt {
         + " Confirming all loads would also cover keys that are not in doubt yet, but a herd would"
         + " load twice, and read-write transactions would load every key for themselves."
         + " To do so, use "
-        + suggestedSetting.get();
+        + confirmAlwaysSetting.get();
   }
 
   boolean isInDoubt(StoreKey key) {
-    Long noticed = deletes.get(key);
+    Long noticed = deleteNoticedAtNanos.get(key);
     return confirmLoads == ConfirmLoads.ALWAYS
         || (noticed != null && engine.env().nanoTime() - noticed < DOUBT_DURATION_NANOS);
   }

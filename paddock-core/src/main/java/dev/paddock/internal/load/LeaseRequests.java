@@ -39,7 +39,7 @@ final class LeaseRequests<K, V> {
   private final StoreKey key;
 
   /** The owner ID that all polls of one wait use. It is cleared by a grant or a reset. */
-  @Nullable String owner;
+  @Nullable String ownerId;
 
   /** The tags' versions, read just before the latest load; null if unused or the read failed. */
   volatile @Nullable MarkerSnapshot markers;
@@ -51,7 +51,7 @@ final class LeaseRequests<K, V> {
   private long leaseMillis;
   private long extraDeadlineMillis;
   private int resends;
-  private long holderUntilNanos;
+  private long holderExpiryNanos;
   private long holderEpoch;
   private long holderSeq;
   private int epochsSeen;
@@ -59,7 +59,7 @@ final class LeaseRequests<K, V> {
   private boolean contentionReported;
 
   /** The {@link UnstoredOutcome} counter when the lease was last found taken, or -1 if unknown. */
-  private long lastSeenOutcomeCount = -1;
+  private long lastUnstoredCounter = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
     this.table = table;
@@ -67,7 +67,7 @@ final class LeaseRequests<K, V> {
     this.gateway = engine.gateway();
     this.events = table.cache.events();
     this.key = key;
-    this.holderUntilNanos = engine.env().nanoTime();
+    this.holderExpiryNanos = engine.env().nanoTime();
   }
 
   /**
@@ -86,7 +86,7 @@ final class LeaseRequests<K, V> {
         early == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
     StoredEntry seen = early;
     for (Call<K, V> call : calls) {
-      if (call.nextAttempt.isForced()) {
+      if (call.nextAttempt.isLoadForced()) {
         mode = AcquireRequest.Mode.FORCED;
         seen = null;
         break;
@@ -96,8 +96,8 @@ final class LeaseRequests<K, V> {
         seen = call.nextAttempt.unusableEntry();
       }
     }
-    String asking = owner == null ? engine.newOwnerId() : owner;
-    owner = asking;
+    String asking = ownerId == null ? engine.newOwnerId() : ownerId;
+    ownerId = asking;
     leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
@@ -112,8 +112,8 @@ final class LeaseRequests<K, V> {
             seen,
             gateway.timeoutMillis() + extraDeadlineMillis,
             bid.encodedStatus(),
-            bid.epoch(),
-            bid.seq());
+            bid.takeOverEpoch(),
+            bid.takeOverSeq());
     gateway.callIfAvailable(
         table.cache.config().name(),
         "GET_OR_ACQUIRE",
@@ -121,12 +121,12 @@ final class LeaseRequests<K, V> {
         () -> gateway.store().acquire(request),
         (reply, error) -> {
           if (error != null && error.mayHaveHappened() && !engine.isClosed()) {
-            table.writer.release(key, asking, 0);
+            table.fillWriter.release(key, asking, 0);
           }
           if (reply != null
               && (reply.granted()
                   || reply.status() == AcquireReply.Status.DEGRADED
-                  || (mayBorrowLease && isHeld(reply)))
+                  || (mayBorrowLease && isHeldByAnother(reply)))
               && table.cache.entries().usesMarkers()) {
             readMarkers(calls, request, reply, then);
           } else {
@@ -137,7 +137,7 @@ final class LeaseRequests<K, V> {
           // Release a lease that was granted after the timeout, or it blocks the key until it
           // expires.
           if (late.granted()) {
-            table.writer.release(key, asking, 0);
+            table.fillWriter.release(key, asking, 0);
           }
         });
   }
@@ -160,7 +160,7 @@ final class LeaseRequests<K, V> {
         (snapshot, error) -> {
           markers = snapshot;
           if (snapshot == null && !engine.isClosed()) {
-            table.writer.release(key, request.owner(), 0);
+            table.fillWriter.release(key, request.owner(), 0);
           }
           then.accept(snapshot == null ? null : grant);
         };
@@ -179,7 +179,7 @@ final class LeaseRequests<K, V> {
     return resends++ < MAX_RESENDS;
   }
 
-  static boolean isHeld(AcquireReply reply) {
+  static boolean isHeldByAnother(AcquireReply reply) {
     return reply.status() == AcquireReply.Status.WAIT
         || reply.status() == AcquireReply.Status.STALE;
   }
@@ -188,12 +188,12 @@ final class LeaseRequests<K, V> {
    * Returns how much the store's {@link UnstoredOutcome} counter has grown since the last reply,
    * and remembers its new value. Call this before {@link #recordHolder}.
    */
-  long takeOutcomeDelta(AcquireReply reply) {
-    long before = lastSeenOutcomeCount;
+  long takeUnstoredCounterDelta(AcquireReply reply) {
+    long before = lastUnstoredCounter;
     // Do not start counting while this process is still reporting its own failed load to the store,
     // or that failure would be counted twice.
-    boolean overtook = before < 0 && table.writer.isReportingOutcome(key);
-    lastSeenOutcomeCount = isHeld(reply) && !overtook ? reply.tally() : -1;
+    boolean overtook = before < 0 && table.fillWriter.isReportingOutcome(key);
+    lastUnstoredCounter = isHeldByAnother(reply) && !overtook ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));
@@ -205,15 +205,15 @@ final class LeaseRequests<K, V> {
     // Count a release if the holder changed before its lease expired, unless a hedge took over.
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
-        && holderLeftNanos() > 0
+        && nanosUntilHolderExpiry() > 0
         && LoadStatus.decode(reply.note()).hedges() == 0) {
       releasesSeen++;
     }
     holderSeq = reply.seq();
-    holderUntilNanos = engine.env().nanoTime() + reply.leftMillis() * 1_000_000L;
+    holderExpiryNanos = engine.env().nanoTime() + reply.leftMillis() * 1_000_000L;
   }
 
-  FillLease toLease(AcquireReply reply) {
+  FillLease acceptGrant(AcquireReply reply) {
     boolean degraded = reply.status() == AcquireReply.Status.DEGRADED;
     events.leaseGranted(key, reply.epoch(), reply.seq(), degraded);
     if (degraded) {
@@ -223,13 +223,13 @@ final class LeaseRequests<K, V> {
   }
 
   /** Copies the holder's lease, so that this load can store its value without owning one. */
-  FillLease borrow(AcquireReply held) {
+  FillLease borrowLease(AcquireReply held) {
     return leaseOf(held, true);
   }
 
   private FillLease leaseOf(AcquireReply reply, boolean borrowed) {
-    String holder = requireNonNull(owner);
-    owner = null;
+    String holder = requireNonNull(ownerId);
+    ownerId = null;
     return new FillLease(
         engine.env(),
         gateway,
@@ -242,7 +242,7 @@ final class LeaseRequests<K, V> {
         sentNanos,
         leaseMillis,
         FillWriter.graceMillis(leaseMillis),
-        table.cache.config().renewal() ? table.leaseSizing.firstRenewalNanos(leaseMillis) : 0);
+        table.cache.config().renewal() ? table.leaseSizing.firstRenewalDelayNanos(leaseMillis) : 0);
   }
 
   void onHeldByAnother(AcquireReply reply) {
@@ -259,7 +259,7 @@ final class LeaseRequests<K, V> {
   /** Returns why the callers should load without the lease, or null if they should keep waiting. */
   @Nullable String reasonToStopWaiting(Callers<K, V> callers) {
     if (epochsSeen > MAX_EPOCHS_PER_WAIT && callers.anyHasUsedHalfOfMaxWait()) {
-      events.unstorable(key, "a key is invalidated faster than it loads");
+      events.reportUnstorableValue(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
     // Skip this limit under adaptive waiting, which uses WaitPolicy.MAX_AWAITED_LOADS instead.
@@ -272,13 +272,13 @@ final class LeaseRequests<K, V> {
     return entry.epoch() != StoredEntry.NO_EPOCH && entry.epoch() == holderEpoch;
   }
 
-  long holderLeftNanos() {
-    return holderUntilNanos - engine.env().nanoTime();
+  long nanosUntilHolderExpiry() {
+    return holderExpiryNanos - engine.env().nanoTime();
   }
 
   void reset() {
-    owner = null;
+    ownerId = null;
     releasesSeen = 0;
-    lastSeenOutcomeCount = -1;
+    lastUnstoredCounter = -1;
   }
 }

@@ -24,22 +24,22 @@ import java.util.concurrent.TimeUnit;
  * about half its lease.
  */
 final class LeaseSizing {
-  private static final int RECENT_LOADS = 100;
+  private static final int LOAD_HISTORY_SIZE = 100;
 
-  private static final int SAMPLE_SIZE = 50;
+  private static final int LEASES_PER_SAMPLE = 50;
   private static final double MAX_SHORT_LEASE_FRACTION = 0.1;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
   private final Events<CacheEvent> events;
-  private final String cache;
+  private final String cacheName;
   private final boolean adaptive;
   private final long floorMillis;
   private final long capMillis;
 
   private final ShortLock lock = new ShortLock();
 
-  private final long[] loadMillis = new long[RECENT_LOADS];
+  private final long[] recentLoadMillis = new long[LOAD_HISTORY_SIZE];
   private int nextIndex;
   private volatile long leaseMillis;
 
@@ -47,12 +47,12 @@ final class LeaseSizing {
   private int renewedLeases;
   private int expiredLeases;
   private boolean warned;
-  private long warnedNanos;
+  private long lastWarningNanos;
 
   LeaseSizing(Environment env, Events<CacheEvent> events, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.events = events;
-    this.cache = config.name();
+    this.cacheName = config.name();
     this.adaptive = config.leaseMeasured();
     this.floorMillis = Limits.millisRoundedUp(config.leaseFloor());
     this.capMillis = Limits.millisRoundedUp(config.leaseCap());
@@ -67,7 +67,7 @@ final class LeaseSizing {
    * Returns the delay before the first renewal. Nearly all loads end within half of an adaptive
    * lease, so waiting that long saves them a command.
    */
-  long firstRenewalNanos(long grantedMillis) {
+  long firstRenewalDelayNanos(long grantedMillis) {
     return grantedMillis * 1_000_000L / (adaptive ? 2 : 3);
   }
 
@@ -80,10 +80,10 @@ final class LeaseSizing {
     long millis = nanos / 1_000_000L + 1;
     lock.lock();
     try {
-      loadMillis[nextIndex] = millis;
-      nextIndex = (nextIndex + 1) % RECENT_LOADS;
+      recentLoadMillis[nextIndex] = millis;
+      nextIndex = (nextIndex + 1) % LOAD_HISTORY_SIZE;
       long slowest = 0;
-      for (long each : loadMillis) {
+      for (long each : recentLoadMillis) {
         slowest = Math.max(slowest, each);
       }
       leaseMillis = Math.min(Math.max(2 * slowest, floorMillis), capMillis);
@@ -101,7 +101,7 @@ final class LeaseSizing {
       // Count renewals only for fixed-length leases, because renewing an adaptive lease is normal.
       renewedLeases += renewals > 0 && !adaptive ? 1 : 0;
       expiredLeases += ranOut ? 1 : 0;
-      if (sampledLeases < SAMPLE_SIZE) {
+      if (sampledLeases < LEASES_PER_SAMPLE) {
         return;
       }
       fraction = (double) Math.max(renewedLeases, expiredLeases) / sampledLeases;
@@ -110,18 +110,18 @@ final class LeaseSizing {
       expiredLeases = 0;
       long now = env.nanoTime();
       if (fraction <= MAX_SHORT_LEASE_FRACTION
-          || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
+          || (warned && now - lastWarningNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }
       warned = true;
-      warnedNanos = now;
+      lastWarningNanos = now;
     } finally {
       lock.unlock();
     }
     if (events.hasListeners()) {
       events.emit(
           new CacheEvent.LeaseTooShort(
-              cache, key.toString(), Duration.ofMillis(lengthMillis), fraction));
+              cacheName, key.toString(), Duration.ofMillis(lengthMillis), fraction));
     }
   }
 }

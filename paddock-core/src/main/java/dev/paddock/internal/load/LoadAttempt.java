@@ -40,7 +40,7 @@ final class LoadAttempt<K, V> {
       return loader instanceof BulkLoad;
     }
 
-    void skip() {
+    void withdrawFromBatch() {
       if (loader instanceof BulkLoad<K, V> batch) {
         batch.stopWaitingFor(call.storeKey);
       }
@@ -50,11 +50,13 @@ final class LoadAttempt<K, V> {
   /**
    * The information from the lease request that a load starts with.
    *
-   * @param replaced the old value that came with the grant, if any
+   * @param replacedEntry the old value that came with the grant, if any
    * @param markers the tags' versions when the lease was granted; null if the cache uses none
    */
-  record StartState(
-      StoreCondition store, @Nullable StoredEntry replaced, @Nullable MarkerSnapshot markers) {}
+  record StartConditions(
+      StoreCondition store,
+      @Nullable StoredEntry replacedEntry,
+      @Nullable MarkerSnapshot markers) {}
 
   final long startNanos;
   private final long startMillis;
@@ -70,10 +72,10 @@ final class LoadAttempt<K, V> {
   final @Nullable MarkerSnapshot markers;
 
   /** Whether the load has a lease, owned or borrowed, and may therefore store its result. */
-  final boolean storable;
+  final boolean mayStoreResult;
 
   /** Why the key needs a load, as far as the store has said. */
-  final AcquireReply.Reason reason;
+  final AcquireReply.Reason loadReason;
 
   final Flight<K, V> flight;
   final LoadSupervisor<K, V> supervisor;
@@ -82,7 +84,7 @@ final class LoadAttempt<K, V> {
   final CompletableFuture<@Nullable FillOutcome> resultHandled = new CompletableFuture<>();
 
   /** Whether the flight was removed from the {@link FlightTable}, so that writes cannot find it. */
-  volatile boolean unregistered;
+  volatile boolean flightUnregistered;
 
   /** Whether this process has changed the key since the load began. */
   volatile boolean keyChangedLocally;
@@ -108,22 +110,22 @@ final class LoadAttempt<K, V> {
       LoadSupervisor<K, V> supervisor,
       CacheParts<K, V> cache,
       CurrentLease current,
-      StartState startState) {
+      StartConditions startState) {
     this.cache = cache;
     this.flight = flight;
     this.key = flight.key();
     this.supervisor = supervisor;
-    this.lease = current.owned();
-    this.storable = current.isPresent();
+    this.lease = current.getIfOwned();
+    this.mayStoreResult = current.isPresent();
     FillLease held = current.get();
-    this.reason = held == null ? AcquireReply.Reason.USUAL : held.reason;
+    this.loadReason = held == null ? AcquireReply.Reason.USUAL : held.reason;
     this.storeCondition = startState.store();
-    this.oldEntry = startState.replaced();
+    this.oldEntry = startState.replacedEntry();
     this.markers = startState.markers();
-    this.expectedChangeCount = new AtomicLong(cache.local().stamp(key));
+    this.expectedChangeCount = new AtomicLong(cache.local().invalidationCount(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
-    if (reason == AcquireReply.Reason.CONFIRMATION && lease != null) {
+    if (loadReason == AcquireReply.Reason.CONFIRMATION && lease != null) {
       cache.events().confirmingLoadStarted(key);
     }
     cache.events().loadStarted(key, lease != null);
@@ -136,7 +138,7 @@ final class LoadAttempt<K, V> {
    * @param onLeaderLeft runs if the chosen call ends before its loader starts
    * @return false if no loader could be started
    */
-  boolean dispatch(
+  boolean tryStartLoader(
       List<Call<K, V>> callers,
       @Nullable BackgroundLoad<K, V> background,
       Runnable onEnd,
@@ -146,7 +148,7 @@ final class LoadAttempt<K, V> {
       if (cache.loadsOnExecutor()) {
         return runOnExecutor(call, loader, onEnd);
       }
-      LoadRun<K, V> next = prepare(call, loader, true, onEnd);
+      LoadRun<K, V> next = createRun(call, loader, true, onEnd);
       Call.Step step =
           new Call.Step() {
             @Override
@@ -173,11 +175,11 @@ final class LoadAttempt<K, V> {
   }
 
   private boolean runOnExecutor(Call<K, V> call, Loader<K, V> loader, Runnable onEnd) {
-    LoadRun<K, V> next = prepare(call, loader, false, onEnd);
+    LoadRun<K, V> next = createRun(call, loader, false, onEnd);
     return cache.engine().execute(() -> next.run(call.context()));
   }
 
-  private LoadRun<K, V> prepare(
+  private LoadRun<K, V> createRun(
       Call<K, V> call, Loader<K, V> loader, boolean leads, Runnable onEnd) {
     loadingCall = call;
     call.chosenToLoad = true;
@@ -193,9 +195,9 @@ final class LoadAttempt<K, V> {
             ended -> {
               if (ended.failure() == null) {
                 if (leads) {
-                  call.onLoadDone();
+                  call.onLoaderReturned();
                 }
-                encode(ended);
+                encodeResult(ended);
               }
               onEnd.run();
             });
@@ -205,40 +207,40 @@ final class LoadAttempt<K, V> {
   }
 
   /** Encodes the value on the loader's thread, both for storing it and for copying it. */
-  private void encode(LoadRun<K, V> ended) {
-    if (ended.isCachingSkipped() && !copiesSkippedValues()) {
+  private void encodeResult(LoadRun<K, V> ended) {
+    if (ended.isCachingSkipped() && !copiesUncachedValues()) {
       return;
     }
     try {
-      ended.payload = cache.coder().encode(ended.value());
+      ended.encodedValue = cache.coder().encode(ended.value());
     } catch (RuntimeException | Error e) {
       if (ended.isCachingSkipped()) {
         return;
       }
-      cache.events().unstorable(key, "the codec could not encode a value");
-      if (storable) {
+      cache.events().reportUnstorableValue(key, "the codec could not encode a value");
+      if (mayStoreResult) {
         ended.failWith(e);
       }
     }
   }
 
-  private boolean copiesSkippedValues() {
+  private boolean copiesUncachedValues() {
     return cache.config().copyValues()
         && cache.config().shareUncachedResults()
         && !cache.coder().requiresCopies;
   }
 
-  LoadRun<K, V> run() {
+  LoadRun<K, V> currentRun() {
     return requireNonNull(run);
   }
 
   LoadedValue<V> result() {
-    return new LoadedValue<>(run().value(), run().payload);
+    return new LoadedValue<>(currentRun().value(), currentRun().encodedValue);
   }
 
   /** Returns whether a caller's thread is inside the loader and can't leave it. */
   boolean blocksThreadOf(Call<K, V> call) {
-    return call == leader && call.blocks() && !run().isNonBlocking();
+    return call == leader && call.blocksCallerThread() && !currentRun().isNonBlocking();
   }
 
   /** Returns whether a cache uses this load's engine, so that it may have the same keys. */
@@ -247,11 +249,11 @@ final class LoadAttempt<K, V> {
     return cache.engine() == other.engine();
   }
 
-  @Nullable String owner() {
+  @Nullable String leaseOwner() {
     return lease == null ? null : lease.owner;
   }
 
-  long epoch() {
+  long leaseEpoch() {
     return requireNonNull(lease).epoch;
   }
 
@@ -284,11 +286,11 @@ final class LoadAttempt<K, V> {
   }
 
   /** Returns whether this process knows of no invalidation since the load began. */
-  boolean isCurrent() {
-    return !unregistered && expectedChangeCount.get() == cache.local().stamp(key);
+  boolean isKeyUnchanged() {
+    return !flightUnregistered && expectedChangeCount.get() == cache.local().invalidationCount(key);
   }
 
-  void ignoreOneChange() {
+  void ignoreOwnWrite() {
     expectedChangeCount.incrementAndGet();
   }
 
@@ -301,66 +303,71 @@ final class LoadAttempt<K, V> {
     return call.startNanos - startNanos < 0
         || call.nextAttempt.isInProcess()
         || (storeCondition == StoreCondition.FAILED
-            && call.nextAttempt.hasStoreFailed()
-            && isCurrent());
+            && call.nextAttempt.skipsStore()
+            && isKeyUnchanged());
   }
 
   /** Returns false if the value's tags or cache may have been invalidated during the load. */
   boolean areTagsCurrent(@Nullable FillRequest fill) {
     return fill == null
-        ? cache.policy().mayShare(markers, tags(), startMillis)
-        : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());
+        ? cache.policy().mayShareLoadedValue(markers, tags(), startMillis)
+        : cache
+            .policy()
+            .mayShareLoadedValue(markers, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
   /** Returns whether a waiter may be given the result of this successful load. */
-  boolean isSharedWith(Call<K, V> call) {
+  boolean mayShareWith(Call<K, V> call) {
     boolean plain = !call.hasClaimant() && !requireNonNull(loadingCall).hasClaimant();
     return isCacheable()
-        || (plain && (cache.config().shareUncachedResults() || !run().isCachingSkipped()));
+        || (plain && (cache.config().shareUncachedResults() || !currentRun().isCachingSkipped()));
   }
 
   boolean isCacheable() {
-    return !run().isCachingSkipped()
-        && (run().value() != null
-            || run().timeToLiveOverride() != null
+    return !currentRun().isCachingSkipped()
+        && (currentRun().value() != null
+            || currentRun().timeToLiveOverride() != null
             || !cache.config().negativeTimeToLive().isZero());
   }
 
   private EntryFactory.Ttl ttl() {
-    Duration own = run().timeToLiveOverride();
-    if (own == null && run().value() != null) {
+    Duration own = currentRun().timeToLiveOverride();
+    if (own == null && currentRun().value() != null) {
       own = requireNonNull(loadingCall).options.timeToLive();
     }
-    return cache.entries().ttl(own, run().value() == null, run().staleWindowOverride());
+    return cache
+        .entries()
+        .ttl(own, currentRun().value() == null, currentRun().staleWindowOverride());
   }
 
   private List<String> tags() {
     Call<K, V> call = requireNonNull(loadingCall);
     boolean inherit =
-        (call.refresh && call.options.tags().isEmpty())
-            || (run().isUnchanged() && run().tags().isEmpty());
-    return cache.entries().tags(run().tags(), call.options.tags(), oldEntry, inherit);
+        (call.explicitRefresh && call.options.tags().isEmpty())
+            || (currentRun().isUnchanged() && currentRun().tags().isEmpty());
+    return cache.entries().mergeTags(currentRun().tags(), call.options.tags(), oldEntry, inherit);
   }
 
   /** Returns the write for the load's result, or null if there is nothing to write. */
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
-      boolean obsolete = !run().isCachingSkipped() || !cache.config().shareUncachedResults();
+      boolean obsolete = !currentRun().isCachingSkipped() || !cache.config().shareUncachedResults();
       return oldEntry != null && obsolete
-          ? request(held, cache.coder().encode(null), EntryFactory.EXPIRED)
+          ? newFillRequest(held, cache.coder().encode(null), EntryFactory.EXPIRED)
           : null;
     }
-    EntryCoder.Payload payload = requireNonNull(run().payload);
-    if (cache.coder().fits(payload)) {
-      return request(held, payload, ttl());
+    EntryCoder.Payload payload = requireNonNull(currentRun().encodedValue);
+    if (cache.coder().fitsSizeLimit(payload)) {
+      return newFillRequest(held, payload, ttl());
     }
     String reason = "the value is larger than maxValueBytes = " + cache.config().maxValueBytes();
     cache.events().notStored(key, reason);
-    cache.events().unstorable(key, reason);
+    cache.events().reportUnstorableValue(key, reason);
     return null;
   }
 
-  private FillRequest request(FillLease held, EntryCoder.Payload payload, EntryFactory.Ttl ttl) {
+  private FillRequest newFillRequest(
+      FillLease held, EntryCoder.Payload payload, EntryFactory.Ttl ttl) {
     EntryFactory.Origin origin =
         new EntryFactory.Origin(startMillis, startNanos, elapsedNanos(), held.epoch, held.seq);
     return new FillRequest(
@@ -384,15 +391,15 @@ final class LoadAttempt<K, V> {
     return read;
   }
 
-  void keepForOutage() {
+  void keepValueForOutage() {
     if (isCacheable()) {
       cache.local().keepForOutage(key, expectedChangeCount.get(), result(), ttl().softMillis());
-    } else if (!run().isCachingSkipped()) {
+    } else if (!currentRun().isCachingSkipped()) {
       cache.local().dropLocalCopies(key);
     }
   }
 
-  void keepFailure(Throwable failure, Duration backoff) {
+  void keepFailureForBackoff(Throwable failure, Duration backoff) {
     if (!backoff.isZero()) {
       cache.local().keepFailure(key, expectedChangeCount.get(), failure, backoff.toNanos());
     }

@@ -56,11 +56,11 @@ final class LoadCompletion<K, V> {
   }
 
   /** Stores and shares the loader's result. Returns whether a write was sent to the store. */
-  boolean onValue(boolean deferred) {
+  boolean storeAndShareValue(boolean deferred) {
     if (load.storeCondition.isOutage()) {
-      load.keepForOutage();
+      load.keepValueForOutage();
     }
-    boolean shared = load.isSharedWith(loadingCall);
+    boolean shared = load.mayShareWith(loadingCall);
     boolean countsAsUnstored = !shared && parts.mode().affectsWaitPolicy();
     if (countsAsUnstored && deferred) {
       // The put that awaited a commit was dropped, as in a rollback. Count that as a failed load.
@@ -77,7 +77,7 @@ final class LoadCompletion<K, V> {
     FillLease held = lease.get();
     FillRequest request = held == null ? null : load.fillRequest(held);
     if (held != null && request != null) {
-      boolean awaited = parts.hedging().isAwaited(loadingCall);
+      boolean awaited = parts.hedging().hasWaitersBesides(loadingCall);
       fill(held, table.receipts.addTo(request, load, awaited));
       return true;
     }
@@ -85,7 +85,7 @@ final class LoadCompletion<K, V> {
     if (held != null
         && shared
         && !callers.lateArrivals().isEmpty()
-        && !load.run().isCachingSkipped()) {
+        && !load.currentRun().isCachingSkipped()) {
       confirmLeaseStillHeld(held);
     } else {
       lease.release(countsAsUnstored ? UnstoredOutcome.UNSTORED : null, 0);
@@ -100,7 +100,7 @@ final class LoadCompletion<K, V> {
           key, held.leaseMillis(), held.renewals(), held.expiredLocally());
     }
     startAwaitingConfirmation();
-    table.writer.fill(
+    table.fillWriter.fill(
         request,
         load.markers,
         !held.borrowed,
@@ -109,7 +109,7 @@ final class LoadCompletion<K, V> {
 
   private void onFilled(FillRequest request, @Nullable FillOutcome outcome) {
     if (outcome == null || outcome == FillOutcome.REFUSED) {
-      load.keepForOutage();
+      load.keepValueForOutage();
     }
     parts.hedging().onLoaded(load, outcome);
     // In an adopted cache, REFUSED (out of memory) also proves that the key was not invalidated,
@@ -126,7 +126,7 @@ final class LoadCompletion<K, V> {
   /** Checks that the lease is still held, which proves that the key was not invalidated. */
   private void confirmLeaseStillHeld(FillLease held) {
     startAwaitingConfirmation();
-    table.writer.confirmAndRelease(
+    table.fillWriter.confirmAndRelease(
         key,
         held,
         owned -> parts.serial().execute(() -> answerCallers(owned && load.areTagsCurrent(null))));
@@ -141,7 +141,9 @@ final class LoadCompletion<K, V> {
   }
 
   private void endWithoutConfirmation() {
-    if (callers.isEmpty() && flight.background() != null && flight.state() == FlightState.LOADING) {
+    if (callers.isEmpty()
+        && flight.backgroundLoad() != null
+        && flight.state() == FlightState.LOADING) {
       // Pause, or every stale hit would start another refresh whose value can't be stored.
       flight.backOff(
           Math.max(
@@ -163,23 +165,23 @@ final class LoadCompletion<K, V> {
       boolean shares =
           (proven && awaitingConfirmation.contains(call))
               || load.mayShareUnconfirmed(call)
-              || !load.isSharedWith(call);
+              || !load.mayShareWith(call);
       (shares ? served : again).add(call);
     }
     List<Call<K, V>> former =
-        parts.hedging().formerWaiters(call -> proven || load.mayShareUnconfirmed(call));
+        parts.hedging().eligibleFormerWaiters(call -> proven || load.mayShareUnconfirmed(call));
     flight.finish();
     for (Call<K, V> call : served) {
       parts.responder().deliver(load, call);
     }
     former.stream()
-        .filter(load::isSharedWith)
-        .forEach(call -> table.share(call, load.result(), () -> {}));
+        .filter(load::mayShareWith)
+        .forEach(call -> table.shareValue(call, load.result(), () -> {}));
     for (Call<K, V> call : again) {
       if (load.storeCondition == StoreCondition.FAILED) {
         call.nextAttempt.onStoreFailed();
       }
-      call.nextAttempt.expectMiss(load.run().isCachingSkipped());
+      call.nextAttempt.expectMiss(load.currentRun().isCachingSkipped());
       call.history().addLoad();
     }
     parts.responder().startOver(again);
@@ -193,18 +195,18 @@ final class LoadCompletion<K, V> {
     // adopted cache's early refresh: the backoff could outlast the cached value and make later
     // misses fail, so RefreshSchedule delays the next refresh instead.
     Duration coolDown =
-        mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.denied())
+        mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.accessDenied())
             ? Duration.ZERO
             : Objects.requireNonNullElse(
-                load.run().coolDownOverride(), table.cache.config().coolDown());
+                load.currentRun().coolDownOverride(), table.cache.config().coolDown());
     Duration retryAfter =
         lease.isPresent() || load.storeCondition.isOutage() ? coolDown : Duration.ZERO;
-    load.keepFailure(failure, retryAfter);
+    load.keepFailureForBackoff(failure, retryAfter);
     // Let the WaitPolicy handle the failure only if no failure backoff applies.
     UnstoredOutcome ending =
         coolDown.isZero()
                 && mode.affectsWaitPolicy()
-                && !table.waitPolicy.sharesUncached(loadingCall)
+                && !table.waitPolicy.acceptsUncachedResults(loadingCall)
             ? table.waitPolicy.recordFailure(loadingCall, classified, load.loadNanos())
             : null;
     lease.release(ending, Limits.millisRoundedUp(coolDown));
@@ -212,7 +214,7 @@ final class LoadCompletion<K, V> {
     if (mode == FlightMode.REFRESH
         || !all.contains(loadingCall)
         || table.fallbacks.hasStale(loadingCall)) {
-      String type = classified.types().get(0);
+      String type = classified.exceptionClassNames().get(0);
       table.cache.events().refreshFailed(key, "a refresh failed with " + type, failure);
     }
     List<Call<K, V>> waiters = new ArrayList<>();
@@ -221,8 +223,8 @@ final class LoadCompletion<K, V> {
       callers.endWait(call, stale ? WaitEnd.ANSWERED : WaitEnd.FAILED);
       if (stale
           || call == loadingCall
-          || (table.waitPolicy.sharesUncached(call)
-              && table.waitPolicy.sharesUncached(loadingCall))) {
+          || (table.waitPolicy.acceptsUncachedResults(call)
+              && table.waitPolicy.acceptsUncachedResults(loadingCall))) {
         table.fallbacks.answer(
             call,
             call == loadingCall ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,

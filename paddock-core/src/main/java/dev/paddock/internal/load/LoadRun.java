@@ -49,7 +49,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private boolean interrupted;
   private boolean givenUp;
 
-  EntryCoder.@Nullable Payload payload;
+  EntryCoder.@Nullable Payload encodedValue;
 
   /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */
   @Nullable LoadPermits<K, V> permits;
@@ -89,7 +89,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
           () ->
               LoadStack.run(
                   cache.space(), List.of(storeKey), false, borrowablePermits(), this::load),
-          error -> end(null, error));
+          error -> complete(null, error));
     }
   }
 
@@ -111,21 +111,21 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
         stage.whenComplete(
             (result, error) -> {
               if (error == null) {
-                end(result, null);
+                complete(result, null);
               } else {
-                end(null, Completions.unwrapAll(error));
+                complete(null, Completions.unwrapAll(error));
               }
             });
       } else if (loader instanceof ClaimCall.GrantingLoader) {
         loader.load(key, this);
       } else {
-        end(loader.load(key, this), null);
+        complete(loader.load(key, this), null);
       }
     } catch (Error e) {
-      end(null, e);
+      complete(null, e);
       throw e;
     } catch (Throwable e) {
-      end(null, e);
+      complete(null, e);
     }
   }
 
@@ -136,7 +136,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     onEnd.accept(this);
   }
 
-  private void end(@Nullable V result, @Nullable Throwable error) {
+  private void complete(@Nullable V result, @Nullable Throwable error) {
     V unchanged = unchangedValue;
     value = markedAbsent ? null : unchanged != null ? unchanged : result;
     failure = error;
@@ -151,7 +151,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   /** Ends the run of a {@link GrantedLoad}, without reading or setting the interrupt flag. */
-  void endGranted(@Nullable V result, @Nullable Throwable error) {
+  void completeGrantedLoad(@Nullable V result, @Nullable Throwable error) {
     value = result;
     failure = error;
     interrupted = error != null && isInterrupt(error);
@@ -188,7 +188,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** Returns whether the load proceeds without occupying its caller's thread. */
   boolean isNonBlocking() {
     return loader instanceof BulkLoad<K, V> together
-        ? together.isNonBlocking() || (permits != null && permits.awaitsBatch())
+        ? together.isNonBlocking() || (permits != null && permits.awaitsBatchPermit())
         : isAsynchronous(loader);
   }
 
@@ -306,7 +306,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   @Override
   public void releasePermit() {
     if (permits != null) {
-      permits.releasePermit();
+      permits.releaseFleetPermit();
     }
   }
 

@@ -24,7 +24,7 @@ public final class LoadStack {
       List<Permit> permits,
       @Nullable Frame outer) {}
 
-  private static final ThreadLocal<@Nullable Frame> TOP = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Frame> TOP_FRAME = new ThreadLocal<>();
 
   private LoadStack() {}
 
@@ -38,51 +38,51 @@ public final class LoadStack {
       boolean reentrant,
       List<Permit> permits,
       Runnable loader) {
-    Frame outer = TOP.get();
-    TOP.set(new Frame(space, keys, reentrant, permits, outer));
+    Frame outer = TOP_FRAME.get();
+    TOP_FRAME.set(new Frame(space, keys, reentrant, permits, outer));
     int loads = space == null ? 0 : 1;
     LoadDepth.add(loads);
     try {
       loader.run();
     } finally {
       LoadDepth.add(-loads);
-      TOP.set(outer);
+      TOP_FRAME.set(outer);
     }
   }
 
-  static List<Permit> permits() {
-    Frame frame = TOP.get();
+  static List<Permit> borrowablePermits() {
+    Frame frame = TOP_FRAME.get();
     return frame == null ? List.of() : frame.permits;
   }
 
   /** Runs a task whose cache calls may borrow the given permits, unless they were released. */
   static void runWithPermits(List<Permit> permits, Runnable task) {
     List<Permit> live = Permit.union(List.of(), permits);
-    if (permits().containsAll(live)) {
+    if (borrowablePermits().containsAll(live)) {
       task.run();
     } else {
-      run(null, List.of(), false, Permit.union(permits(), live), task);
+      run(null, List.of(), false, Permit.union(borrowablePermits(), live), task);
     }
   }
 
   public static Executor capturePermits() {
-    List<Permit> permits = permits();
+    List<Permit> permits = borrowablePermits();
     return task -> runWithPermits(permits, task);
   }
 
   static boolean isLoading() {
-    return TOP.get() != null;
+    return TOP_FRAME.get() != null;
   }
 
   /** Returns whether this thread is part of a load that has one of a limit's permits. */
   public static boolean holdsPermit(LoadLimiter limiter) {
-    return Permit.union(List.of(), permits()).stream()
+    return Permit.union(List.of(), borrowablePermits()).stream()
         .anyMatch(permit -> permit.limiter == limiter);
   }
 
   /** Returns whether this thread is running the key's loader, and so must not wait for the key. */
   public static boolean isLoading(KeySpace space, StoreKey key) {
-    for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
+    for (Frame frame = TOP_FRAME.get(); frame != null; frame = frame.outer) {
       if (frame.space == space && frame.keys.contains(key)) {
         return true;
       }
@@ -91,8 +91,8 @@ public final class LoadStack {
   }
 
   /** Throws if a loader asks for its own key, or a reentrant bulk loader for its whole batch. */
-  public static void checkRecursion(KeySpace space, List<StoreKey> keys) {
-    for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
+  public static void rejectRecursiveLoad(KeySpace space, List<StoreKey> keys) {
+    for (Frame frame = TOP_FRAME.get(); frame != null; frame = frame.outer) {
       if (frame.space == space
           && (frame.reentrant
               ? keys.containsAll(frame.keys)
@@ -106,8 +106,8 @@ public final class LoadStack {
   }
 
   /** Returns whether the innermost loader is the cache's own bulk loader. */
-  public static boolean isInBatch(KeySpace space) {
-    Frame frame = TOP.get();
+  public static boolean isInBulkLoader(KeySpace space) {
+    Frame frame = TOP_FRAME.get();
     return frame != null && frame.space == space && frame.reentrant;
   }
 }

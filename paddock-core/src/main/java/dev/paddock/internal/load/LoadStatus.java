@@ -8,12 +8,12 @@ package dev.paddock.internal.load;
  * The status of a load, which the lease holder publishes so that waiters can tell when it is
  * overdue. The store keeps it as one number, the lease's <em>note</em>.
  *
- * @param usualMillis how long such a load usually takes; 0 if that is unknown
+ * @param usualLoadMillis how long such a load usually takes; 0 if that is unknown
  * @param hedges how many loads of the key were overdue before this one started
  */
-record LoadStatus(long usualMillis, int hedges, Phase phase) {
+record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
   private static final int MAX_HEDGES = 20;
-  private static final long MAX_USUAL_MILLIS = 86_400_000;
+  private static final long MAX_USUAL_LOAD_MILLIS = 86_400_000;
 
   enum Phase {
     QUEUED,
@@ -24,7 +24,7 @@ record LoadStatus(long usualMillis, int hedges, Phase phase) {
   }
 
   LoadStatus {
-    usualMillis = Math.min(usualMillis, MAX_USUAL_MILLIS);
+    usualLoadMillis = Math.min(usualLoadMillis, MAX_USUAL_LOAD_MILLIS);
     hedges = Math.min(hedges, MAX_HEDGES);
   }
 
@@ -36,7 +36,7 @@ record LoadStatus(long usualMillis, int hedges, Phase phase) {
           case WITH_CONNECTION -> 3;
           case COMMITTING -> 4;
         };
-    return usualMillis * 1000 + hedges * 10L + digit;
+    return usualLoadMillis * 1000 + hedges * 10L + digit;
   }
 
   static LoadStatus decode(long note) {

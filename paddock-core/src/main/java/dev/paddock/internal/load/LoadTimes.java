@@ -12,11 +12,11 @@ public final class LoadTimes {
   private final ShortLock lock = new ShortLock();
   private final long[] recentMillis = new long[16];
   private long count;
-  private volatile long usualMillis;
+  private volatile long usualLoadMillis;
 
   /** Returns the upper quartile, which ignores a few slow keys, or 0 before the first load. */
-  public long usualMillis() {
-    return usualMillis;
+  public long usualLoadMillis() {
+    return usualLoadMillis;
   }
 
   public void add(long loadMillis) {
@@ -25,7 +25,7 @@ public final class LoadTimes {
       recentMillis[(int) (count++ % recentMillis.length)] = loadMillis;
       long[] sorted = Arrays.copyOf(recentMillis, (int) Math.min(count, recentMillis.length));
       Arrays.sort(sorted);
-      usualMillis = sorted[(sorted.length - 1) * 3 / 4];
+      usualLoadMillis = sorted[(sorted.length - 1) * 3 / 4];
     } finally {
       lock.unlock();
     }

@@ -41,7 +41,7 @@ public final class LoadWarnings {
   // This map needs no size limit, because an application has a fixed number of methods.
   private final Map<List<Object>, Long> lastLoggedNanos = new ConcurrentHashMap<>();
 
-  private volatile Supplier<String> limitSetting =
+  private volatile Supplier<String> suggestedLimitSetting =
       () -> ".loadLimit(\"source\", " + Coordinator.RECOMMENDED_LOAD_LIMIT + ")";
 
   LoadWarnings(CacheParts<?, ?> cache, RecentUnstoredLoads recentUnstored) {
@@ -51,11 +51,11 @@ public final class LoadWarnings {
   }
 
   void setSuggestedLimitSetting(Supplier<String> setting) {
-    limitSetting = setting;
+    suggestedLimitSetting = setting;
   }
 
   /** Emits an event but no warning for a normal extra load (a transaction or a key in doubt). */
-  void reportExpectedLoad(Call<?, ?> call) {
+  void reportExpectedExtraLoad(Call<?, ?> call) {
     emitExtraLoad(call, Cause.BYPASSED);
   }
 
@@ -68,7 +68,7 @@ public final class LoadWarnings {
             "a load took longer than usual, so a waiter runs %s beside it (a hedged load). Look for"
                 + " a slow source, an exhausted connection pool, a lock that waiters hold, or a long"
                 + " transaction that defers the put."
-                + wording.rewordIfApplicable(
+                + wording.rewordOrOmit(
                     " Waiters keep their threads, for as long as maxWait allows."));
   }
 
@@ -93,7 +93,7 @@ public final class LoadWarnings {
     return String.join(", caused by ", failure.names())
         + "."
         + (failure.configurableAsOverload()
-            ? wording.rewordIfApplicable(
+            ? wording.rewordOrOmit(
                 " If that means an overloaded source, add the type to overloadExceptions.")
             : "");
   }
@@ -143,8 +143,8 @@ public final class LoadWarnings {
 
   private String limitAdvice(String whyALimit) {
     if (cache.config().loadLimit() != null) {
-      return wording.reword(" If the source does not recover, lower " + Wording.PERMITS + ".")
-          + wording.rewordIfApplicable(
+      return wording.reword(" If the source does not recover, lower " + Wording.PERMITS_TERM + ".")
+          + wording.rewordOrOmit(
               " Callers keep their threads while they wait for a permit, so keep"
                   + " maxQueuedLoads small.");
     }
@@ -152,7 +152,7 @@ public final class LoadWarnings {
         + " Add a load limit, and fit it to what the source can run concurrently. "
         + Coordinator.LOAD_LIMIT_CAVEAT
         + "\n"
-        + limitSetting.get();
+        + suggestedLimitSetting.get();
   }
 
   private void emitExtraLoad(Call<?, ?> call, Cause cause) {

@@ -14,40 +14,40 @@ import org.jspecify.annotations.Nullable;
  * time uses this object.
  */
 public final class NextAttempt {
-  private final boolean refresh;
-  private boolean forced;
+  private final boolean explicitRefresh;
+  private boolean loadForced;
   private @Nullable StoredEntry unusableEntry;
   private boolean missExpected;
   private boolean storeFailed;
   private boolean inProcess;
-  private BooleanSupplier storeIsBack = () -> false;
+  private BooleanSupplier storeRecovered = () -> false;
 
-  NextAttempt(boolean refresh) {
-    this.refresh = refresh;
-    this.forced = refresh;
+  NextAttempt(boolean explicitRefresh) {
+    this.explicitRefresh = explicitRefresh;
+    this.loadForced = explicitRefresh;
   }
 
   /** Returns whether the next attempt skips the GET, because no usable value is expected. */
   public boolean skipsRead() {
-    return forced || storeFailed || unusableEntry != null || missExpected;
+    return loadForced || storeFailed || unusableEntry != null || missExpected;
   }
 
   /** Returns whether the call requests the lease even if the stored value is fresh. */
-  public boolean isForced() {
-    return forced;
+  public boolean isLoadForced() {
+    return loadForced;
   }
 
   public void forceLoad() {
-    forced = true;
+    loadForced = true;
   }
 
   void stopForcingLoad() {
-    forced = false;
+    loadForced = false;
   }
 
   /** Makes an explicit refresh request the lease again, even if the stored value is fresh. */
   void forceIfRefresh() {
-    forced = refresh;
+    loadForced = explicitRefresh;
   }
 
   /** Returns the stored entry that the call could not use and its load will replace, if any. */
@@ -65,7 +65,7 @@ public final class NextAttempt {
   }
 
   /** Returns whether the call skips the store, after a failure or {@link #stayInProcess}. */
-  boolean hasStoreFailed() {
+  boolean skipsStore() {
     return storeFailed;
   }
 
@@ -85,14 +85,14 @@ public final class NextAttempt {
   public void stayInProcess(BooleanSupplier storeIsBack) {
     this.storeFailed = true;
     this.inProcess = true;
-    this.storeIsBack = storeIsBack;
+    this.storeRecovered = storeIsBack;
   }
 
-  void leaveLoad() {
+  void prepareToChangeFlight() {
     missExpected = true;
     forceIfRefresh();
     // Use the store again if it has recovered, so that the call can share another process's load.
-    inProcess = inProcess && !storeIsBack.getAsBoolean();
+    inProcess = inProcess && !storeRecovered.getAsBoolean();
     storeFailed = inProcess;
   }
 }

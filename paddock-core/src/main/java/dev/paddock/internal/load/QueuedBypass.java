@@ -15,25 +15,27 @@ import java.util.function.BooleanSupplier;
 final class QueuedBypass<K, V> {
   private final Flight<K, V> flight;
   private final FlightParts<K, V> parts;
-  private final BooleanSupplier hasValue;
+  private final BooleanSupplier keyHasValue;
 
   QueuedBypass(Flight<K, V> flight, FlightParts<K, V> parts) {
     this.flight = flight;
     this.parts = parts;
-    this.hasValue = parts.table().waitPolicy.recentUnstored.watchForValue(parts.key());
+    this.keyHasValue = parts.table().waitPolicy.recentUnstored.watchForValue(parts.key());
   }
 
-  boolean tryLeave() {
+  boolean leaveQueueIfUnneeded() {
     // Stay queued if this load has joined a batch. Also stay if it holds the lease, because other
     // callers then wait for its result.
-    if (parts.lease().owned() != null
+    if (parts.lease().getIfOwned() != null
         || flight.state() != FlightState.QUEUED
         || parts.callers().isEmpty()) {
       return false;
     }
     Call<K, V> call = parts.callers().all().get(0);
     // A caller that holds a lock may have changed the source's data, so it keeps its own load.
-    if (!hasValue.getAsBoolean() || call.refresh || call.claimant().holdsLock().getAsBoolean()) {
+    if (!keyHasValue.getAsBoolean()
+        || call.explicitRefresh
+        || call.claimant().holdsLock().getAsBoolean()) {
       return false;
     }
     parts.lease().release();

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /** The callbacks through which a flight hands callers back to the read path. */
 public interface ReadCallbacks<K, V> {
   /** Checks and serves an entry that the store considers fresh. Runs as a {@link Call.Step}. */
-  void useAcquired(Call<K, V> call, @Nullable StoredEntry entry);
+  void serveAcquiredEntry(Call<K, V> call, @Nullable StoredEntry entry);
 
   /** Serves a stale entry that the caller accepts. Runs as a {@link Call.Step}. */
-  void useStale(Call<K, V> call, StoredEntry entry);
+  void serveStaleEntry(Call<K, V> call, StoredEntry entry);
 
   /** Restarts calls that could not use the result they waited for. All have the same key. */
   void startOver(List<Call<K, V>> calls);

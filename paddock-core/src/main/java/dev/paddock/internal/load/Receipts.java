@@ -63,7 +63,7 @@ final class Receipts {
   FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
     if (confirmLoads == ConfirmLoads.NEVER
         || fill.entry().negative()
-        || KeyRange.key((byte[]) load.run().key()).isSignal()) {
+        || KeyRange.key((byte[]) load.currentRun().key()).hasSignalPrefix()) {
       return fill;
     }
     long millis = lifetimeMillis(RawValues.ttlMillis(fill.entry().payload()));
@@ -85,8 +85,8 @@ final class Receipts {
   /** Returns whether waiters must reload, as another client may have deleted the key mid-load. */
   private boolean needsConfirmation(LoadAttempt<?, ?> load) {
     return load.flight.mode == FlightMode.IN_DOUBT
-        || load.reason == Reason.UNSEEN_DELETE
-        || (load.reason == Reason.USUAL
+        || load.loadReason == Reason.UNSEEN_DELETE
+        || (load.loadReason == Reason.USUAL
             && keysInDoubt.isInDoubt(load.flight.key())
             && !load.isRefresh());
   }
@@ -95,7 +95,9 @@ final class Receipts {
     // With ConfirmLoads.ALWAYS, keep the receipt only until the waiters have polled again.
     long longest =
         confirmLoads == ConfirmLoads.ALWAYS
-            ? 2 * (HolderWatch.MAX_POLL_NANOS / 1_000_000L + engine.gateway().timeoutMillis())
+            ? 2
+                * (HolderWatch.MAX_POLL_INTERVAL_NANOS / 1_000_000L
+                    + engine.gateway().timeoutMillis())
             : MAX_LIFETIME_MILLIS;
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);
   }

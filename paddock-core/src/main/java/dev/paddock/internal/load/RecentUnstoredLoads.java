@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecentUnstoredLoads {
   private static final int MAX_KEYS = 1_024;
-  private static final int BYPASS_DURATION_FACTOR = 2;
+  private static final int BYPASS_LOAD_TIME_MULTIPLE = 2;
   private static final int MIN_TIMEOUTS_FOR_OVERLOAD = 5;
   private static final long MIN_NANOS_FOR_OVERLOAD = TimeUnit.SECONDS.toNanos(2);
-  private static final int IDLE_EXPIRY_FACTOR = 10;
+  private static final int EXPIRY_LOAD_TIME_MULTIPLE = 10;
 
   /** Whether a key's callers wait as usual, load for themselves, or fail when a load times out. */
-  enum State {
+  enum KeyStatus {
     NORMAL,
     BYPASSED,
     OVERLOADED
@@ -59,7 +59,7 @@ public final class RecentUnstoredLoads {
     volatile @Nullable FailureTypes failureTypes;
 
     // These fields track the key's consecutive timeouts or connection failures in this process.
-    int timeouts;
+    int consecutiveTimeouts;
     long firstTimeoutNanos;
     long loadNanos;
     long idleExpiryNanos;
@@ -68,7 +68,7 @@ public final class RecentUnstoredLoads {
     Claimant failedCaller = Claimant.UNKNOWN;
 
     void endOverload() {
-      timeouts = 0;
+      consecutiveTimeouts = 0;
       overloaded = false;
       failure = null;
       failedCaller = Claimant.UNKNOWN;
@@ -77,7 +77,7 @@ public final class RecentUnstoredLoads {
 
   private final Environment env;
   private final ShortLock lock = new ShortLock();
-  private final LruMap<StoreKey, KeyHistory> keys = new LruMap<>(MAX_KEYS);
+  private final LruMap<StoreKey, KeyHistory> historyByKey = new LruMap<>(MAX_KEYS);
 
   private volatile long latestExpiryNanos;
 
@@ -88,39 +88,39 @@ public final class RecentUnstoredLoads {
 
   /** Returns whether no key is remembered. It is cheap enough to call on every hit. */
   public boolean isEmpty() {
-    if (!keys.isEmpty() && latestExpiryNanos - env.nanoTime() < 0) {
-      keys.clear();
+    if (!historyByKey.isEmpty() && latestExpiryNanos - env.nanoTime() < 0) {
+      historyByKey.clear();
     }
-    return keys.isEmpty();
+    return historyByKey.isEmpty();
   }
 
   /** Forgets a key because it now has a cacheable value. */
   public void forget(StoreKey key) {
-    KeyHistory known = isEmpty() ? null : keys.get(key);
+    KeyHistory known = isEmpty() ? null : historyByKey.get(key);
     if (known != null) {
       known.hasValue = true;
-      keys.remove(key);
+      historyByKey.remove(key);
     }
   }
 
   /** Returns a supplier that becomes true once {@link #forget} reports that the key has a value. */
   BooleanSupplier watchForValue(StoreKey key) {
-    KeyHistory known = keys.get(key);
+    KeyHistory known = historyByKey.get(key);
     return () -> known != null && known.hasValue;
   }
 
   /** Returns the key's state. Each call also keeps an overloaded key in that state for longer. */
-  State onCall(StoreKey key) {
-    return keys.get(key) == null ? State.NORMAL : update(key, this::onCall);
+  KeyStatus touchAndGetStatus(StoreKey key) {
+    return historyByKey.get(key) == null ? KeyStatus.NORMAL : update(key, this::touchAndGetStatus);
   }
 
-  private State onCall(KeyHistory key) {
+  private KeyStatus touchAndGetStatus(KeyHistory key) {
     long now = env.nanoTime();
-    key.idleExpiryNanos = keepUntil(now + IDLE_EXPIRY_FACTOR * key.loadNanos);
+    key.idleExpiryNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * key.loadNanos);
     if (key.overloaded) {
-      return State.OVERLOADED;
+      return KeyStatus.OVERLOADED;
     }
-    return key.bypassed && key.bypassUntilNanos - now > 0 ? State.BYPASSED : State.NORMAL;
+    return key.bypassed && key.bypassUntilNanos - now > 0 ? KeyStatus.BYPASSED : KeyStatus.NORMAL;
   }
 
   /**
@@ -140,9 +140,9 @@ public final class RecentUnstoredLoads {
               key.bypassUntilNanos - (now - loadNanos) > 0 && (key.bypassed || !fromStore);
           key.bypassed = ending == UnstoredOutcome.UNSTORED || again || follows;
           key.bypassUntilNanos =
-              now + Math.max(key.bypassUntilNanos - now, BYPASS_DURATION_FACTOR * loadNanos);
+              now + Math.max(key.bypassUntilNanos - now, BYPASS_LOAD_TIME_MULTIPLE * loadNanos);
           // Remember the key after its bypass ends, because a running load may renew the bypass.
-          keepUntil(now + IDLE_EXPIRY_FACTOR * loadNanos);
+          extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
           if (ending == UnstoredOutcome.UNSTORED) {
             key.failureTypes = null;
           }
@@ -162,15 +162,16 @@ public final class RecentUnstoredLoads {
     return update(
         storeKey,
         key -> {
-          key.firstTimeoutNanos = key.timeouts == 0 ? now : key.firstTimeoutNanos;
-          key.timeouts = Math.min(key.timeouts + 1, MIN_TIMEOUTS_FOR_OVERLOAD);
+          key.firstTimeoutNanos = key.consecutiveTimeouts == 0 ? now : key.firstTimeoutNanos;
+          key.consecutiveTimeouts =
+              Math.min(key.consecutiveTimeouts + 1, MIN_TIMEOUTS_FOR_OVERLOAD);
           key.loadNanos = loadNanos;
-          key.idleExpiryNanos = keepUntil(now + IDLE_EXPIRY_FACTOR * loadNanos);
+          key.idleExpiryNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
           key.failure = failure;
           key.failedCaller = caller;
           boolean before = key.overloaded;
           key.overloaded =
-              key.timeouts >= MIN_TIMEOUTS_FOR_OVERLOAD
+              key.consecutiveTimeouts >= MIN_TIMEOUTS_FOR_OVERLOAD
                   && now - key.firstTimeoutNanos >= MIN_NANOS_FOR_OVERLOAD;
           return key.overloaded && !before;
         });
@@ -180,9 +181,9 @@ public final class RecentUnstoredLoads {
    * Returns the key's latest timeout or connection failure, or null if this call cannot share it.
    * Before sharing it, check that the failed call had the same arguments.
    */
-  Claim.@Nullable Failure failureFor(Call<?, ?> call) {
+  Claim.@Nullable Failure sharableFailureFor(Call<?, ?> call) {
     Claimant caller = call.claimant();
-    if (caller.arguments() == null || keys.get(call.storeKey) == null) {
+    if (caller.arguments() == null || historyByKey.get(call.storeKey) == null) {
       return null;
     }
     return update(
@@ -199,7 +200,8 @@ public final class RecentUnstoredLoads {
 
   /** Returns whether the key's latest local load timed out or found its source unavailable. */
   boolean isTimingOut(StoreKey storeKey) {
-    return keys.get(storeKey) != null && update(storeKey, key -> key.timeouts > 0);
+    return historyByKey.get(storeKey) != null
+        && update(storeKey, key -> key.consecutiveTimeouts > 0);
   }
 
   void recordFailureTypes(StoreKey storeKey, FailureTypes types) {
@@ -207,7 +209,7 @@ public final class RecentUnstoredLoads {
   }
 
   @Nullable FailureTypes failureTypes(StoreKey storeKey) {
-    KeyHistory known = keys.get(storeKey);
+    KeyHistory known = historyByKey.get(storeKey);
     return known == null ? null : known.failureTypes;
   }
 
@@ -215,13 +217,13 @@ public final class RecentUnstoredLoads {
     lock.lock();
     try {
       long now = env.nanoTime();
-      KeyHistory key = keys.get(storeKey);
+      KeyHistory key = historyByKey.get(storeKey);
       if (key == null) {
         key = new KeyHistory();
         // Start far in the past, so that the first failure does not count as a repeated one.
-        key.bypassUntilNanos = now - WaitPolicy.NEVER / 2;
-        keys.put(storeKey, key);
-      } else if (key.timeouts > 0 && key.idleExpiryNanos - now < 0) {
+        key.bypassUntilNanos = now - WaitPolicy.NEVER_NANOS / 2;
+        historyByKey.put(storeKey, key);
+      } else if (key.consecutiveTimeouts > 0 && key.idleExpiryNanos - now < 0) {
         key.endOverload();
       }
       return change.apply(key);
@@ -230,7 +232,7 @@ public final class RecentUnstoredLoads {
     }
   }
 
-  private long keepUntil(long nanos) {
+  private long extendExpiryTo(long nanos) {
     if (nanos - latestExpiryNanos > 0) {
       latestExpiryNanos = nanos;
     }

@@ -26,7 +26,8 @@ public final class UnreadableKeys {
   }
 
   public boolean isBypassed(StoreKey key) {
-    return adaptiveWaiting && recentlyReplaced.onCall(key) == RecentUnstoredLoads.State.BYPASSED;
+    return adaptiveWaiting
+        && recentlyReplaced.touchAndGetStatus(key) == RecentUnstoredLoads.KeyStatus.BYPASSED;
   }
 
   /** Records that a load in any process has produced a replacement for an unreadable value. */
@@ -35,14 +36,14 @@ public final class UnreadableKeys {
   }
 
   /** Returns an observer that calls {@link #onReplaced} for the caller's own load. */
-  public GrantObserver observe(StoreKey key, boolean bypassed, GrantObserver delegate) {
+  public GrantObserver observeReplacement(StoreKey key, boolean bypassed, GrantObserver delegate) {
     return new GrantObserver() {
       private volatile boolean loaded;
 
       @Override
-      public boolean accepts(byte[] bytes) {
+      public boolean mayStore(byte[] bytes) {
         loaded = true;
-        return delegate.accepts(bytes);
+        return delegate.mayStore(bytes);
       }
 
       @Override

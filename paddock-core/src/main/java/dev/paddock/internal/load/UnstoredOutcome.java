@@ -6,8 +6,8 @@ package dev.paddock.internal.load;
 
 /**
  * The ways in which a load can end without a value to store. Releasing its lease adds {@link
- * #weight} to a counter in the store, the <em>tally</em>, from which waiters in other processes
- * learn how many loads ended in each way.
+ * #counterIncrement} to a counter in the store, the <em>tally</em>, from which waiters in other
+ * processes learn how many loads ended in each way.
  */
 enum UnstoredOutcome {
   /** The result was excluded from caching, or was a null that is not cached. */
@@ -17,13 +17,13 @@ enum UnstoredOutcome {
   /** The load timed out or found its source unavailable; see {@link FailureClassifier}. */
   OVERLOADED(100_000L * 100_000L);
 
-  final long weight;
+  final long counterIncrement;
 
-  UnstoredOutcome(long weight) {
-    this.weight = weight;
+  UnstoredOutcome(long counterIncrement) {
+    this.counterIncrement = counterIncrement;
   }
 
-  long countIn(long amount) {
-    return amount / weight % FAILED.weight;
+  long decodeCount(long amount) {
+    return amount / counterIncrement % FAILED.counterIncrement;
   }
 }

@@ -113,7 +113,7 @@ final class WaitExceptions {
     String own =
         StoreKey.of(Arrays.copyOfRange(bytes, cache.space().prefix().length, bytes.length))
             .toString();
-    if (own.equals(Coordinator.NO_KEY) || !wording.hasRedisKeys()) {
+    if (own.equals(Coordinator.PLACEHOLDER_KEY) || !wording.mayShowKeys()) {
       return "a value of cache " + config.name();
     }
     if (!(config.keyFormat() instanceof RawValues)) {
@@ -135,16 +135,16 @@ final class WaitExceptions {
     Wording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();
     if (config.loadLimit() != null) {
-      limits.add(wording.rewordIfApplicable(Wording.PERMITS));
+      limits.add(wording.rewordOrOmit(Wording.PERMITS_TERM));
     }
     if (config.maxConcurrentLoads() != LoadGate.NO_LIMIT) {
-      limits.add(wording.rewordIfApplicable("maxConcurrentLoads"));
+      limits.add(wording.rewordOrOmit("maxConcurrentLoads"));
     }
     if (hasProcessLimit) {
-      limits.add(process.rewordIfApplicable("maxConcurrentLoads"));
+      limits.add(process.rewordOrOmit("maxConcurrentLoads"));
     }
     if (queueFull) {
-      limits.add(wording.rewordIfApplicable("maxQueuedLoads"));
+      limits.add(wording.rewordOrOmit("maxQueuedLoads"));
     }
     limits.remove("");
     return " Try again later"
@@ -156,7 +156,7 @@ final class WaitExceptions {
   }
 
   private String fallbackAdvice() {
-    return wording.rewordIfApplicable(" To serve a stale value instead, set failSafeFor.")
-        + wording.rewordIfApplicable(" To return a default, use Otherwise.fallback.");
+    return wording.rewordOrOmit(" To serve a stale value instead, set failSafeFor.")
+        + wording.rewordOrOmit(" To return a default, use Otherwise.fallback.");
   }
 }

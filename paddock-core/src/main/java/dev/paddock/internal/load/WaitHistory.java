@@ -11,21 +11,21 @@ import dev.paddock.spi.StoredEntry;
  * it waits again. Confined to the serialized tasks of the flight that the call is in.
  */
 final class WaitHistory {
-  private int loads;
+  private int awaitedLoads;
   private long lastEpoch = StoredEntry.NO_EPOCH;
   private long lastSeq;
   private int hedgesWithoutLease;
   private boolean retried;
 
   /** Returns how many loads the call has waited for, including the current one. */
-  int loads() {
-    return loads;
+  int awaitedLoads() {
+    return awaitedLoads;
   }
 
   /** Counts a lease holder's load, unless it is already counted or is a hedge of a counted load. */
   void addLoad(long epoch, long seq, boolean hedge) {
     if (epoch != lastEpoch || (seq != lastSeq && !hedge)) {
-      loads++;
+      awaitedLoads++;
     }
     lastEpoch = epoch;
     lastSeq = seq;
@@ -33,7 +33,7 @@ final class WaitHistory {
 
   /** Counts a load of the call's own flight. */
   void addLoad() {
-    loads++;
+    awaitedLoads++;
   }
 
   /** Returns the hedge count for loads without a lease, which the store cannot track. */

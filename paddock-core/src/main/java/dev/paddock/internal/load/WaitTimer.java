@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitTimer {
   private final Environment env;
-  private final Consumer<Runnable> serial;
+  private final Consumer<Runnable> serialExecutor;
   private final PriorityQueue<Wait> waits = new PriorityQueue<>(1);
   private int activeWaits;
   private Environment.@Nullable Timer timer;
@@ -44,9 +44,9 @@ final class WaitTimer {
     }
   }
 
-  WaitTimer(Environment env, Consumer<Runnable> serial) {
+  WaitTimer(Environment env, Consumer<Runnable> serialExecutor) {
     this.env = env;
-    this.serial = serial;
+    this.serialExecutor = serialExecutor;
   }
 
   Wait start(Runnable onTimeout, long nanos) {
@@ -59,7 +59,7 @@ final class WaitTimer {
     return wait;
   }
 
-  private void expire() {
+  private void timeOutDueWaits() {
     while (!waits.isEmpty() && waits.element().deadlineNanos - env.nanoTime() <= 0) {
       Wait due = waits.remove();
       Runnable onTimeout = due.onTimeout;
@@ -79,6 +79,8 @@ final class WaitTimer {
     timer =
         next == null
             ? null
-            : env.schedule(() -> serial.accept(this::expire), next.deadlineNanos - env.nanoTime());
+            : env.schedule(
+                () -> serialExecutor.accept(this::timeOutDueWaits),
+                next.deadlineNanos - env.nanoTime());
   }
 }

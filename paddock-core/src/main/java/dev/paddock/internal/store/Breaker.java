@@ -53,7 +53,7 @@ final class Breaker {
   /** The shards that have timed out since their last reply; normally empty. */
   private final ConcurrentHashMap<Object, ShardCircuit> failingShards = new ConcurrentHashMap<>();
 
-  private volatile boolean stopped;
+  private volatile boolean probingStopped;
 
   Breaker(Environment env, Events<CacheEvent> events, FillStore store, Deadlines deadlines) {
     this.env = env;
@@ -66,7 +66,7 @@ final class Breaker {
     final AtomicInteger consecutiveTimeouts = new AtomicInteger();
     final AtomicReference<State> state = new AtomicReference<>(State.FAILING);
     final Set<String> cachesThatIgnoreErrors = ConcurrentHashMap.newKeySet();
-    volatile @Nullable Throwable clientTimeout;
+    volatile @Nullable Throwable lastClientTimeout;
 
     boolean isOpen() {
       return state.get() == State.OPEN;
@@ -101,11 +101,11 @@ final class Breaker {
 
   void recordReply(String cache, StoreKey key) {
     if (!failingShards.isEmpty()) {
-      close(store.shardOf(key), cache, key);
+      closeCircuit(store.shardOf(key), cache, key);
     }
   }
 
-  void close(Object id, String cache, StoreKey key) {
+  void closeCircuit(Object id, String cache, StoreKey key) {
     ShardCircuit shard = failingShards.remove(id);
     if (shard != null && shard.state.getAndSet(State.REMOVED) == State.OPEN) {
       emitChange(cache, key, false);
@@ -127,7 +127,7 @@ final class Breaker {
 
   @Nullable Throwable lastTimeoutIfOpen(ClientShard id) {
     ShardCircuit shard = failingShards.get(id);
-    return shard != null && shard.isOpen() ? shard.clientTimeout : null;
+    return shard != null && shard.isOpen() ? shard.lastClientTimeout : null;
   }
 
   void onReadErrorIgnored(ClientShard id, String cache) {
@@ -149,13 +149,15 @@ final class Breaker {
       Throwable failure,
       Supplier<CompletableFuture<Boolean>> probe) {
     ShardCircuit shard = failingShards.computeIfAbsent(id, unknown -> new ShardCircuit());
-    shard.clientTimeout = failure;
+    shard.lastClientTimeout = failure;
     if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN
         && openCircuitCount() < MAX_OPEN_CLIENT_SHARDS
         && shard.tryOpen()) {
       emitChange(cache, key, true);
       probeClient(
-          () -> !stopped && failingShards.get(id) == shard, probe, () -> close(id, cache, key));
+          () -> !probingStopped && failingShards.get(id) == shard,
+          probe,
+          () -> closeCircuit(id, cache, key));
     }
   }
 
@@ -188,11 +190,11 @@ final class Breaker {
   }
 
   void stopProbing() {
-    stopped = true;
+    probingStopped = true;
   }
 
   private void scheduleProbe(Object id, ShardCircuit shard, String cache, StoreKey key) {
-    if (stopped) {
+    if (probingStopped) {
       return;
     }
     // Jitter keeps the processes from all resuming at the same moment.
@@ -200,12 +202,12 @@ final class Breaker {
     try {
       env.schedule(() -> probe(id, shard, cache, key), delay);
     } catch (RejectedExecutionException e) {
-      stopped = true;
+      probingStopped = true;
     }
   }
 
   private void probe(Object id, ShardCircuit shard, String cache, StoreKey key) {
-    if (stopped || failingShards.get(id) != shard) {
+    if (probingStopped || failingShards.get(id) != shard) {
       return;
     }
     Probe probe = new Probe(() -> scheduleProbe(id, shard, cache, key));
@@ -220,7 +222,7 @@ final class Breaker {
                 if (error == null) {
                   // Close the probed circuit even if the key has moved to another server, which
                   // sent this reply.
-                  close(id, cache, key);
+                  closeCircuit(id, cache, key);
                 } else if (inTime) {
                   scheduleProbe(id, shard, cache, key);
                 }

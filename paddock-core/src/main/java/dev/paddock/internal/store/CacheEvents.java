@@ -17,165 +17,166 @@ public final class CacheEvents {
   private final EngineContext engine;
   private final Events<CacheEvent> events;
   private final Problems problems;
-  private final String cache;
+  private final String cacheName;
 
-  public CacheEvents(EngineContext engine, String cache) {
+  public CacheEvents(EngineContext engine, String cacheName) {
     this.engine = engine;
     this.events = engine.events();
     this.problems = engine.problems();
-    this.cache = cache;
+    this.cacheName = cacheName;
   }
 
   public void hit(StoreKey key, boolean negative) {
-    problems.resolve(cache, Kind.VALUES_UNREADABLE, key);
-    problems.resolve(cache, Kind.OVERLOADED, key);
+    problems.resolve(cacheName, Kind.VALUES_UNREADABLE, key);
+    problems.resolve(cacheName, Kind.OVERLOADED, key);
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Hit(cache, key.toString(), negative));
+      events.emit(new CacheEvent.Hit(cacheName, key.toString(), negative));
     }
   }
 
   public void nearHit(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.NearHit(cache, key.toString()));
+      events.emit(new CacheEvent.NearHit(cacheName, key.toString()));
     }
   }
 
   public void miss(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Miss(cache, key.toString()));
+      events.emit(new CacheEvent.Miss(cacheName, key.toString()));
     }
   }
 
   public void loadAvoided(StoreKey key, boolean waited) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LoadAvoided(cache, key.toString(), waited));
+      events.emit(new CacheEvent.LoadAvoided(cacheName, key.toString(), waited));
     }
   }
 
   public void refreshed(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Refreshed(cache, key.toString()));
+      events.emit(new CacheEvent.Refreshed(cacheName, key.toString()));
     }
   }
 
-  public void outdated(StoreKey key) {
+  public void valueOutdated(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Outdated(cache, key.toString()));
+      events.emit(new CacheEvent.Outdated(cacheName, key.toString()));
     }
   }
 
-  public void outageServed(StoreKey key) {
+  public void outageValueServed(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.OutageServed(cache, key.toString()));
+      events.emit(new CacheEvent.OutageServed(cacheName, key.toString()));
     }
   }
 
   public void staleServed(StoreKey key, Duration age, boolean afterMiss) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.StaleServed(cache, key.toString(), age, afterMiss));
+      events.emit(new CacheEvent.StaleServed(cacheName, key.toString(), age, afterMiss));
     }
   }
 
-  public void unreadable(StoreKey key, String reason) {
+  public void valueUnreadable(StoreKey key, String reason) {
     problems.report(
-        cache, Kind.VALUES_UNREADABLE, key, "a stored value is unreadable: " + reason, null);
+        cacheName, Kind.VALUES_UNREADABLE, key, "a stored value is unreadable: " + reason, null);
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Unreadable(cache, key.toString(), reason));
+      events.emit(new CacheEvent.Unreadable(cacheName, key.toString(), reason));
     }
   }
 
   public void degraded(StoreKey key, CacheEvent.Degraded.How how) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Degraded(cache, key.toString(), how));
+      events.emit(new CacheEvent.Degraded(cacheName, key.toString(), how));
     }
   }
 
   public void notStored(StoreKey key, String reason) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.NotStored(cache, key.toString(), reason));
+      events.emit(new CacheEvent.NotStored(cacheName, key.toString(), reason));
     }
   }
 
   public void leaseGranted(StoreKey key, long epoch, long seq, boolean degraded) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LeaseGranted(cache, key.toString(), epoch, seq, degraded));
+      events.emit(new CacheEvent.LeaseGranted(cacheName, key.toString(), epoch, seq, degraded));
     }
   }
 
   public void leaseContended(StoreKey key, Duration left) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LeaseContended(cache, key.toString(), left));
+      events.emit(new CacheEvent.LeaseContended(cacheName, key.toString(), left));
     }
   }
 
   public void loadLimitDegraded(String limit, String cause) {
     problems.report(
-        cache, Kind.LOAD_LIMIT_DEGRADED, limit, "load limit " + limit + " " + cause, null);
+        cacheName, Kind.LOAD_LIMIT_DEGRADED, limit, "load limit " + limit + " " + cause, null);
   }
 
   public void loadLimitRestored(String limit) {
-    problems.resolve(cache, Kind.LOAD_LIMIT_DEGRADED, limit);
+    problems.resolve(cacheName, Kind.LOAD_LIMIT_DEGRADED, limit);
   }
 
   public void loadRefused(StoreKey key) {
     problems.report(
-        cache,
+        cacheName,
         Kind.OVERLOADED,
         key,
         "a load was rejected because too many are running and queued",
         null);
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LoadRefused(cache, key.toString()));
+      events.emit(new CacheEvent.LoadRefused(cacheName, key.toString()));
     }
   }
 
   public void loadStarted(StoreKey key, boolean leased) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LoadStarted(cache, key.toString(), leased));
+      events.emit(new CacheEvent.LoadStarted(cacheName, key.toString(), leased));
     }
   }
 
   public void confirmingLoadStarted(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(
-          new CacheEvent.ExtraLoad(cache, key.toString(), CacheEvent.ExtraLoad.Cause.CONFIRMING));
+          new CacheEvent.ExtraLoad(
+              cacheName, key.toString(), CacheEvent.ExtraLoad.Cause.CONFIRMING));
     }
   }
 
   public void loadEnded(StoreKey key, Duration duration, CacheEvent.LoadEnd end) {
     if (end == CacheEvent.LoadEnd.LOADED || end == CacheEvent.LoadEnd.ABSENT) {
-      problems.resolve(cache, Kind.REFRESH_FAILING, key);
-      problems.resolve(cache, Kind.OVERLOADED, key);
+      problems.resolve(cacheName, Kind.REFRESH_FAILING, key);
+      problems.resolve(cacheName, Kind.OVERLOADED, key);
     }
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LoadEnded(cache, key.toString(), duration, end));
+      events.emit(new CacheEvent.LoadEnded(cacheName, key.toString(), duration, end));
     }
   }
 
   public void fillEnded(StoreKey key, @Nullable FillOutcome outcome) {
     if (outcome == FillOutcome.STORED) {
-      problems.resolve(cache, Kind.VALUES_NOT_STORED, key);
+      problems.resolve(cacheName, Kind.VALUES_NOT_STORED, key);
     }
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.FillEnded(cache, key.toString(), outcome));
+      events.emit(new CacheEvent.FillEnded(cacheName, key.toString(), outcome));
     }
   }
 
   public void invalidated(StoreKey key, boolean hard) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.Invalidated(cache, key.toString(), hard));
+      events.emit(new CacheEvent.Invalidated(cacheName, key.toString(), hard));
     }
   }
 
   public void tagInvalidated(StoreKey key, @Nullable String tag) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.TagInvalidated(cache, key.toString(), tag));
+      events.emit(new CacheEvent.TagInvalidated(cacheName, key.toString(), tag));
     }
   }
 
   public void markerLost(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.MarkerLost(cache, key.toString()));
+      events.emit(new CacheEvent.MarkerLost(cacheName, key.toString()));
     }
   }
 
@@ -184,21 +185,21 @@ public final class CacheEvents {
   }
 
   public void invalidationQueued(StoreKey key, String cause) {
-    problems.report(cache, Kind.INVALIDATIONS_QUEUED, this, cause, null);
+    problems.report(cacheName, Kind.INVALIDATIONS_QUEUED, this, cause, null);
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.InvalidationQueued(cache, key.toString()));
+      events.emit(new CacheEvent.InvalidationQueued(cacheName, key.toString()));
     }
   }
 
   public void invalidationReplayed(StoreKey key) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.InvalidationReplayed(cache, key.toString()));
+      events.emit(new CacheEvent.InvalidationReplayed(cacheName, key.toString()));
     }
   }
 
   public void invalidationOverflow(StoreKey key, boolean cleared) {
     problems.report(
-        cache,
+        cacheName,
         Kind.INVALIDATIONS_OVERFLOWED,
         this,
         "the replay queue overflowed, so "
@@ -208,32 +209,32 @@ public final class CacheEvents {
                     + " old values until then or until they expire"),
         null);
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.InvalidationOverflow(cache, key.toString(), cleared));
+      events.emit(new CacheEvent.InvalidationOverflow(cacheName, key.toString(), cleared));
     }
   }
 
   public void droppedKeysCleared() {
-    problems.resolve(cache, Kind.INVALIDATIONS_OVERFLOWED, this);
+    problems.resolve(cacheName, Kind.INVALIDATIONS_OVERFLOWED, this);
   }
 
   public void replayQueueEmpty() {
-    problems.resolve(cache, Kind.INVALIDATIONS_QUEUED, this);
+    problems.resolve(cacheName, Kind.INVALIDATIONS_QUEUED, this);
   }
 
-  public void unstorable(StoreKey key, String cause) {
-    problems.report(cache, Kind.VALUES_NOT_STORED, key, cause, null);
+  public void reportUnstorableValue(StoreKey key, String cause) {
+    problems.report(cacheName, Kind.VALUES_NOT_STORED, key, cause, null);
   }
 
   /** Reports a refresh that failed or, if the error is null, exceeded {@code maxLoadTime}. */
   public void refreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
-    problems.report(cache, Kind.REFRESH_FAILING, key, cause, error);
+    problems.report(cacheName, Kind.REFRESH_FAILING, key, cause, error);
   }
 
-  public void subscribed(boolean active) {
+  public void subscribeCompleted(boolean active) {
     if (active) {
-      problems.resolve(cache, Kind.NOTIFICATIONS_UNAVAILABLE, this);
+      problems.resolve(cacheName, Kind.NOTIFICATIONS_UNAVAILABLE, this);
     } else if (!engine.isClosed()) {
-      problems.report(cache, Kind.NOTIFICATIONS_UNAVAILABLE, this, "subscribing failed", null);
+      problems.report(cacheName, Kind.NOTIFICATIONS_UNAVAILABLE, this, "subscribing failed", null);
     }
   }
 }

@@ -45,7 +45,7 @@ public final class ClientCircuit implements Circuit {
   @Override
   public void recordReply() {
     if (breaker.hasTimeouts(shard)) {
-      breaker.close(shard, cache, key.get());
+      breaker.closeCircuit(shard, cache, key.get());
     }
     if (!engine.problems().isEmpty()) {
       engine.gateway().health.recordReply(cache, key.get(), null);
@@ -58,7 +58,8 @@ public final class ClientCircuit implements Circuit {
     String cause = "the application's read failed with " + failure.getClass().getName();
     engine
         .gateway()
-        .fail(cache, "GET", key.get(), null, new StoreException(cause, null, false), false);
+        .reportFailure(
+            cache, "GET", key.get(), null, new StoreException(cause, null, false), false);
   }
 
   @Override

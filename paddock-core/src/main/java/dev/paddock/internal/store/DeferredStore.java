@@ -46,10 +46,11 @@ import org.jspecify.annotations.Nullable;
 public final class DeferredStore implements FillStore {
   private final RetryingStoreOpener<FillStore> opener;
   private final Environment env;
-  private final boolean adopted;
+  private final boolean isAdoptedView;
 
-  private DeferredStore(RetryingStoreOpener<FillStore> opener, Environment env, boolean adopted) {
-    this.adopted = adopted;
+  private DeferredStore(
+      RetryingStoreOpener<FillStore> opener, Environment env, boolean isAdoptedView) {
+    this.isAdoptedView = isAdoptedView;
     this.opener = opener;
     this.env = env;
   }
@@ -62,7 +63,9 @@ public final class DeferredStore implements FillStore {
     Wording wording = Wording.current();
     RetryingStoreOpener<FillStore> opening =
         new RetryingStoreOpener<>(
-            env, () -> wording.open(() -> factory.open(env, options)), FillStore::close);
+            env,
+            () -> wording.openRewordingErrors(() -> factory.open(env, options)),
+            FillStore::close);
     String meanwhile = wording.outageDescription();
     if (factory instanceof BackgroundStoreFactory background) {
       opening.openOnDemand(meanwhile);
@@ -76,7 +79,7 @@ public final class DeferredStore implements FillStore {
 
   private @Nullable FillStore openedStore() {
     FillStore store = opener.openedStore();
-    return store != null && adopted ? store.adopted() : store;
+    return store != null && isAdoptedView ? store.adopted() : store;
   }
 
   @Override
@@ -254,7 +257,7 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public void close() {
-    FillStore store = adopted ? null : opener.stopRetrying();
+    FillStore store = isAdoptedView ? null : opener.stopRetrying();
     if (store != null) {
       store.close();
     }

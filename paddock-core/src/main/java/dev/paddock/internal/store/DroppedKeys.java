@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DroppedKeys {
   private static final int STRIPE_BITS = 16;
-  private static final int MAX_REQUEUED = 100_000;
+  private static final int MAX_REQUEUED_KEYS = 100_000;
 
   /** Allows for a store clock that runs up to 1% slower than this process's clock. */
-  private static final int DRIFT_DIVISOR = 100;
+  private static final int CLOCK_DRIFT_DIVISOR = 100;
 
   /**
    * The time of each stripe's last dropped invalidation, and the time at which each key's
    * invalidation was requeued. Times are nanoseconds since {@code originNanos}; 0 means never.
    */
-  private record Table(
+  private record DropHistory(
       AtomicLongArray droppedAtNanos,
       LruMap<StoreKey, Long> requeuedAtNanos,
       Predicate<StoreKey> requeue) {}
@@ -40,7 +40,7 @@ public final class DroppedKeys {
   private final long marginMillis;
 
   /** Created at the first drop. It is never freed, as an outdated value may have any TTL. */
-  private final AtomicReference<@Nullable Table> table = new AtomicReference<>();
+  private final AtomicReference<@Nullable DropHistory> history = new AtomicReference<>();
 
   DroppedKeys(Gateway gateway, CacheConfiguration<?, ?> config) {
     this.gateway = gateway;
@@ -54,11 +54,12 @@ public final class DroppedKeys {
    * @param requeue queues the invalidation of any key, and returns whether there was room
    */
   public void add(StoreKey key, Predicate<StoreKey> requeue) {
-    Table current;
-    while ((current = table.get()) == null) {
-      table.compareAndSet(
+    DropHistory current;
+    while ((current = history.get()) == null) {
+      history.compareAndSet(
           null,
-          new Table(new AtomicLongArray(1 << STRIPE_BITS), new LruMap<>(MAX_REQUEUED), requeue));
+          new DropHistory(
+              new AtomicLongArray(1 << STRIPE_BITS), new LruMap<>(MAX_REQUEUED_KEYS), requeue));
     }
     current.droppedAtNanos.accumulateAndGet(stripe(key), elapsedNanos(), Math::max);
   }
@@ -68,7 +69,7 @@ public final class DroppedKeys {
    * read the entry began at {@code sinceNanos}.
    */
   public boolean mayBeOutdated(StoreKey key, StoredEntry entry, long sinceNanos) {
-    Table current = table.get();
+    DropHistory current = history.get();
     long droppedAt = current == null ? 0 : current.droppedAtNanos.get(stripe(key));
     if (current == null || droppedAt == 0) {
       return false;
@@ -88,7 +89,7 @@ public final class DroppedKeys {
     // invalidation was dropped.
     long dropAge = (elapsedNanos() - droppedAt) / 1_000_000L;
     long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
-    return entryAge >= dropAge - dropAge / DRIFT_DIVISOR - marginMillis;
+    return entryAge >= dropAge - dropAge / CLOCK_DRIFT_DIVISOR - marginMillis;
   }
 
   private long elapsedNanos() {

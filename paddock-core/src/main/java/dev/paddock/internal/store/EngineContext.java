@@ -102,12 +102,12 @@ public final class EngineContext {
   }
 
   /** Returns a future that completes when closing has finished and timers no longer run. */
-  public CompletableFuture<Boolean> stopped() {
+  public CompletableFuture<Boolean> whenStopped() {
     return stopped;
   }
 
   /** Counts an asynchronous call as pending. If too many are, fails the call and returns false. */
-  public boolean admit(String cache, CompletableFuture<?> call, int keys) {
+  public boolean tryAdmitAsyncCall(String cache, CompletableFuture<?> call, int keys) {
     if (pendingCalls.addAndGet(keys) > MAX_PENDING_CALLS) {
       pendingCalls.addAndGet(-keys);
       String cause = MAX_PENDING_CALLS + " asynchronous calls are pending";

@@ -102,7 +102,7 @@ public final class Gateway {
       StoreCallback<T> answer,
       @Nullable Consumer<T> late) {
     if (breaker.isOpen(key)) {
-      fail(
+      reportFailure(
           cache,
           operation,
           key,
@@ -116,7 +116,7 @@ public final class Gateway {
               false),
           true);
     } else {
-      call(cache, operation, key, afterReplay(cache, key, send), answer, late);
+      call(cache, operation, key, withReplayFirst(cache, key, send), answer, late);
     }
   }
 
@@ -159,9 +159,9 @@ public final class Gateway {
       return;
     }
     Command<ReadReply> command = new Command<>(cache, "MGET", key, answer, null);
-    command.extraTimeouts = Math.min(batchSize / KEYS_PER_EXTRA_TIMEOUT, MAX_EXTRA_TIMEOUTS);
+    command.extraTimeoutPeriods = Math.min(batchSize / KEYS_PER_EXTRA_TIMEOUT, MAX_EXTRA_TIMEOUTS);
     command.sentNanos = env.nanoTime();
-    send(command, afterReplay(cache, key, reply));
+    send(command, withReplayFirst(cache, key, reply));
   }
 
   private <T> void send(Command<T> command, Supplier<CompletionStage<T>> send) {
@@ -184,7 +184,8 @@ public final class Gateway {
         keys.stream()
             .filter(key -> !breaker.isOpen(key))
             .filter(
-                key -> queues.isEmpty() || queues.stream().noneMatch(queue -> queue.hasKey(key)))
+                key ->
+                    queues.isEmpty() || queues.stream().noneMatch(queue -> queue.isKeyQueued(key)))
             .toList();
     Map<StoreKey, CompletionStage<ReadReply>> replies = new HashMap<>();
     try {
@@ -200,7 +201,7 @@ public final class Gateway {
   }
 
   /** Checks in the background that the store accepts such a key, and reports a problem if not. */
-  public void probe(String cache, StoreKey key) {
+  public void probeKeyAccess(String cache, StoreKey key) {
     store
         .probe(key)
         .whenComplete(
@@ -217,10 +218,12 @@ public final class Gateway {
     replayQueues.putIfAbsent(cache, pending);
   }
 
-  private <T> Supplier<CompletionStage<T>> afterReplay(
+  private <T> Supplier<CompletionStage<T>> withReplayFirst(
       String cache, StoreKey key, Supplier<CompletionStage<T>> send) {
     PendingInvalidations pending = replayQueues.get(cache);
-    return pending == null || !pending.hasKey(key) ? send : () -> pending.afterReplay(key, send);
+    return pending == null || !pending.isKeyQueued(key)
+        ? send
+        : () -> pending.sendAfterReplay(key, send);
   }
 
   boolean isCircuitOpen(StoreKey key) {
@@ -246,7 +249,7 @@ public final class Gateway {
     private final StoreKey key;
     private @Nullable StoreCallback<T> callback;
     private @Nullable Consumer<T> onLateReply;
-    private int extraTimeouts;
+    private int extraTimeoutPeriods;
     private long sentNanos;
 
     Command(
@@ -282,19 +285,19 @@ public final class Gateway {
           to.accept(reply, null);
         }
       } else {
-        fail(cache, operation, key, to, asStoreException(operation, key, error), false);
+        reportFailure(cache, operation, key, to, asStoreException(operation, key, error), false);
       }
     }
 
     @Override
     protected long nanosSinceProgress() {
       long silent = store.silentNanos(key);
-      if (extraTimeouts == 0 || silent == Long.MAX_VALUE) {
+      if (extraTimeoutPeriods == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
       // Measure the batch's extra time from when it was sent. The store may extend the deadline
       // too, and the two extensions must not add up.
-      long allowance = extraTimeouts * timeoutMillis * 1_000_000L;
+      long allowance = extraTimeoutPeriods * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }
 
@@ -303,7 +306,7 @@ public final class Gateway {
       StoreCallback<T> to = callback;
       callback = null;
       breaker.recordTimeout(cache, key);
-      fail(
+      reportFailure(
           cache,
           operation,
           key,
@@ -330,7 +333,7 @@ public final class Gateway {
     }
   }
 
-  <T> void fail(
+  <T> void reportFailure(
       String cache,
       String operation,
       StoreKey key,

@@ -21,22 +21,23 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 public final class PendingInvalidations {
   /** The key of a value or, if {@code tag} is set, of an invalidation timestamp. */
-  public record Target(StoreKey key, boolean tag) {}
+  public record Target(StoreKey key, boolean isTagOrClear) {}
 
   private final Gateway gateway;
-  private final byte[] space;
+  private final byte[] keyPrefix;
   private final ReplayQueue<Target> queue;
   private final DroppedKeys dropped;
 
-  public PendingInvalidations(EngineContext engine, CacheConfiguration<?, ?> config, byte[] space) {
+  public PendingInvalidations(
+      EngineContext engine, CacheConfiguration<?, ?> config, byte[] keyPrefix) {
     this.gateway = engine.gateway();
-    this.space = space;
+    this.keyPrefix = keyPrefix;
     // Retry tags and keys separately, because a full store or an ACL may refuse only one kind.
     this.queue =
         new ReplayQueue<>(
             engine.env(),
             config.maxQueuedInvalidations(),
-            target -> List.of(engine.gateway().store().shardOf(target.key), target.tag));
+            target -> List.of(engine.gateway().store().shardOf(target.key), target.isTagOrClear));
     this.dropped = new DroppedKeys(gateway, config);
   }
 
@@ -48,12 +49,12 @@ public final class PendingInvalidations {
     return dropped;
   }
 
-  boolean hasKey(StoreKey key) {
+  boolean isKeyQueued(StoreKey key) {
     return !queue.isEmpty() && queue.contains(new Target(key, false));
   }
 
   /** Sends a command once the key's queued invalidation, if any, has succeeded. */
-  <T> CompletionStage<T> afterReplay(StoreKey key, Supplier<CompletionStage<T>> send) {
+  <T> CompletionStage<T> sendAfterReplay(StoreKey key, Supplier<CompletionStage<T>> send) {
     return queue
         .replay(new Target(key, false))
         .handle(
@@ -66,11 +67,11 @@ public final class PendingInvalidations {
 
   /** Replays the key's queued invalidation, if any. {@code then} receives the failure, or null. */
   public void replayKey(StoreKey key, Consumer<@Nullable StoreException> then) {
-    replay(hasKey(key) ? List.of(new Target(key, false)) : List.of(), then);
+    replay(isKeyQueued(key) ? List.of(new Target(key, false)) : List.of(), then);
   }
 
   /** Returns whether a clear, or the invalidation of one of these tags, is queued. */
-  public boolean hasTag(List<String> tags) {
+  public boolean isAnyTagQueued(List<String> tags) {
     return !queue.isEmpty() && !queuedTags(tags).isEmpty();
   }
 
@@ -92,7 +93,7 @@ public final class PendingInvalidations {
    */
   private boolean isUnreachable(Target tag) {
     return gateway.isCircuitOpen(tag.key)
-        || gateway.isCircuitOpen(BarrierRequest.keyOf(space, null));
+        || gateway.isCircuitOpen(BarrierRequest.keyOf(keyPrefix, null));
   }
 
   private void replay(List<Target> targets, Consumer<@Nullable StoreException> then) {
@@ -113,7 +114,7 @@ public final class PendingInvalidations {
     // so this order cannot miss both.
     for (int i = 0; i <= tags.size(); i++) {
       Target target =
-          new Target(BarrierRequest.keyOf(space, i < tags.size() ? tags.get(i) : null), true);
+          new Target(BarrierRequest.keyOf(keyPrefix, i < tags.size() ? tags.get(i) : null), true);
       if (queue.contains(target)) {
         queued.add(target);
       }

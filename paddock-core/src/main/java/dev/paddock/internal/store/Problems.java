@@ -24,9 +24,12 @@ public final class Problems {
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** After this long without recurring, a problem is resolved by a success on any key or shard. */
-  private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RECOVERY_QUIET_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The kinds of problem that do not expire after {@link #RECOVERY_NANOS}, as all others do. */
+  /**
+   * The kinds of problem that do not expire after {@link #RECOVERY_QUIET_PERIOD_NANOS}, as all
+   * others do.
+   */
   private static final Set<Kind> LASTING_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
@@ -38,11 +41,11 @@ public final class Problems {
    * How long one of the {@link #LASTING_KINDS} stays listed if its end is never reported. Queued
    * invalidations do not expire.
    */
-  private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final long LASTING_KIND_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Id(String cache, Kind kind) {}
 
-  private record Occurrence(Object subject, String cause, long nanos) {}
+  private record Occurrence(Object subject, String cause, long reportedAtNanos) {}
 
   private final Environment env;
   private final Map<String, Wording> wordings = new ConcurrentHashMap<>();
@@ -54,7 +57,7 @@ public final class Problems {
     this.env = env;
   }
 
-  public void register(String cache, Wording wording) {
+  public void registerWording(String cache, Wording wording) {
     wordings.put(cache, wording);
   }
 
@@ -80,7 +83,8 @@ public final class Problems {
     Occurrence last = active.get(id);
     boolean ended =
         last != null
-            && (last.subject.equals(subject) || env.nanoTime() - last.nanos >= RECOVERY_NANOS)
+            && (last.subject.equals(subject)
+                || env.nanoTime() - last.reportedAtNanos >= RECOVERY_QUIET_PERIOD_NANOS)
             && active.remove(id, last);
     if (ended && loggedProblems.remove(id)) {
       LOGGER.log(System.Logger.Level.INFO, "Cache " + cache + " has recovered from " + kind);
@@ -101,8 +105,12 @@ public final class Problems {
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(
         (id, last) -> {
-          long lasts = LASTING_KINDS.contains(id.kind) ? EXPIRY_NANOS : RECOVERY_NANOS;
-          if (id.kind == Kind.INVALIDATIONS_QUEUED || env.nanoTime() - last.nanos < lasts) {
+          long lasts =
+              LASTING_KINDS.contains(id.kind)
+                  ? LASTING_KIND_EXPIRY_NANOS
+                  : RECOVERY_QUIET_PERIOD_NANOS;
+          if (id.kind == Kind.INVALIDATIONS_QUEUED
+              || env.nanoTime() - last.reportedAtNanos < lasts) {
             all.add(new CacheProblem(id.cache, id.kind, message(id, last.cause)));
           }
         });
@@ -111,7 +119,7 @@ public final class Problems {
   }
 
   private String message(Id id, String cause) {
-    Wording wording = wordings.getOrDefault(id.cache, Wording.JAVA);
+    Wording wording = wordings.getOrDefault(id.cache, Wording.PLAIN_JAVA);
     return wording.reword(cause)
         + ". "
         + switch (id.kind) {
@@ -132,12 +140,12 @@ public final class Problems {
                   + " connections, and allows pub/sub on the pdk:* channels.";
           case VALUES_UNREADABLE ->
               "Such values are reloaded. Check that all processes store the same types in the same format."
-                  + wording.rewordIfApplicable(" They need the same schemaVersion.")
-                  + wording.rewordIfApplicable(" Check that the codec reads what it writes.");
+                  + wording.rewordOrOmit(" They need the same schemaVersion.")
+                  + wording.rewordOrOmit(" Check that the codec reads what it writes.");
           case VALUES_NOT_STORED ->
               "Such values are loaded on every read. Check "
-                  + wording.rewordIfApplicable("the codec, ")
-                  + wording.rewordIfApplicable("maxValueBytes, ")
+                  + wording.rewordOrOmit("the codec, ")
+                  + wording.rewordOrOmit("maxValueBytes, ")
                   + "the values and the rate of invalidations.";
           case LOAD_LIMIT_DEGRADED ->
               "The source may see more or fewer loads than configured. Check that Redis is reachable,"
@@ -148,10 +156,9 @@ public final class Problems {
           case INVALIDATIONS_QUEUED ->
               "Other processes may serve the old values until Redis accepts them.";
           case INVALIDATIONS_OVERFLOWED ->
-              wording.rewordIfApplicable("Raise maxQueuedInvalidations. ")
+              wording.rewordOrOmit("Raise maxQueuedInvalidations. ")
                   + "Check why Redis rejects writes."
-                  + wording.rewordIfApplicable(
-                      " To lose no invalidation, use the transactional outbox.");
+                  + wording.rewordOrOmit(" To lose no invalidation, use the transactional outbox.");
         };
   }
 }

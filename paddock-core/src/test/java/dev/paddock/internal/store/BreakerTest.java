@@ -35,7 +35,7 @@ final class BreakerTest {
           for (int read = 1; read <= 40_000; read++) {
             breaker.recordClientTimeout(shard, "posts", key, timeout, CompletableFuture::new);
             if (read % Breaker.TIMEOUTS_TO_OPEN == 0) {
-              breaker.close(shard, "posts", key);
+              breaker.closeCircuit(shard, "posts", key);
             }
           }
         };
@@ -44,7 +44,7 @@ final class BreakerTest {
         .limit(4)
         .toList()
         .forEach(CompletableFuture::join);
-    breaker.close(shard, "posts", key);
+    breaker.closeCircuit(shard, "posts", key);
     env.close();
 
     assertThat(open).hasValue(0);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /** Passed instead of the committing thread's ID when a relay delivers a row. */
-  long RELAY = 0;
+  long RELAY_WRITER_ID = 0;
 
   Invalidator invalidator();
 
@@ -27,7 +27,8 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   }
 
   /** Lets an implementation add a fallback in case reading the {@link Generation} fails. */
-  default CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
+  default CompletionStage<Generation> generationWithFallback(
+      CompletionStage<Generation> byInvalidator) {
     return byInvalidator;
   }
 
@@ -40,7 +41,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
    * delivered only if this succeeds.
    *
    * @param custom the payload of a custom row
-   * @param writer the id of the thread that has committed the row, or {@link #RELAY}
+   * @param writer the id of the thread that has committed the row, or {@link #RELAY_WRITER_ID}
    */
   CompletionStage<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer);
 

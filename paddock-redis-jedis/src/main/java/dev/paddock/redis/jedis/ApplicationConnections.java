@@ -13,7 +13,7 @@ import redis.clients.jedis.util.Pool;
 
 /** The application's pool. A connection has Paddock's timeout only while Paddock borrows it. */
 final class ApplicationConnections extends Connections {
-  static final String NAME = "the application's RedisClient";
+  static final String SERVER_DESCRIPTION = "the application's RedisClient";
 
   private final Pool<Connection> pool;
   private final int commandTimeoutMillis;
@@ -35,7 +35,7 @@ final class ApplicationConnections extends Connections {
 
   @Override
   String serverName() {
-    return NAME;
+    return SERVER_DESCRIPTION;
   }
 
   @Override
@@ -67,14 +67,15 @@ final class ApplicationConnections extends Connections {
   }
 
   @Override
-  @Nullable Object read(Connection connection) {
+  @Nullable Object readReply(Connection connection) {
     activeReads.incrementAndGet();
     try {
       connection.setSoTimeout(
           (int)
               Math.min(
-                  Integer.MAX_VALUE, commandTimeoutMillis * (1L + silenceTracker.extraTimeouts())));
-      Object reply = super.read(connection);
+                  Integer.MAX_VALUE,
+                  commandTimeoutMillis * (1L + silenceTracker.extraTimeoutsAllowed())));
+      Object reply = super.readReply(connection);
       silenceTracker.recordProgress();
       return reply;
     } finally {

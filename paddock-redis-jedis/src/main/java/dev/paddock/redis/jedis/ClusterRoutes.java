@@ -34,7 +34,7 @@ final class ClusterRoutes implements Routes {
    * server has ended. A node that has left the map is closed, which frees threads that hang on it.
    */
   private static final System.Logger log = System.getLogger(ClusterRoutes.class.getPackageName());
-  private static final int SLOTS = 16384;
+  private static final int SLOT_COUNT = 16384;
 
   private final StoreContext context;
   private final Target target;
@@ -47,7 +47,7 @@ final class ClusterRoutes implements Routes {
   private final ClusterSubscriptions unshardedSubscriptions;
 
   private final ConcurrentHashMap<HostAndPort, Node> nodes = new ConcurrentHashMap<>();
-  private volatile @Nullable Node[] primaryBySlot = new Node[SLOTS];
+  private volatile @Nullable Node[] primaryBySlot = new Node[SLOT_COUNT];
 
   /** The addresses of all primaries and replicas. */
   private volatile Set<HostAndPort> knownAddresses = Set.of();
@@ -66,7 +66,7 @@ final class ClusterRoutes implements Routes {
           new NonReconnectingConnection(
               seed, context.withStartupTimeouts(target.config(), target.hosts().size()))) {
         check = JedisStore.checkServer(connection, failures);
-        if (check.version() != null && !check.cluster()) {
+        if (check.version() != null && !check.isCluster()) {
           throw failures.notACluster();
         }
         readSlots(seed, connection);
@@ -81,7 +81,8 @@ final class ClusterRoutes implements Routes {
     }
     this.shardedPubSub = check.isAtLeastVersion7();
     this.topologyRefresh =
-        TopologyRefresh.blocking(context.environment(), context.workers()::run, this::refreshSlots);
+        TopologyRefresh.withBlockingReader(
+            context.environment(), context.workers()::trySubmit, this::refreshSlots);
     this.subscriptions = new ClusterSubscriptions(context, shardedPubSub, this);
     this.unshardedSubscriptions = new ClusterSubscriptions(context, false, this);
   }
@@ -107,7 +108,7 @@ final class ClusterRoutes implements Routes {
                     + " can't be read from "
                     + each
                     + ": "
-                    + context.secrets().summary(e));
+                    + context.secrets().redactedSummary(e));
       }
     }
   }
@@ -117,7 +118,7 @@ final class ClusterRoutes implements Routes {
     if (!(reply instanceof List<?> ranges) || ranges.isEmpty()) {
       throw new JedisException("CLUSTER SLOTS returned no slots");
     }
-    @Nullable Node[] read = new Node[SLOTS];
+    @Nullable Node[] read = new Node[SLOT_COUNT];
     Set<HostAndPort> members = new LinkedHashSet<>();
     for (Object each : ranges) {
       List<?> range = (List<?>) each;
@@ -189,7 +190,7 @@ final class ClusterRoutes implements Routes {
     try {
       return connect(node.address());
     } catch (JedisException e) {
-      refresh();
+      refreshTopology();
       throw e;
     }
   }
@@ -208,7 +209,7 @@ final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public void refresh() {
+  public void refreshTopology() {
     topologyRefresh.request();
   }
 

@@ -57,7 +57,7 @@ abstract class Connections {
   }
 
   /** Reads one reply; an error reply is returned as an exception object. Blocks. */
-  @Nullable Object read(Connection connection) {
+  @Nullable Object readReply(Connection connection) {
     return connection.getMany(1).get(0);
   }
 

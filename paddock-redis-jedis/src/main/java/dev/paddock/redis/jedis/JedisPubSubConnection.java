@@ -39,15 +39,15 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final Connection connection;
   private final boolean sharded;
   private final Events events;
-  private final Queue<Request> unsent = new ConcurrentLinkedQueue<>();
+  private final Queue<Request> unsentRequests = new ConcurrentLinkedQueue<>();
 
   /** Requests that await a reply. An error reply names no channel, so it belongs to the oldest. */
-  private final Queue<Request> unanswered = new ConcurrentLinkedQueue<>();
+  private final Queue<Request> unansweredRequests = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean flushQueued = new AtomicBoolean();
   private final ReentrantLock writeLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
-  private volatile boolean subscribed;
+  private volatile boolean hasSubscriptions;
 
   private JedisPubSubConnection(
       StoreContext context, Connection connection, boolean sharded, Events events) {
@@ -69,7 +69,7 @@ final class JedisPubSubConnection implements PubSubConnection {
                     new JedisPubSubConnection(context, connection, sharded, events)
                         .readUntilClosed();
                   } catch (RuntimeException e) {
-                    events.failed(e);
+                    events.onConnectionFailed(e);
                   }
                 });
   }
@@ -77,7 +77,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private void readUntilClosed() {
     try {
       connection.setSoTimeout(SOCKET_TIMEOUT_MILLIS);
-      events.opened(this);
+      events.onOpened(this);
       pingLater();
       while (!closed.get()) {
         readAndDispatch();
@@ -94,9 +94,9 @@ final class JedisPubSubConnection implements PubSubConnection {
     try {
       reply = connection.getUnflushedObject();
     } catch (JedisDataException e) {
-      Request request = unanswered.poll();
+      Request request = unansweredRequests.poll();
       if (request != null) {
-        events.rejected(request.channel(), String.valueOf(e.getMessage()));
+        events.onCommandRejected(request.channel(), String.valueOf(e.getMessage()));
       }
       return;
     }
@@ -105,61 +105,63 @@ final class JedisPubSubConnection implements PubSubConnection {
         && words.get(0) instanceof byte[] type
         && words.get(1) instanceof byte[] channel) {
       if (words.get(2) instanceof byte[] message) {
-        events.message(channel, message);
+        events.onMessage(channel, message);
       } else if (words.get(2) instanceof Long count) {
-        subscribed = count > 0;
+        hasSubscriptions = count > 0;
         onConfirmation(channel, !new String(type, US_ASCII).endsWith("unsubscribe"));
       }
     }
   }
 
   private void onConfirmation(byte[] channel, boolean subscribe) {
-    Request oldest = unanswered.peek();
+    Request oldest = unansweredRequests.peek();
     if (oldest != null
         && oldest.subscribe() == subscribe
         && Arrays.equals(oldest.channel(), channel)) {
-      unanswered.poll();
+      unansweredRequests.poll();
     }
-    events.confirmed(channel, subscribe);
+    events.onSubscriptionChanged(channel, subscribe);
   }
 
   @Override
   public void send(boolean subscribe, byte[] channel) {
-    unsent.add(new Request(subscribe, channel));
+    unsentRequests.add(new Request(subscribe, channel));
     // Queue one write task at most, so that a burst of subscriptions cannot occupy all workers.
     if (flushQueued.compareAndSet(false, true)) {
-      context.workers().run(() -> write(this::sendQueued));
+      context.workers().trySubmit(() -> writeAndFlush(this::sendQueued));
     }
   }
 
   private void sendQueued() {
     flushQueued.set(false);
-    for (Request request = unsent.poll(); request != null; request = unsent.poll()) {
+    for (Request request = unsentRequests.poll();
+        request != null;
+        request = unsentRequests.poll()) {
       Command command;
       if (sharded) {
         command = request.subscribe() ? Command.SSUBSCRIBE : Command.SUNSUBSCRIBE;
       } else {
         command = request.subscribe() ? Command.SUBSCRIBE : Command.UNSUBSCRIBE;
       }
-      unanswered.add(request);
+      unansweredRequests.add(request);
       connection.sendCommand(new CommandArguments(command).add(request.channel()));
     }
   }
 
   private void pingLater() {
-    context.workers().runLater(context.environment(), this::ping, PING_INTERVAL_NANOS);
+    context.workers().trySchedule(context.environment(), this::ping, PING_INTERVAL_NANOS);
   }
 
   private void ping() {
-    if (subscribed) {
-      write(() -> connection.sendCommand(Command.PING));
+    if (hasSubscriptions) {
+      writeAndFlush(() -> connection.sendCommand(Command.PING));
     }
     if (!closed.get()) {
       pingLater();
     }
   }
 
-  private void write(Runnable commands) {
+  private void writeAndFlush(Runnable commands) {
     writeLock.lock();
     try {
       if (!closed.get()) {
@@ -167,7 +169,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         connection.getMany(0); // Reading zero replies flushes the output.
       }
     } catch (JedisException e) {
-      events.failed(e);
+      events.onConnectionFailed(e);
     } finally {
       writeLock.unlock();
     }

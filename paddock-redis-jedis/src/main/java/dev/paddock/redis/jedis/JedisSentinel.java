@@ -33,16 +33,16 @@ final class JedisSentinel implements SentinelWatch.Sentinel {
 
   @Override
   public String address() {
-    return RedisUriText.address(address.getHost(), address.getPort());
+    return RedisUriText.formatAddress(address.getHost(), address.getPort());
   }
 
   @Override
-  public CompletionStage<List<byte[]>> ask(String subcommand, String name) {
+  public CompletionStage<List<byte[]>> sendCommand(String subcommand, String name) {
     return workers.supply(
-        () -> exchange(new CommandArguments(Command.SENTINEL).add(subcommand).add(name)));
+        () -> executeCommand(new CommandArguments(Command.SENTINEL).add(subcommand).add(name)));
   }
 
-  private List<byte[]> exchange(CommandArguments command) {
+  private List<byte[]> executeCommand(CommandArguments command) {
     Connection open = connection;
     if (open == null) {
       open = new NonReconnectingConnection(address, config);

@@ -151,7 +151,7 @@ public final class JedisStore implements StoreFactory {
     StoreContext context = new StoreContext(environment, workers, options, secrets, connectionsMax);
     CompletableFuture<Routes> connecting = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
-    workers.run(
+    workers.trySubmit(
         () -> {
           try {
             if (tokens != null) {
@@ -202,7 +202,7 @@ public final class JedisStore implements StoreFactory {
   private Routes connectRoutes(StoreContext context, OpenFailures failures) {
     if (applicationPool != null) {
       try (Connection probe = applicationPool.getResource()) {
-        if (checkServer(probe, failures).cluster()) {
+        if (checkServer(probe, failures).isCluster()) {
           throw failures.unexpectedCluster(
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
@@ -217,7 +217,7 @@ public final class JedisStore implements StoreFactory {
       HostAndPort host = to.hosts().get(0);
       try (Connection probe =
           new NonReconnectingConnection(host, context.withStartupTimeouts(to.config(), 1))) {
-        if (!checkServer(probe, failures).cluster()) {
+        if (!checkServer(probe, failures).isCluster()) {
           return new StandaloneRoutes(
               context, new OwnConnections(context, host, to.config(), made -> {}));
         }
@@ -245,6 +245,6 @@ public final class JedisStore implements StoreFactory {
 
   @Override
   public String toString() {
-    return target == null ? ApplicationConnections.NAME : target.description();
+    return target == null ? ApplicationConnections.SERVER_DESCRIPTION : target.description();
   }
 }

@@ -53,7 +53,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   private void reauthenticate(Token unused) {
     for (Node node : routes.nodes()) {
-      workers.run(
+      workers.trySubmit(
           () -> {
             node.connections().reauthenticate(requireNonNull(authManager).get());
             // Replace the pub/sub connections, which cannot send AUTH under RESP2.
@@ -72,7 +72,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     }
     try {
       connection.sendCommand(Command.GET, key);
-      Object reply = node.connections().read(connection);
+      Object reply = node.connections().readReply(connection);
       if (!(reply instanceof JedisDataException error)) {
         return CompletableFuture.completedFuture(Replies.value(reply));
       }
@@ -94,7 +94,8 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return router.send(key, command(key, Command.GET, mode -> new byte[][] {key}, Replies::value));
+    return router.send(
+        key, newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, Replies::value));
   }
 
   @Override
@@ -103,7 +104,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
         keys,
         this,
         names ->
-            command(
+            newRouterCommand(
                 names.get(0), Command.MGET, mode -> names.toArray(byte[][]::new), Replies::values));
   }
 
@@ -119,9 +120,10 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   private CompletionStage<List<byte[]>> sendScript(
       Command type, byte[] script, byte[][] keys, byte[][] args) {
-    Function<Router.Mode, byte[][]> words =
+    Function<Router.SendMode, byte[][]> words =
         mode -> {
-          int declared = mode == Router.Mode.ASKING_ONE_KEY && keys.length == 2 ? 1 : keys.length;
+          int declared =
+              mode == Router.SendMode.ASKING_ONE_KEY && keys.length == 2 ? 1 : keys.length;
           byte[][] all = new byte[2 + keys.length + args.length][];
           all[0] = script;
           all[1] = Integer.toString(declared).getBytes(US_ASCII);
@@ -130,35 +132,36 @@ final class JedisTransport implements RedisTransport, KeyScanner {
           System.arraycopy(keys, declared, all, 2 + declared + args.length, keys.length - declared);
           return all;
         };
-    return router.send(keys[0], command(keys[0], type, words, Replies::flatten));
+    return router.send(keys[0], newRouterCommand(keys[0], type, words, Replies::flatten));
   }
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
     return router.sendKeyless(
         key,
-        command(key, Command.GET, mode -> new byte[][] {key}, Replies::value),
-        command(key, Command.SCAN, mode -> args, Replies::flatten));
+        newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, Replies::value),
+        newRouterCommand(key, Command.SCAN, mode -> args, Replies::flatten));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return router.send(key, command(key, Command.TIME, mode -> new byte[0][], Replies::timeMicros));
+    return router.send(
+        key, newRouterCommand(key, Command.TIME, mode -> new byte[0][], Replies::timeMicros));
   }
 
-  private static <T extends @Nullable Object> Router.Command<Node, T> command(
+  private static <T extends @Nullable Object> Router.Command<Node, T> newRouterCommand(
       byte[] key,
       Command type,
-      Function<Router.Mode, byte[][]> args,
+      Function<Router.SendMode, byte[][]> args,
       Function<@Nullable Object, T> decoder) {
     return (node, slot, mode) ->
-        node.pipeline(key).send(type, args.apply(mode), mode != Router.Mode.PLAIN, decoder);
+        node.pipeline(key).send(type, args.apply(mode), mode != Router.SendMode.PLAIN, decoder);
   }
 
   @Override
   public Object nodeOf(byte[] key) {
     Node node = primary(key);
-    return node == null ? this : node.identity();
+    return node == null ? this : node.serverIdentity();
   }
 
   @Override
@@ -184,7 +187,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   /** Returns the number of pipelined commands that are queued, in flight or awaiting a retry. */
   int pendingCount() {
-    return routes.nodes().stream().mapToInt(Node::pendingCount).sum() + router.backingOffCount();
+    return routes.nodes().stream().mapToInt(Node::pendingCount).sum() + router.awaitingRetryCount();
   }
 
   @Override

@@ -44,7 +44,7 @@ final class Node {
   private static final long NOT_FAILING = Long.MIN_VALUE;
 
   /** A key always uses the same pipeline, so its commands stay in order. */
-  private static final int PIPELINES = 4;
+  private static final int PIPELINE_COUNT = 4;
 
   private final Environment environment;
   private final Secrets secrets;
@@ -52,15 +52,15 @@ final class Node {
   private final Connections connections;
   private final Routes routes;
   private final ConnectionPolicy policy;
-  private final Duration timeout;
+  private final Duration commandTimeout;
   private final List<Pipeline> pipelines = new ArrayList<>();
 
   private final AtomicLong failingSinceNanos = new AtomicLong(NOT_FAILING);
-  private final AtomicBoolean probing = new AtomicBoolean();
+  private final AtomicBoolean connectProbeRunning = new AtomicBoolean();
   private final AtomicBoolean growingPool = new AtomicBoolean();
   private volatile long nextProbeNanos;
-  private volatile String lastFailure = "";
-  private volatile Object identity = new Object();
+  private volatile String lastConnectError = "";
+  private volatile Object serverIdentity = new Object();
   private volatile boolean mustResubscribe;
 
   Node(StoreContext context, Connections connections, Routes routes) {
@@ -70,8 +70,8 @@ final class Node {
     this.connections = connections;
     this.routes = routes;
     this.policy = new ConnectionPolicy(environment);
-    this.timeout = context.options().commandTimeout();
-    for (int i = 0; i < PIPELINES; i++) {
+    this.commandTimeout = context.options().commandTimeout();
+    for (int i = 0; i < PIPELINE_COUNT; i++) {
       pipelines.add(new Pipeline(context, this, connections.pendingCommands));
     }
   }
@@ -92,8 +92,8 @@ final class Node {
    * Returns an object that identifies the server. It is replaced after a connection failure other
    * than a read timeout, because the address may now lead to another server with another clock.
    */
-  Object identity() {
-    return identity;
+  Object serverIdentity() {
+    return serverIdentity;
   }
 
   int pendingCount() {
@@ -101,7 +101,7 @@ final class Node {
   }
 
   Pipeline pipeline(byte[] key) {
-    return pipelines.get(Math.floorMod(Arrays.hashCode(key), PIPELINES));
+    return pipelines.get(Math.floorMod(Arrays.hashCode(key), PIPELINE_COUNT));
   }
 
   /**
@@ -116,7 +116,7 @@ final class Node {
     if (pool.getNumIdle() == 0) {
       int active = pool.getNumActive();
       if (active > 0 && active != pool.getMaxTotal() && growingPool.compareAndSet(false, true)) {
-        workers.run(this::growPool);
+        workers.trySubmit(this::growPool);
       }
       return null;
     }
@@ -134,7 +134,7 @@ final class Node {
       growingPool.set(false);
     } catch (Exception e) {
       // Stop growing the pool for one command timeout, as the server may be at its client limit.
-      workers.runLater(environment, () -> growingPool.set(false), timeout.toNanos());
+      workers.trySchedule(environment, () -> growingPool.set(false), commandTimeout.toNanos());
     }
   }
 
@@ -148,14 +148,15 @@ final class Node {
     boolean probe =
         since != NOT_FAILING && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
     if (probe
-        && (environment.nanoTime() - nextProbeNanos < 0 || !probing.compareAndSet(false, true))) {
+        && (environment.nanoTime() - nextProbeNanos < 0
+            || !connectProbeRunning.compareAndSet(false, true))) {
       throw notSentException(
-          "the connection is down; still reconnecting. Last error: " + lastFailure, null);
+          "the connection is down; still reconnecting. Last error: " + lastConnectError, null);
     }
     try {
-      Connection connection = connections.borrow(timeout);
+      Connection connection = connections.borrow(commandTimeout);
       if (since != NOT_FAILING && failingSinceNanos.compareAndSet(since, NOT_FAILING)) {
-        identity = new Object();
+        serverIdentity = new Object();
       }
       if (mustResubscribe) {
         mustResubscribe = false;
@@ -171,17 +172,17 @@ final class Node {
       long now = environment.nanoTime();
       nextProbeNanos =
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
-      String why = OpenFailures.connectFailure(e, secrets);
-      lastFailure = why;
+      String why = OpenFailures.describeConnectFailure(e, secrets);
+      lastConnectError = why;
       // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
       // would hide the cause behind a timeout.
-      boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
-      failingSinceNanos.compareAndSet(NOT_FAILING, lasting ? now - timeout.toNanos() : now);
-      routes.refresh();
-      throw notSentException(why, secrets.unlessItContainsPassword(e));
+      boolean lasting = Causes.firstOfType(Causes.of(e), CertificateException.class) != null;
+      failingSinceNanos.compareAndSet(NOT_FAILING, lasting ? now - commandTimeout.toNanos() : now);
+      routes.refreshTopology();
+      throw notSentException(why, secrets.nullIfContainsPassword(e));
     } finally {
       if (probe) {
-        probing.set(false);
+        connectProbeRunning.set(false);
       }
     }
   }
@@ -190,7 +191,7 @@ final class Node {
   boolean shouldKeepWaiting() {
     long since = failingSinceNanos.get();
     return (since == NOT_FAILING ? connections.silentNanos() : environment.nanoTime() - since)
-        < timeout.toNanos();
+        < commandTimeout.toNanos();
   }
 
   /** Replaces the connections if that may fix the error. Call it after reading all replies. */
@@ -199,7 +200,7 @@ final class Node {
         && policy.tryAcquireReconnectPermit()) {
       connection.setBroken();
       mustResubscribe = true;
-      identity = new Object();
+      serverIdentity = new Object();
       connections.retireAll();
     }
   }
@@ -213,17 +214,17 @@ final class Node {
       if (isTimeout(cause)) {
         mustResubscribe = true;
       } else {
-        identity = new Object();
+        serverIdentity = new Object();
       }
       connections.retireAll();
     }
-    routes.refresh();
+    routes.refreshTopology();
     return new StoreException(
         "no answer from Redis at "
             + name()
             + ", the command may have been executed: "
-            + secrets.summary(rootCause(cause)),
-        secrets.unlessItContainsPassword(cause),
+            + secrets.redactedSummary(rootCause(cause)),
+        secrets.nullIfContainsPassword(cause),
         true);
   }
 

@@ -41,7 +41,7 @@ final class ObservedSocket extends Socket {
             return count;
           } catch (SocketTimeoutException e) {
             // Keep reading if bytes are available, because a JVM pause may have caused the timeout.
-            if (timeouts > silenceTracker.extraTimeouts() && in.available() == 0) {
+            if (timeouts > silenceTracker.extraTimeoutsAllowed() && in.available() == 0) {
               throw e;
             }
           }

@@ -52,7 +52,7 @@ final class OwnConnections extends Connections {
 
   @Override
   String serverName() {
-    return RedisUriText.address(address.getHost(), address.getPort());
+    return RedisUriText.formatAddress(address.getHost(), address.getPort());
   }
 
   @Override

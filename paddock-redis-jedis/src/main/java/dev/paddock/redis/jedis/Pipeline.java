@@ -41,17 +41,17 @@ final class Pipeline {
 
   private final Environment environment;
   private final Workers workers;
-  private final long timeoutNanos;
+  private final long commandTimeoutNanos;
   private final Node node;
   private final AtomicInteger pendingCommands;
   private final Deque<Request<?>> queue = new ConcurrentLinkedDeque<>();
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicBoolean workerActive = new AtomicBoolean();
   private volatile boolean closed;
 
   Pipeline(StoreContext context, Node node, AtomicInteger pendingCommands) {
     this.environment = context.environment();
     this.workers = context.workers();
-    this.timeoutNanos = context.options().commandTimeout().toNanos();
+    this.commandTimeoutNanos = context.options().commandTimeout().toNanos();
     this.node = node;
     this.pendingCommands = pendingCommands;
   }
@@ -62,10 +62,11 @@ final class Pipeline {
       boolean asking,
       Function<@Nullable Object, T> decoder) {
     Request<T> request = new Request<>(command, args, asking, decoder);
-    if (pendingCommands.incrementAndGet() > ConnectionPolicy.MAX_PENDING) {
+    if (pendingCommands.incrementAndGet() > ConnectionPolicy.MAX_PENDING_COMMANDS) {
       request.fail(
           node.notSentException(
-              ConnectionPolicy.MAX_PENDING + " commands are already waiting for a reply", null));
+              ConnectionPolicy.MAX_PENDING_COMMANDS + " commands are already waiting for a reply",
+              null));
     } else {
       if (command == Protocol.Command.MGET) {
         node.connections().silenceTracker.allowTimeForMget(args.length, request.result);
@@ -78,12 +79,14 @@ final class Pipeline {
 
   private void startWorkerIfIdle() {
     if (closed
-        || (!queue.isEmpty() && running.compareAndSet(false, true) && !workers.run(this::run))) {
+        || (!queue.isEmpty()
+            && workerActive.compareAndSet(false, true)
+            && !workers.trySubmit(this::drainQueue))) {
       close();
     }
   }
 
-  private void run() {
+  private void drainQueue() {
     boolean reconnecting = false;
     try {
       do {
@@ -93,13 +96,15 @@ final class Pipeline {
       long delay =
           RECONNECT_DELAY_NANOS + Math.floorMod(environment.randomLong(), RECONNECT_DELAY_NANOS);
       reconnecting =
-          !closed && node.shouldKeepWaiting() && workers.runLater(environment, this::run, delay);
+          !closed
+              && node.shouldKeepWaiting()
+              && workers.trySchedule(environment, this::drainQueue, delay);
       if (!reconnecting) {
         failOlderThan(0, noConnection);
       }
     } finally {
       if (!reconnecting) {
-        running.set(false);
+        workerActive.set(false);
         startWorkerIfIdle();
       }
     }
@@ -109,12 +114,12 @@ final class Pipeline {
     List<Request<?>> batch = new ArrayList<>();
     List<@Nullable Object> replies = new ArrayList<>();
     try {
-      write(connection, batch);
+      dequeueAndWriteBatch(connection, batch);
       for (Request<?> request : batch) {
         if (request.needsAsking) {
-          node.connections().read(connection);
+          node.connections().readReply(connection);
         }
-        Object reply = node.connections().read(connection);
+        Object reply = node.connections().readReply(connection);
         node.connections().silenceTracker.recordReplySize(reply);
         replies.add(reply);
       }
@@ -135,7 +140,7 @@ final class Pipeline {
     }
   }
 
-  private void write(Connection connection, List<Request<?>> batch) {
+  private void dequeueAndWriteBatch(Connection connection, List<Request<?>> batch) {
     long bytes = 0;
     while (batch.size() < MAX_BATCH_COMMANDS && bytes < BATCH_BYTES_THRESHOLD) {
       Request<?> request = queue.poll();
@@ -153,7 +158,7 @@ final class Pipeline {
             ? () -> {}
             : environment.schedule(
                 () -> NonReconnectingConnection.abort(connection),
-                ConnectionPolicy.silenceLimitNanos(timeoutNanos));
+                ConnectionPolicy.silenceLimitNanos(commandTimeoutNanos));
     try {
       for (Request<?> request : batch) {
         if (request.needsAsking) {
@@ -171,7 +176,7 @@ final class Pipeline {
     boolean silent = Node.isTimeout(cause);
     for (int i = requests.size() - 1; i >= 0; i--) {
       Request<?> request = requests.get(i);
-      request.unknownOutcome = failure;
+      request.unknownOutcomeFailure = failure;
       if (silent || !(cause instanceof JedisException) || ++request.resends > MAX_RESENDS) {
         request.fail(failure);
       } else {
@@ -179,14 +184,15 @@ final class Pipeline {
       }
     }
     if (silent) {
-      failOlderThan(timeoutNanos, node.notSentException("the server has stopped answering", null));
+      failOlderThan(
+          commandTimeoutNanos, node.notSentException("the server has stopped answering", null));
     }
   }
 
   private void failOlderThan(long ageNanos, StoreException failure) {
     long now = environment.nanoTime();
     for (Request<?> request = queue.peek(); request != null; request = queue.peek()) {
-      if (now - request.queuedAt < ageNanos) {
+      if (now - request.queuedAtNanos < ageNanos) {
         return;
       }
       if (queue.remove(request)) {
@@ -205,13 +211,13 @@ final class Pipeline {
 
   private final class Request<T extends @Nullable Object> {
     final CompletableFuture<T> result = new CompletableFuture<>();
-    final long queuedAt = environment.nanoTime();
+    final long queuedAtNanos = environment.nanoTime();
     final Protocol.Command command;
     final byte[][] args;
     final boolean needsAsking;
     final Function<@Nullable Object, T> decoder;
     int resends;
-    @Nullable StoreException unknownOutcome;
+    @Nullable StoreException unknownOutcomeFailure;
 
     Request(
         Protocol.Command command,
@@ -240,7 +246,7 @@ final class Pipeline {
 
     void fail(StoreException failure) {
       pendingCommands.decrementAndGet();
-      result.completeExceptionally(unknownOutcome == null ? failure : unknownOutcome);
+      result.completeExceptionally(unknownOutcomeFailure == null ? failure : unknownOutcomeFailure);
     }
   }
 }

@@ -39,14 +39,14 @@ final class SentinelRoutes implements Routes {
    */
 
   /** How long the Sentinels may take to learn of a failover. */
-  private static final long SENTINEL_LAG_NANOS = 2_000_000_000L;
+  private static final long MAX_SENTINEL_LAG_NANOS = 2_000_000_000L;
 
   /** Splits the connect timeout between asking the Sentinels and checking the primary. */
-  private static final int CONNECT_STEPS = 2;
+  private static final int CONNECT_TIMEOUT_DIVISOR = 2;
 
-  private static final long NEVER = Long.MIN_VALUE;
+  private static final long NO_REPLICA_SEEN = Long.MIN_VALUE;
 
-  private final AtomicLong replicaSeenSinceNanos = new AtomicLong(NEVER);
+  private final AtomicLong replicaSeenSinceNanos = new AtomicLong(NO_REPLICA_SEEN);
   private final StoreContext context;
   private final Target target;
   private final Subscriptions subscriptions;
@@ -64,7 +64,8 @@ final class SentinelRoutes implements Routes {
     this.context = context;
     this.target = target;
     this.sentinelWorkers = new Workers(target.hosts().size() + 1);
-    JedisClientConfig config = context.withStartupTimeouts(target.sentinelConfig(), CONNECT_STEPS);
+    JedisClientConfig config =
+        context.withStartupTimeouts(target.sentinelConfig(), CONNECT_TIMEOUT_DIVISOR);
     this.watch =
         new SentinelWatch(
             context.environment(),
@@ -103,7 +104,7 @@ final class SentinelRoutes implements Routes {
     }
     try (Connection probe =
         new NonReconnectingConnection(
-            address, context.withStartupTimeouts(target.config(), CONNECT_STEPS))) {
+            address, context.withStartupTimeouts(target.config(), CONNECT_TIMEOUT_DIVISOR))) {
       requirePrimary(probe);
       JedisStore.checkServer(probe, failures);
     }
@@ -123,11 +124,11 @@ final class SentinelRoutes implements Routes {
   private void checkRole(Connection connection) {
     try {
       requirePrimary(connection);
-      replicaSeenSinceNanos.set(NEVER);
+      replicaSeenSinceNanos.set(NO_REPLICA_SEEN);
     } catch (StoreException replica) {
       long now = context.environment().nanoTime();
-      long since = replicaSeenSinceNanos.compareAndExchange(NEVER, now);
-      if (since == NEVER || now - since < SENTINEL_LAG_NANOS) {
+      long since = replicaSeenSinceNanos.compareAndExchange(NO_REPLICA_SEEN, now);
+      if (since == NO_REPLICA_SEEN || now - since < MAX_SENTINEL_LAG_NANOS) {
         throw replica;
       }
     }
@@ -153,7 +154,7 @@ final class SentinelRoutes implements Routes {
         new NonReconnectingConnection(address, context.withTimeouts(target.config()))) {
       requirePrimary(probe);
     }
-    replicaSeenSinceNanos.set(NEVER);
+    replicaSeenSinceNanos.set(NO_REPLICA_SEEN);
     Node next = newNode(address);
     Node former;
     lock.lock();
@@ -182,7 +183,7 @@ final class SentinelRoutes implements Routes {
 
   /** Does nothing, because the Sentinels are polled continuously. */
   @Override
-  public void refresh() {}
+  public void refreshTopology() {}
 
   @Override
   public void resubscribe(Node server) {

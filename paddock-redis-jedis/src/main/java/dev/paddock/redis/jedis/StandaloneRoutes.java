@@ -32,7 +32,7 @@ final class StandaloneRoutes implements Routes {
   }
 
   @Override
-  public void refresh() {}
+  public void refreshTopology() {}
 
   @Override
   public void resubscribe(Node server) {

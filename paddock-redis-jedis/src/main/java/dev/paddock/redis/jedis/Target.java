@@ -54,7 +54,7 @@ record Target(
             .clientName(address.parameters().get("clientname"));
     DefaultJedisClientConfig.Builder sentinels = DefaultJedisClientConfig.builder();
     SslVerifyMode verification =
-        switch (address.verification()) {
+        switch (address.tlsVerification()) {
           case FULL -> SslVerifyMode.FULL;
           case CA -> SslVerifyMode.CA;
           case NONE -> SslVerifyMode.INSECURE;
@@ -68,8 +68,8 @@ record Target(
         address.hosts().stream().map(host -> new HostAndPort(host.name(), host.port())).toList();
     return new Target(
         hosts,
-        address.primary(),
-        address.primary() == null && hosts.size() > 1,
+        address.primaryName(),
+        address.primaryName() == null && hosts.size() > 1,
         config.build(),
         sentinels.build());
   }
@@ -106,7 +106,7 @@ record Target(
   String description() {
     String list =
         hosts.stream()
-            .map(host -> RedisUriText.address(host.getHost(), host.getPort()))
+            .map(host -> RedisUriText.formatAddress(host.getHost(), host.getPort()))
             .collect(Collectors.joining(","));
     if (primaryName != null) {
       return "Redis at " + primaryName + " of the Sentinels " + list;

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /** A bounded thread pool for blocking Jedis calls. Idle threads end. Thread-safe. */
 final class Workers {
-  private static final long IDLE_SECONDS = 10;
+  private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
 
   private final ThreadPoolExecutor threads;
   private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
@@ -37,7 +37,7 @@ final class Workers {
         new ThreadPoolExecutor(
             threadsMax,
             threadsMax,
-            IDLE_SECONDS,
+            THREAD_KEEP_ALIVE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             task -> new Worker(task, "paddock-jedis-" + number.incrementAndGet()));
@@ -49,7 +49,7 @@ final class Workers {
   }
 
   /** Submits a task, or returns false if closed. Callers must bound the number of tasks. */
-  boolean run(Runnable task) {
+  boolean trySubmit(Runnable task) {
     try {
       threads.execute(task);
       return true;
@@ -67,9 +67,9 @@ final class Workers {
   }
 
   /** Submits a task after a delay. Returns false if the timer is closed. */
-  boolean runLater(Environment environment, Runnable task, long nanos) {
+  boolean trySchedule(Environment environment, Runnable task, long nanos) {
     try {
-      environment.schedule(() -> run(task), nanos);
+      environment.schedule(() -> trySubmit(task), nanos);
       return true;
     } catch (RejectedExecutionException e) {
       return false;

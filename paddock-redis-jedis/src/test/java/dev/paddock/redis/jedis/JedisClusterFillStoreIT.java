@@ -32,6 +32,7 @@ final class JedisClusterFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         cluster,
-        environment -> JedisRedis.connect(cluster.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            JedisRedis.connect(cluster.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

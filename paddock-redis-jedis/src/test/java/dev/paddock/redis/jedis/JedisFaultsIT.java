@@ -4,10 +4,10 @@
  */
 package dev.paddock.redis.jedis;
 
-import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -111,15 +111,15 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
 
-    Throwable here = failure(transport.getHere(TEST_KEY));
+    Throwable here = awaitFailure(transport.getHere(TEST_KEY));
     // The connection of the read is given up; this one makes its own, which is not answered either.
-    Throwable there = failure(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY));
+    Throwable there = awaitFailure(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY));
 
     assertThat(here).isInstanceOf(StoreException.class).hasMessageContaining("no answer");
     assertThat(((StoreException) here).mayHaveHappened()).isTrue();
     assertThat(there).isInstanceOf(StoreException.class);
     proxy.heal();
-    until(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
+    waitUntil(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
   }
 
   @Test
@@ -128,19 +128,20 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
-      until(
+      waitUntil(
           () ->
-              failsUnsent(transport.get(TEST_KEY))
-                  && failure(transport.get(TEST_KEY)).toString().contains("reconnecting"));
+              failsAsNotExecuted(transport.get(TEST_KEY))
+                  && awaitFailure(transport.get(TEST_KEY)).toString().contains("reconnecting"));
       for (int i = 0; i < 2_000; i++) {
-        assertThat(failsUnsent(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY))).isTrue();
+        assertThat(failsAsNotExecuted(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY)))
+            .isTrue();
       }
     } finally {
       server.restart();
     }
-    until(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
+    waitUntil(() -> get(transport.get(TEST_KEY).handle((value, thrown) -> thrown == null)));
     assertThat(readCounter()).isEqualTo("0");
-    until(() -> transport.pendingCount() == 0);
+    waitUntil(() -> transport.pendingCount() == 0);
   }
 
   @Test
@@ -152,8 +153,8 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     try {
       CompletableFuture<byte[]> there = transport.get(TEST_KEY).toCompletableFuture();
       transport.close();
-      assertThat(failure(there)).isInstanceOf(StoreException.class);
-      assertThat(failure(transport.getHere(TEST_KEY))).isInstanceOf(StoreException.class);
+      assertThat(awaitFailure(there)).isInstanceOf(StoreException.class);
+      assertThat(awaitFailure(transport.getHere(TEST_KEY))).isInstanceOf(StoreException.class);
     } finally {
       server.resume();
     }

@@ -30,6 +30,7 @@ final class JedisFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         server,
-        environment -> JedisRedis.connect(server.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            JedisRedis.connect(server.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -32,6 +32,8 @@ final class JedisLeaseStoreIT extends LeaseStoreTck {
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
         environment ->
-            JedisRedis.connect(server.uri()).leases().open(environment, Transports.OPTIONS));
+            JedisRedis.connect(server.uri())
+                .leases()
+                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -34,6 +34,7 @@ final class JedisSentinelFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         group.primary(),
-        environment -> JedisRedis.connect(group.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            JedisRedis.connect(group.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -41,6 +41,7 @@ final class JedisSharedClientFillStoreIT extends FillStoreTck {
   @Override
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
-        server, environment -> JedisRedis.using(client).open(environment, Transports.OPTIONS));
+        server,
+        environment -> JedisRedis.using(client).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

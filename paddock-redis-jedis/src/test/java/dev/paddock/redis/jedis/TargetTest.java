@@ -98,7 +98,7 @@ final class TargetTest {
   void secrets_ofTheUri_areKnown() {
     Secrets secrets = Target.parse("redis://:hun%2Fter22@h").secrets();
 
-    assertThat(secrets.redact("it says hun/ter22")).isEqualTo(Secrets.HIDDEN);
+    assertThat(secrets.redact("it says hun/ter22")).isEqualTo(Secrets.REDACTED_MESSAGE);
   }
 
   @Test

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * nested arrays, because a decoding exception would fail the connection and all its commands.
  */
 final class BulkListOutput extends CommandOutput<byte[], byte[], List<byte[]>> {
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY_BYTES = new byte[0];
 
   private boolean listAllocated;
 
@@ -35,7 +35,7 @@ final class BulkListOutput extends CommandOutput<byte[], byte[], List<byte[]>> {
 
   @Override
   public void set(@Nullable ByteBuffer bytes) {
-    output.add(bytes == null ? NOTHING : codec.decodeValue(bytes));
+    output.add(bytes == null ? EMPTY_BYTES : codec.decodeValue(bytes));
   }
 
   @Override

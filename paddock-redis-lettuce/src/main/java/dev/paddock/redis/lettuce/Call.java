@@ -38,11 +38,11 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
    *   cancel()                   the connection was closed
    *   never                      the network silently drops the traffic
    */
-  private static final VarHandle OPEN;
+  private static final VarHandle OPEN_FIELD_HANDLE;
 
   static {
     try {
-      OPEN = MethodHandles.lookup().findVarHandle(Call.class, "open", boolean.class);
+      OPEN_FIELD_HANDLE = MethodHandles.lookup().findVarHandle(Call.class, "open", boolean.class);
     } catch (ReflectiveOperationException e) {
       throw new ExceptionInInitializerError(e);
     }
@@ -50,11 +50,11 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
 
   interface Owner {
     /** Called exactly once for each command. */
-    void onEnded();
+    void onCallEnded();
 
     default void onReconnectNeeded() {}
 
-    default void onProgress() {}
+    default void onReplyBytesReceived() {}
 
     /** Called when a complete reply has arrived, unless it is an error. */
     default void onReply(@Nullable Object reply) {}
@@ -63,7 +63,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   private final Owner owner;
-  private volatile boolean encoded;
+  private volatile boolean mayHaveBeenSent;
   private boolean needsAsking;
 
   @SuppressWarnings("UnusedVariable") // True until the call ends; accessed through a VarHandle.
@@ -78,13 +78,13 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     this.owner = owner;
   }
 
-  static CommandArgs<byte[], byte[]> args() {
+  static CommandArgs<byte[], byte[]> newArgs() {
     return new CommandArgs<>(ByteArrayCodec.INSTANCE);
   }
 
   /** Creates an arbitrary command, whose reply is flattened. */
   static Call<List<byte[]>> of(Owner owner, String... words) {
-    CommandArgs<byte[], byte[]> args = args();
+    CommandArgs<byte[], byte[]> args = newArgs();
     Arrays.stream(words).skip(1).forEach(args::add);
     return new Call<>(owner, CommandType.valueOf(words[0]), new BulkListOutput(), args);
   }
@@ -95,8 +95,8 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
    */
   @Override
   public CommandOutput<byte[], byte[], T> getOutput() {
-    if (encoded) {
-      owner.onProgress();
+    if (mayHaveBeenSent) {
+      owner.onReplyBytesReceived();
     }
     return super.getOutput();
   }
@@ -112,7 +112,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
 
   @Override
   public void encode(ByteBuf buffer) {
-    encoded = true;
+    mayHaveBeenSent = true;
     super.encode(buffer);
   }
 
@@ -142,7 +142,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     return super.completeExceptionally(
         cause instanceof RedisReplyException || cause instanceof StoreException
             ? cause
-            : owner.noReplyException(cause, encoded));
+            : owner.noReplyException(cause, mayHaveBeenSent));
   }
 
   /** Fails the command. Lettuce calls this when the connection is closed. */
@@ -158,8 +158,8 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   private void notifyEndedOnce() {
-    if (OPEN.compareAndSet(this, true, false)) {
-      owner.onEnded();
+    if (OPEN_FIELD_HANDLE.compareAndSet(this, true, false)) {
+      owner.onCallEnded();
     }
   }
 }

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 final class ChannelTracker {
   private static final AttributeKey<CompletableFuture<Void>> CHANNEL_CREATED =
       AttributeKey.valueOf(ChannelTracker.class, "started");
-  private static final long STEP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long CHANNEL_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Environment environment;
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
@@ -66,7 +66,7 @@ final class ChannelTracker {
     }
   }
 
-  void close(Predicate<Channel> which) {
+  void closeMatching(Predicate<Channel> which) {
     for (Channel channel : channels) {
       if (which.test(channel)) {
         Future<?> unused = channel.close();
@@ -85,17 +85,18 @@ final class ChannelTracker {
     return withTimeout(
         CompletableFuture.allOf(
                 attemptsWithoutChannel.values().toArray(new CompletableFuture<?>[0]))
-            .thenCompose(done -> drain(List.of(reconnectWorkers)))
-            .thenCompose(done -> drain(eventLoops))
-            .thenRun(() -> close(channel -> true))
-            .thenCompose(done -> drain(eventLoops))
+            .thenCompose(done -> afterQueuedTasks(List.of(reconnectWorkers)))
+            .thenCompose(done -> afterQueuedTasks(eventLoops))
+            .thenRun(() -> closeMatching(channel -> true))
+            .thenCompose(done -> afterQueuedTasks(eventLoops))
             // Wait again, because closing a channel queues its handlers' work as another task.
-            .thenCompose(done -> drain(eventLoops)));
+            .thenCompose(done -> afterQueuedTasks(eventLoops)));
   }
 
   private CompletionStage<Void> withTimeout(CompletableFuture<Void> step) {
     try {
-      Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_TIMEOUT_NANOS);
+      Environment.Timer timer =
+          environment.schedule(() -> step.complete(null), CHANNEL_WAIT_TIMEOUT_NANOS);
       return step.whenComplete((nothing, failure) -> timer.cancel());
     } catch (RejectedExecutionException e) {
       return step;
@@ -103,7 +104,7 @@ final class ChannelTracker {
   }
 
   /** Completes when each thread has finished the tasks that it has now. */
-  private static CompletableFuture<Void> drain(Collection<EventExecutorGroup> groups) {
+  private static CompletableFuture<Void> afterQueuedTasks(Collection<EventExecutorGroup> groups) {
     List<CompletableFuture<Void>> all = new ArrayList<>();
     for (EventExecutorGroup group : groups) {
       for (EventExecutor thread : group) {

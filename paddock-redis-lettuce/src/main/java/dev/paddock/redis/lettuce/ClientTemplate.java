@@ -21,14 +21,14 @@ record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions o
   static final ClientTemplate DEFAULT = new ClientTemplate(null, ClientOptions.create());
 
   /** The size of each of Lettuce's thread pools, enough for a command and a pub/sub connection. */
-  private static final int THREADS = 2;
+  private static final int THREADS_PER_POOL = 2;
 
   /** Returns a builder of resources that can be shut down without affecting the application. */
   ClientResources.Builder resourcesBuilder() {
     if (sharedResources == null) {
       return ClientResources.builder()
-          .ioThreadPoolSize(THREADS)
-          .computationThreadPoolSize(THREADS)
+          .ioThreadPoolSize(THREADS_PER_POOL)
+          .computationThreadPoolSize(THREADS_PER_POOL)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
     // Set each shared resource explicitly, or Lettuce would shut it down when the store closes.

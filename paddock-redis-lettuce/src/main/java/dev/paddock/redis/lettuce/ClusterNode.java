@@ -37,21 +37,22 @@ final class ClusterNode {
    * Lettuce reconnects by itself. But if the node leaves the cluster and returns, Lettuce replaces
    * the connection object. So while commands fail, this class periodically fetches it again.
    */
-  private static final long REFETCH_INTERVAL_NANOS = 500_000_000;
+  private static final long CONNECTION_REFETCH_INTERVAL_NANOS = 500_000_000;
 
   private final Environment environment;
   private final String name;
   private final String host;
   private final int port;
   private final Consumer<StatefulRedisConnection<byte[], byte[]>> reauthenticate;
-  private final AtomicIntegerArray pendingBySlot = new AtomicIntegerArray(SlotHash.SLOT_COUNT);
+  private final AtomicIntegerArray pendingCommandsBySlot =
+      new AtomicIntegerArray(SlotHash.SLOT_COUNT);
   private volatile @Nullable StateListener stateListener;
   private final Secrets secrets;
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
   private final Runnable refreshTopology;
   private final Link link;
   private final ShortLock startLock = new ShortLock();
-  private volatile boolean started;
+  private volatile boolean firstConnectStarted;
   private final AtomicBoolean connecting = new AtomicBoolean();
   private final AtomicLong connectionFetchedNanos = new AtomicLong();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
@@ -72,7 +73,7 @@ final class ClusterNode {
       Runnable refreshTopology,
       Consumer<StatefulRedisConnection<byte[], byte[]>> reauthenticate) {
     this.environment = environment;
-    this.name = RedisUriText.address(host, port);
+    this.name = RedisUriText.formatAddress(host, port);
     this.host = host;
     this.port = port;
     this.reauthenticate = reauthenticate;
@@ -85,7 +86,7 @@ final class ClusterNode {
             name,
             secrets,
             graceNanos,
-            ConnectionPolicy.MAX_PENDING,
+            ConnectionPolicy.MAX_PENDING_COMMANDS,
             this::dispatch,
             refreshTopology);
   }
@@ -107,26 +108,26 @@ final class ClusterNode {
   }
 
   <T> CompletionStage<T> send(int slot, Call<T> call) {
-    if (!started) {
+    if (!firstConnectStarted) {
       startLock.lock();
       try {
-        if (!started) {
+        if (!firstConnectStarted) {
           link.onDisconnected();
           fetchConnection();
-          started = true;
+          firstConnectStarted = true;
         }
       } finally {
         startLock.unlock();
       }
     }
-    pendingBySlot.incrementAndGet(slot);
+    pendingCommandsBySlot.incrementAndGet(slot);
     CompletionStage<T> reply = link.send(call);
     reply.whenComplete(
         (value, error) -> {
-          pendingBySlot.decrementAndGet(slot);
+          pendingCommandsBySlot.decrementAndGet(slot);
           StatefulRedisConnection<byte[], byte[]> current = connection;
           if (error instanceof StoreException) {
-            refetchIfDue();
+            refetchConnectionIfDue();
           } else if (error != null
               && current != null
               && ConnectionPolicy.isUnauthenticated(String.valueOf(error.getMessage()))) {
@@ -137,12 +138,12 @@ final class ClusterNode {
   }
 
   boolean hasPendingCommands(int slot) {
-    return pendingBySlot.get(slot) > 0;
+    return pendingCommandsBySlot.get(slot) > 0;
   }
 
-  private void refetchIfDue() {
+  private void refetchConnectionIfDue() {
     long last = connectionFetchedNanos.get();
-    if (!link.isClosed() && environment.nanoTime() - last >= REFETCH_INTERVAL_NANOS) {
+    if (!link.isClosed() && environment.nanoTime() - last >= CONNECTION_REFETCH_INTERVAL_NANOS) {
       fetchConnection();
     }
   }
@@ -160,7 +161,7 @@ final class ClusterNode {
     if (made == null) {
       connecting.set(false);
       link.markUnreachable(
-          failed == null ? "no connection" : OpenFailures.connectFailure(failed, secrets));
+          failed == null ? "no connection" : OpenFailures.describeConnectFailure(failed, secrets));
       return;
     }
     boolean another = !made.equals(connection);
@@ -199,27 +200,27 @@ final class ClusterNode {
     link.close();
     StateListener listener = stateListener;
     if (listener != null) {
-      listener.observed.removeListener(listener);
+      listener.observedConnection.removeListener(listener);
     }
   }
 
   private final class StateListener implements RedisConnectionStateListener {
-    private final StatefulRedisConnection<byte[], byte[]> observed;
+    private final StatefulRedisConnection<byte[], byte[]> observedConnection;
 
-    StateListener(StatefulRedisConnection<byte[], byte[]> observed) {
-      this.observed = observed;
+    StateListener(StatefulRedisConnection<byte[], byte[]> observedConnection) {
+      this.observedConnection = observedConnection;
     }
 
     @Override
     public void onRedisConnected(RedisChannelHandler<?, ?> source, SocketAddress socketAddress) {
-      if (observed.equals(connection)) {
+      if (observedConnection.equals(connection)) {
         link.onConnected();
       }
     }
 
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
-      if (observed.equals(connection)) {
+      if (observedConnection.equals(connection)) {
         link.onDisconnected();
         refreshTopology.run();
       }

@@ -36,7 +36,7 @@ final class ClusterStoreFactory implements StoreFactory {
    */
   private static final int NODE_TIMEOUT_FACTOR = 2;
 
-  private static final Duration NODE_TIMEOUT_MIN = Duration.ofSeconds(1);
+  private static final Duration MIN_NODE_TIMEOUT = Duration.ofSeconds(1);
 
   private final @Nullable RedisClusterClient applicationClient;
   private final ClientTemplate template;
@@ -69,7 +69,7 @@ final class ClusterStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  LeaseStoreFactory leases(int replicas) {
+  LeaseStoreFactory leaseStoreFactory(int replicas) {
     return (environment, options) ->
         open(
             environment,
@@ -117,7 +117,7 @@ final class ClusterStoreFactory implements StoreFactory {
               describeCluster(),
               database,
               secrets,
-              Connections.withRetry(() -> connect(client, environment, deadline)),
+              Connections.retryIfClosedEarly(() -> connect(client, environment, deadline)),
               environment,
               options);
     } catch (Exception e) {
@@ -144,11 +144,13 @@ final class ClusterStoreFactory implements StoreFactory {
 
   private OwnedClient createClient(Environment environment, StoreOptions options) {
     Duration node = options.commandTimeout().multipliedBy(NODE_TIMEOUT_FACTOR);
-    node = node.compareTo(NODE_TIMEOUT_MIN) < 0 ? NODE_TIMEOUT_MIN : node;
+    node = node.compareTo(MIN_NODE_TIMEOUT) < 0 ? MIN_NODE_TIMEOUT : node;
     Duration timeout =
         node.compareTo(options.connectTimeout()) < 0 ? node : options.connectTimeout();
     List<RedisURI> targets =
-        seeds.stream().map(uri -> RedisUris.copy(uri, timeout)).collect(Collectors.toList());
+        seeds.stream()
+            .map(uri -> RedisUris.copyWithTimeout(uri, timeout))
+            .collect(Collectors.toList());
     return new OwnedClient(template, environment, timeout, options, targets);
   }
 

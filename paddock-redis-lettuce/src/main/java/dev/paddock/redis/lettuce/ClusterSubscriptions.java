@@ -70,7 +70,7 @@ final class ClusterSubscriptions {
     this.client = client;
     this.commandConnection = commandConnection;
     this.topology = topology;
-    this.unshardedSubscriptions = newSubscriptions("Redis Cluster", this::connectToAny);
+    this.unshardedSubscriptions = newSubscriptions("Redis Cluster", this::connectToAnyNode);
   }
 
   /** Sets whether the servers have sharded pub/sub. Call it before the first subscription. */
@@ -108,7 +108,7 @@ final class ClusterSubscriptions {
 
   /** Returns the number of sharded subscriptions plus the number of unsharded channels in use. */
   int size() {
-    return slotSubscriptions.size() + unshardedSubscriptions.size();
+    return slotSubscriptions.size() + unshardedSubscriptions.channelCount();
   }
 
   /** Returns the number of current nodes on which this store has used sharded pub/sub. */
@@ -133,12 +133,12 @@ final class ClusterSubscriptions {
         confirmTimeoutNanos,
         new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
         events -> {
-          Connections.requireRunning(commandConnection);
+          Connections.requireClientRunning(commandConnection);
           connector.connect(events);
         });
   }
 
-  private void connectToAny(PubSubConnection.Events events) {
+  private void connectToAnyNode(PubSubConnection.Events events) {
     LettucePubSub.open(
         environment,
         false,
@@ -167,7 +167,7 @@ final class ClusterSubscriptions {
         () -> {
           CompletableFuture<?> unused = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
           // Refresh the topology, because a lost connection may be the only sign of a failover.
-          topology.refresh();
+          topology.requestRefresh();
         });
   }
 

@@ -61,7 +61,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final ConnectionPolicy policy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
   private final ClusterSubscriptions subscriptions;
 
   /**
@@ -98,7 +98,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return send(key, (owner, firstKeyOnly) -> LettuceTransport.getCall(owner, key));
+    return send(key, (owner, firstKeyOnly) -> LettuceTransport.newGetCall(owner, key));
   }
 
   @Override
@@ -106,17 +106,18 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return router.getAll(
         keys,
         this,
-        names -> toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.mgetCall(owner, names)));
+        names ->
+            toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.newMgetCall(owner, names)));
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVALSHA, () -> Call.args().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, () -> Call.newArgs().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVAL, () -> Call.args().add(script), keys, args);
+    return sendScript(CommandType.EVAL, () -> Call.newArgs().add(script), keys, args);
   }
 
   private CompletionStage<List<byte[]>> sendScript(
@@ -141,8 +142,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
     return router.sendKeyless(
         key,
-        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.getCall(owner, key)),
-        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.scanCall(owner, args)));
+        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.newGetCall(owner, key)),
+        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.newScanCall(owner, args)));
   }
 
   @Override
@@ -150,7 +151,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return send(
         key,
         (owner, firstKeyOnly) ->
-            new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
+            new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.newArgs()));
   }
 
   /**
@@ -173,19 +174,19 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /** Creates a new {@link Call} for each attempt to send a command. */
-  private interface Command<T> {
-    /** Creates the call. For {@code firstKeyOnly}, see {@link Router.Mode#ASKING_ONE_KEY}. */
-    Call<T> call(Call.Owner owner, boolean firstKeyOnly);
+  private interface CallFactory<T> {
+    /** Creates the call. For {@code firstKeyOnly}, see {@link Router.SendMode#ASKING_ONE_KEY}. */
+    Call<T> newCall(Call.Owner owner, boolean firstKeyOnly);
   }
 
-  private <T> CompletionStage<T> send(byte[] key, Command<T> command) {
+  private <T> CompletionStage<T> send(byte[] key, CallFactory<T> command) {
     return router.send(key, toRouterCommand(command));
   }
 
-  private <T> Router.Command<ClusterNode, T> toRouterCommand(Command<T> command) {
+  private <T> Router.Command<ClusterNode, T> toRouterCommand(CallFactory<T> command) {
     return (node, slot, mode) -> {
-      Call<T> call = command.call(node.link(), mode == Router.Mode.ASKING_ONE_KEY);
-      if (mode != Router.Mode.PLAIN) {
+      Call<T> call = command.newCall(node.link(), mode == Router.SendMode.ASKING_ONE_KEY);
+      if (mode != Router.SendMode.PLAIN) {
         call.prependAsking();
       }
       return node.send(slot, call);
@@ -209,8 +210,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   @Override
-  public void refresh() {
-    topology.refresh();
+  public void refreshTopology() {
+    topology.requestRefresh();
   }
 
   @Override
@@ -244,7 +245,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
    * a URI's database, but does repeat an explicit SELECT after a reconnect.
    */
   private CompletionStage<StatefulRedisConnection<byte[], byte[]>> connect(String host, int port) {
-    var connecting = connection.getConnectionAsync(topology.knownHost(host, port), port);
+    var connecting = connection.getConnectionAsync(topology.resolveToKnownHost(host, port), port);
     return database == 0
         ? connecting
         : connecting.thenCompose(made -> made.async().select(database).thenApply(ok -> made));
@@ -291,7 +292,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   int pendingRetryCount() {
-    return router.backingOffCount();
+    return router.awaitingRetryCount();
   }
 
   /** Returns the node with this address, or null if it was never used or has left the cluster. */
@@ -300,7 +301,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   private ClusterNode node(String host, int port) {
-    String name = RedisUriText.address(host, port);
+    String name = RedisUriText.formatAddress(host, port);
     ClusterNode known = nodes.get(name);
     if (known != null) {
       return known;
@@ -316,7 +317,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                     secrets,
                     commandTimeoutNanos,
                     () -> connect(host, port),
-                    topology::refresh,
+                    topology::requestRefresh,
                     this::reauthenticate));
     if (closing.get()) {
       node.close();
@@ -341,7 +342,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
             node.link().markUnreachable("the node is no longer a primary");
           } else if (node.link().isReconnecting()) {
             // Keep refreshing while a primary is disconnected, because a failover may follow.
-            topology.refresh();
+            topology.requestRefresh();
           }
         });
     subscriptions.topologyChanged();
@@ -362,11 +363,11 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
               .thenCompose(
                   client ->
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
-      ended.whenComplete((nothing, failed) -> closed.complete(null));
+      ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
     // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
-      LettuceTransport.awaitShutdown(closed);
+      LettuceTransport.awaitShutdown(closeCompletion);
     }
   }
 }

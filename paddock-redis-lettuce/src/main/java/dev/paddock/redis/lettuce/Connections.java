@@ -23,11 +23,11 @@ final class Connections {
    * Tries once more if the connection closes during the handshake. Lettuce sometimes reports a
    * refused password that way.
    */
-  static <T> T withRetry(Callable<T> attempt) throws Exception {
+  static <T> T retryIfClosedEarly(Callable<T> attempt) throws Exception {
     try {
       return attempt.call();
     } catch (Exception e) {
-      if (!OpenFailures.isClosedEarly(e)) {
+      if (!OpenFailures.wasClosedBeforeReply(e)) {
         throw e;
       }
       return attempt.call();
@@ -66,7 +66,7 @@ final class Connections {
   }
 
   /** Throws if the client was shut down. Connecting with it would make Netty log stack traces. */
-  static void requireRunning(StatefulConnection<?, ?> ofClient) {
+  static void requireClientRunning(StatefulConnection<?, ?> ofClient) {
     if (isClosed(ofClient)) {
       throw new IllegalStateException("the client is closed");
     }

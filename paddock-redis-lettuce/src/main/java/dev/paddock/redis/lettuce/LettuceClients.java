@@ -58,7 +58,7 @@ public final class LettuceClients {
    * @throws IllegalArgumentException if the URI names no host
    */
   public StoreFactory connect(RedisURI uri, ReadFrom readFrom) {
-    return primaryFactory(uri, requireNonNull(readFrom, "readFrom"));
+    return singlePrimaryStoreFactory(uri, requireNonNull(readFrom, "readFrom"));
   }
 
   /**
@@ -79,7 +79,7 @@ public final class LettuceClients {
    * @throws IllegalArgumentException if the URI names no host
    */
   public LeaseStoreFactory leases(RedisURI uri) {
-    return primaryFactory(uri, ReadFrom.UPSTREAM).leaseStoreFactory(0);
+    return singlePrimaryStoreFactory(uri, ReadFrom.UPSTREAM).leaseStoreFactory(0);
   }
 
   /**
@@ -89,14 +89,14 @@ public final class LettuceClients {
    * @throws IllegalArgumentException as {@link #connect(Collection)}
    */
   public LeaseStoreFactory leases(Collection<RedisURI> nodes) {
-    return clusterFactory(nodes).leases(0);
+    return clusterFactory(nodes).leaseStoreFactory(0);
   }
 
-  private LettuceStoreFactory primaryFactory(RedisURI uri, ReadFrom readFrom) {
+  private LettuceStoreFactory singlePrimaryStoreFactory(RedisURI uri, ReadFrom readFrom) {
     return new LettuceStoreFactory(null, template, RedisUris.validatedCopy(uri), readFrom);
   }
 
   private ClusterStoreFactory clusterFactory(Collection<RedisURI> nodes) {
-    return new ClusterStoreFactory(null, template, RedisUris.seeds(nodes));
+    return new ClusterStoreFactory(null, template, RedisUris.validatedSeedCopies(nodes));
   }
 }

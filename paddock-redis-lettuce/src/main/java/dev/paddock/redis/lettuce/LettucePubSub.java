@@ -60,7 +60,7 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
         (connection, failure) -> {
           if (connection == null) {
             cleanUp.run();
-            events.failed(failure);
+            events.onConnectionFailed(failure);
           } else {
             new LettucePubSub(connection, sharded, events, cleanUp).startListening();
           }
@@ -70,9 +70,9 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   private void startListening() {
     connection.addListener((RedisPubSubAdapter<byte[], byte[]>) this);
     connection.addListener((RedisConnectionStateListener) this);
-    events.opened(this);
+    events.onOpened(this);
     if (!connection.isOpen()) {
-      events.failed(null);
+      events.onConnectionFailed(null);
     }
   }
 
@@ -91,11 +91,12 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
     }
     reply.exceptionally(
         failure -> {
-          Throwable error = Causes.first(Causes.of(failure), RedisCommandExecutionException.class);
+          Throwable error =
+              Causes.firstOfType(Causes.of(failure), RedisCommandExecutionException.class);
           if (error == null) {
-            events.failed(failure);
+            events.onConnectionFailed(failure);
           } else {
-            events.rejected(channel, String.valueOf(error.getMessage()));
+            events.onCommandRejected(channel, String.valueOf(error.getMessage()));
           }
           return null;
         });
@@ -110,36 +111,36 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
 
   @Override
   public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
-    events.failed(null);
+    events.onConnectionFailed(null);
   }
 
   @Override
   public void message(byte[] channel, byte[] message) {
-    events.message(channel, message);
+    events.onMessage(channel, message);
   }
 
   @Override
   public void smessage(byte[] channel, byte[] message) {
-    events.message(channel, message);
+    events.onMessage(channel, message);
   }
 
   @Override
   public void subscribed(byte[] channel, long count) {
-    events.confirmed(channel, true);
+    events.onSubscriptionChanged(channel, true);
   }
 
   @Override
   public void ssubscribed(byte[] channel, long count) {
-    events.confirmed(channel, true);
+    events.onSubscriptionChanged(channel, true);
   }
 
   @Override
   public void unsubscribed(byte[] channel, long count) {
-    events.confirmed(channel, false);
+    events.onSubscriptionChanged(channel, false);
   }
 
   @Override
   public void sunsubscribed(byte[] channel, long count) {
-    events.confirmed(channel, false);
+    events.onSubscriptionChanged(channel, false);
   }
 }

@@ -83,11 +83,11 @@ public final class LettuceRedis {
   public static StoreFactory using(RedisClient client, RedisURI uri, ReadFrom readFrom) {
     requireNonNull(client, "client");
     requireNonNull(readFrom, "readFrom");
-    requireReconnect(client.getOptions());
+    requireAutoReconnect(client.getOptions());
     return new LettuceStoreFactory(client, RedisUris.validatedCopy(uri), readFrom);
   }
 
-  private static void requireReconnect(ClientOptions options) {
+  private static void requireAutoReconnect(ClientOptions options) {
     if (!options.isAutoReconnect()) {
       throw new IllegalArgumentException(
           "the client has auto-reconnect switched off, so that a lost connection would stay"
@@ -105,7 +105,7 @@ public final class LettuceRedis {
    */
   public static StoreFactory using(RedisClusterClient client) {
     requireNonNull(client, "client");
-    requireReconnect(client.getOptions());
+    requireAutoReconnect(client.getOptions());
     return new ClusterStoreFactory(client, List.of());
   }
 
@@ -117,7 +117,7 @@ public final class LettuceRedis {
    *     or a database other than 0
    */
   public static StoreFactory connect(Collection<RedisURI> nodes) {
-    return new ClusterStoreFactory(null, RedisUris.seeds(nodes));
+    return new ClusterStoreFactory(null, RedisUris.validatedSeedCopies(nodes));
   }
 
   /**
@@ -197,7 +197,7 @@ public final class LettuceRedis {
    */
   public static LeaseStoreFactory leases(String uri) {
     return RedisUriText.isSeedList(uri)
-        ? new ClusterStoreFactory(null, RedisUris.parseSeedList(uri)).leases(0)
+        ? new ClusterStoreFactory(null, RedisUris.parseSeedList(uri)).leaseStoreFactory(0)
         : leases(RedisUris.parse(uri));
   }
 
@@ -246,7 +246,7 @@ public final class LettuceRedis {
    */
   public static LeaseStoreFactory leasesUsing(RedisClient client, RedisURI uri) {
     requireNonNull(client, "client");
-    requireReconnect(client.getOptions());
+    requireAutoReconnect(client.getOptions());
     return new LettuceStoreFactory(client, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM)
         .leaseStoreFactory(0);
   }
@@ -260,8 +260,8 @@ public final class LettuceRedis {
    */
   public static LeaseStoreFactory leasesUsing(RedisClusterClient client) {
     requireNonNull(client, "client");
-    requireReconnect(client.getOptions());
-    return new ClusterStoreFactory(client, List.of()).leases(0);
+    requireAutoReconnect(client.getOptions());
+    return new ClusterStoreFactory(client, List.of()).leaseStoreFactory(0);
   }
 
   /**

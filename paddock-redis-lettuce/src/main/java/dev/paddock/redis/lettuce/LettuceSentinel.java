@@ -52,13 +52,13 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   }
 
   @Override
-  public CompletionStage<List<byte[]>> ask(String subcommand, String name) {
+  public CompletionStage<List<byte[]>> sendCommand(String subcommand, String name) {
     StatefulRedisConnection<byte[], byte[]> open = connection.get();
     return (open == null
-            ? connector.apply(uri).thenApply(this::register)
+            ? connector.apply(uri).thenApply(this::setCurrentConnection)
             : CompletableFuture.completedFuture(open))
         .thenCompose(
-            ready -> send(ready, new SentinelCommand(Call.args().add(subcommand).add(name))))
+            ready -> send(ready, new SentinelCommand(Call.newArgs().add(subcommand).add(name))))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null || closed) {
@@ -67,7 +67,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
             });
   }
 
-  private StatefulRedisConnection<byte[], byte[]> register(
+  private StatefulRedisConnection<byte[], byte[]> setCurrentConnection(
       StatefulRedisConnection<byte[], byte[]> opened) {
     connection.set(opened);
     opened.addListener(

@@ -38,8 +38,8 @@ import java.util.function.Supplier;
  * @since 0.1.0
  */
 public final class LettuceServers implements AutoCloseable {
-  private static final int THREADS = 2;
-  private static final long SHUTDOWN_MILLIS = 2_000;
+  private static final int THREADS_PER_POOL = 2;
+  private static final long SHUTDOWN_TIMEOUT_MILLIS = 2_000;
 
   private final Duration timeout;
   private final ClientResources resources;
@@ -49,8 +49,8 @@ public final class LettuceServers implements AutoCloseable {
     this.timeout = timeout;
     this.resources =
         ClientResources.builder()
-            .ioThreadPoolSize(THREADS)
-            .computationThreadPoolSize(THREADS)
+            .ioThreadPoolSize(THREADS_PER_POOL)
+            .computationThreadPoolSize(THREADS_PER_POOL)
             .build();
     this.client = RedisClient.create(resources);
     client.setOptions(
@@ -102,11 +102,12 @@ public final class LettuceServers implements AutoCloseable {
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
   public StatefulRedisConnection<byte[], byte[]> connect(RedisURI uri) {
-    RedisURI target = RedisUris.copy(uri, RedisUris.stepTimeout(uri, timeout));
+    RedisURI target =
+        RedisUris.copyWithTimeout(uri, RedisUris.connectTimeoutPerServer(uri, timeout));
     StatefulRedisConnection<byte[], byte[]> connection =
-        await(
+        awaitConnection(
             target,
-            failures(target)::explain,
+            openFailuresFor(target)::explain,
             () -> client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture());
     connection.setTimeout(timeout);
     return connection;
@@ -120,22 +121,22 @@ public final class LettuceServers implements AutoCloseable {
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
   public StatefulRedisSentinelConnection<byte[], byte[]> connectSentinel(RedisURI uri) {
-    RedisURI target = RedisUris.copy(uri, timeout);
+    RedisURI target = RedisUris.copyWithTimeout(uri, timeout);
     StatefulRedisSentinelConnection<byte[], byte[]> connection =
-        await(
+        awaitConnection(
             target,
-            failures(target)::explainSentinel,
+            openFailuresFor(target)::explainSentinel,
             () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
     connection.setTimeout(timeout);
     return connection;
   }
 
-  private <C> C await(
+  private <C> C awaitConnection(
       RedisURI target,
       Function<Exception, RuntimeException> explain,
       Supplier<CompletableFuture<C>> connect) {
     try {
-      return Connections.withRetry(
+      return Connections.retryIfClosedEarly(
           () -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -148,18 +149,18 @@ public final class LettuceServers implements AutoCloseable {
     }
   }
 
-  private OpenFailures failures(RedisURI target) {
+  private OpenFailures openFailuresFor(RedisURI target) {
     return RedisUris.openFailuresFor(
         target, RedisUris.secrets(target), new StoreOptions(timeout, timeout));
   }
 
   @Override
   public void close() {
-    client.shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
+    client.shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     // Shut the resources down separately, because the client does not own them.
     boolean unused =
         resources
-            .shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS)
-            .awaitUninterruptibly(SHUTDOWN_MILLIS);
+            .shutdown(0, SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+            .awaitUninterruptibly(SHUTDOWN_TIMEOUT_MILLIS);
   }
 }

@@ -78,7 +78,7 @@ final class LettuceStoreFactory implements StoreFactory {
     LettuceTransport transport;
     try {
       transport = openTransport(environment, options);
-    } catch (ClusterFound e) {
+    } catch (ClusterDetectedException e) {
       return new ClusterStoreFactory(null, template, List.of(uri))
           .open(
               environment,
@@ -102,7 +102,7 @@ final class LettuceStoreFactory implements StoreFactory {
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
     // With Sentinels, half of the timeout is for asking them and half for reaching the primary.
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
-    RedisURI target = RedisUris.copy(uri, step);
+    RedisURI target = RedisUris.copyWithTimeout(uri, step);
     Secrets secrets = RedisUris.secrets(target);
     OpenFailures failures = RedisUris.openFailuresFor(target, secrets, options);
     OwnedClient owned =
@@ -114,7 +114,7 @@ final class LettuceStoreFactory implements StoreFactory {
     LettuceTransport transport;
     try {
       Primary primary =
-          Connections.withRetry(
+          Connections.retryIfClosedEarly(
               () ->
                   RedisUris.hasSentinels(target)
                       ? awaitOpen(
@@ -127,7 +127,7 @@ final class LettuceStoreFactory implements StoreFactory {
                               secrets),
                           environment,
                           deadline)
-                      : new Primary.Fixed(
+                      : new Primary.FixedPrimary(
                           target,
                           awaitConnection(
                               client.connectAsync(ByteArrayCodec.INSTANCE, target),
@@ -147,25 +147,25 @@ final class LettuceStoreFactory implements StoreFactory {
           ServerCheck.run(
               words -> requireNonNull(await(transport.sendCommand(words), environment, deadline)),
               failures);
-      if (server.cluster() && applicationClient != null) {
+      if (server.isCluster() && applicationClient != null) {
         throw failures.unexpectedCluster(
             "make a RedisClusterClient and use LettuceRedis.using(RedisClusterClient),"
                 + " or LettuceRedis.connect");
       }
-      if (server.cluster() && readFrom != ReadFrom.UPSTREAM) {
+      if (server.isCluster() && readFrom != ReadFrom.UPSTREAM) {
         throw failures.unsuitableServer(
             " is a node of a cluster, whose values are read from its primaries: leave out readFrom");
       }
-      if (!server.cluster()) {
+      if (!server.isCluster()) {
         connectReplicas(transport, client, target, environment, options, deadline);
       }
     } catch (Exception e) {
       transport.close();
       throw failures.explain(e);
     }
-    if (server.cluster()) {
+    if (server.isCluster()) {
       transport.close();
-      throw new ClusterFound();
+      throw new ClusterDetectedException();
     }
     return transport;
   }
@@ -182,10 +182,10 @@ final class LettuceStoreFactory implements StoreFactory {
   }
 
   /** Signals that the server is a cluster node, which needs a cluster client. */
-  private static final class ClusterFound extends RuntimeException {
+  private static final class ClusterDetectedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    ClusterFound() {
+    ClusterDetectedException() {
       super("a node of a cluster", null, false, false);
     }
   }
@@ -206,7 +206,9 @@ final class LettuceStoreFactory implements StoreFactory {
     // it skips a replica that hangs.
     Duration share = options.connectTimeout().dividedBy(REPLICA_TIMEOUT_DIVISOR);
     RedisURI seed =
-        share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;
+        share.compareTo(target.getTimeout()) < 0
+            ? RedisUris.copyWithTimeout(target, share)
+            : target;
     CompletionStage<StatefulRedisMasterReplicaConnection<byte[], byte[]>> connecting =
         MasterReplica.connectAsync(client, ByteArrayCodec.INSTANCE, seed);
     StatefulRedisMasterReplicaConnection<byte[], byte[]> connection =

@@ -48,7 +48,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private final Link link;
   private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
   private final ConnectionPolicy policy;
   private volatile @Nullable ReplicaReads replicas;
 
@@ -77,7 +77,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             address,
             secrets,
             commandNanos,
-            ConnectionPolicy.MAX_PENDING,
+            ConnectionPolicy.MAX_PENDING_COMMANDS,
             call -> primary.connection().dispatch(call),
             this::reconnectIfAllowed);
     this.subscriptions =
@@ -92,7 +92,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     false,
                     events,
                     () -> {
-                      Connections.requireRunning(primary.connection());
+                      Connections.requireClientRunning(primary.connection());
                       return client.connectPubSubAsync(ByteArrayCodec.INSTANCE, primary.uri());
                     },
                     () -> {}));
@@ -107,12 +107,12 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return read(owner -> getCall(owner, key));
+    return read(owner -> newGetCall(owner, key));
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
-    return RedisTransport.each(read(owner -> mgetCall(owner, keys)), keys.size());
+    return RedisTransport.each(read(owner -> newMgetCall(owner, keys)), keys.size());
   }
 
   private <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
@@ -120,30 +120,30 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return reads == null ? link.send(command.apply(link)) : reads.read(command);
   }
 
-  static Call<byte @Nullable []> getCall(Call.Owner owner, byte[] key) {
+  static Call<byte @Nullable []> newGetCall(Call.Owner owner, byte[] key) {
     return new Call<>(
         owner,
         CommandType.GET,
         new ValueOutput<>(ByteArrayCodec.INSTANCE),
-        Call.args().addKey(key));
+        Call.newArgs().addKey(key));
   }
 
-  static Call<List<byte @Nullable []>> mgetCall(Call.Owner owner, List<byte[]> keys) {
+  static Call<List<byte @Nullable []>> newMgetCall(Call.Owner owner, List<byte[]> keys) {
     return new Call<>(
         owner,
         CommandType.MGET,
         new ValueListOutput<>(ByteArrayCodec.INSTANCE),
-        Call.args().addKeys(keys));
+        Call.newArgs().addKeys(keys));
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVALSHA, Call.args().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, Call.newArgs().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVAL, Call.args().add(script), keys, args);
+    return sendScript(CommandType.EVAL, Call.newArgs().add(script), keys, args);
   }
 
   private CompletionStage<List<byte[]>> sendScript(
@@ -154,16 +154,17 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
-    return link.send(scanCall(link, args));
+    return link.send(newScanCall(link, args));
   }
 
-  static Call<List<byte[]>> scanCall(Call.Owner owner, byte[][] args) {
-    return new Call<>(owner, CommandType.SCAN, new BulkListOutput(), Call.args().addValues(args));
+  static Call<List<byte[]>> newScanCall(Call.Owner owner, byte[][] args) {
+    return new Call<>(
+        owner, CommandType.SCAN, new BulkListOutput(), Call.newArgs().addValues(args));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return link.send(new Call<>(link, CommandType.TIME, new MicrosOutput(), Call.args()));
+    return link.send(new Call<>(link, CommandType.TIME, new MicrosOutput(), Call.newArgs()));
   }
 
   @Override
@@ -173,7 +174,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             link,
             CommandType.WAIT,
             new IntegerOutput<>(ByteArrayCodec.INSTANCE),
-            Call.args().add(replicas).add(millis)));
+            Call.newArgs().add(replicas).add(millis)));
   }
 
   CompletionStage<List<byte[]>> sendCommand(String... words) {
@@ -223,7 +224,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                   link.untrackedOwner(),
                   CommandType.QUIT,
                   new StatusOutput<>(ByteArrayCodec.INSTANCE),
-                  Call.args()));
+                  Call.newArgs()));
     } catch (RuntimeException e) {
       // Give up on reconnecting, because the application has shut its client down.
       System.getLogger(LettuceTransport.class.getPackageName())
@@ -255,11 +256,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
               .thenCompose(
                   client ->
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
-      ended.whenComplete((nothing, failed) -> closed.complete(null));
+      ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
     // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
-      awaitShutdown(closed);
+      awaitShutdown(closeCompletion);
     }
   }
 

@@ -59,7 +59,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final Environment environment;
   private final String address;
   private final Secrets secrets;
-  private final long graceNanos;
+  private final long reconnectGraceNanos;
   private final int maxPending;
   private final Consumer<Call<?>> dispatcher;
   private final Runnable onReconnectNeeded;
@@ -87,19 +87,19 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final ShortLock lock = new ShortLock();
   private volatile State state = State.UP;
   private Deque<Call<?>> backlog = new ArrayDeque<>(); // guarded by lock
-  private Environment.@Nullable Timer graceTimer; // guarded by lock
+  private Environment.@Nullable Timer reconnectGraceTimer; // guarded by lock
   private long disconnectCount; // guarded by lock
-  private boolean draining; // guarded by lock
-  private boolean progressCheckScheduled; // guarded by lock
+  private boolean drainScheduled; // guarded by lock
+  private boolean stallCheckScheduled; // guarded by lock
   private volatile boolean hasBacklog; // written under lock
   private final SilenceTracker silenceTracker;
-  private volatile String lastFailure = "";
+  private volatile String lastErrorSuffix = "";
   private volatile ConnectionId connectionId;
 
   /**
    * Creates a link in the state UP.
    *
-   * @param graceNanos how long commands wait for a reconnect after the connection is lost
+   * @param reconnectGraceNanos how long commands wait for a reconnect after the connection is lost
    * @param maxPending the maximum number of unanswered commands
    * @param dispatcher hands a command to Lettuce
    * @param onReconnectNeeded runs when an error reply means that the connection should be replaced
@@ -108,21 +108,21 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       Environment environment,
       String address,
       Secrets secrets,
-      long graceNanos,
+      long reconnectGraceNanos,
       int maxPending,
       Consumer<Call<?>> dispatcher,
       Runnable onReconnectNeeded) {
     this.environment = environment;
     this.address = address;
     this.secrets = secrets;
-    this.graceNanos = graceNanos;
+    this.reconnectGraceNanos = reconnectGraceNanos;
     this.maxPending = maxPending;
     this.dispatcher = dispatcher;
     this.onReconnectNeeded = onReconnectNeeded;
     this.connectionId = new ConnectionId(address, 1);
     this.silenceTracker =
         new SilenceTracker(
-            environment, graceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
+            environment, reconnectGraceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
   }
 
   <T> Call<T> send(Call<T> call) {
@@ -148,36 +148,36 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       if (now == State.RECONNECTING || now == State.UP) {
         backlog.add(call);
         hasBacklog = true;
-        scheduleBacklog();
+        scheduleBacklogTasks();
       }
     } finally {
       lock.unlock();
     }
     switch (now) {
       case UP, RECONNECTING -> {}
-      case DOWN -> failUnsent(call, "the connection is down; still reconnecting" + lastFailure);
+      case DOWN -> failUnsent(call, "the connection is down; still reconnecting" + lastErrorSuffix);
       case CLOSED -> failUnsent(call, "the connection was closed");
     }
   }
 
   /**
-   * Schedules {@link #drain} and {@link #checkProgress}. The caller must hold the lock. Draining
-   * runs on the timer thread, because commands written on Netty's event loop would overtake those
-   * that other threads have already submitted.
+   * Schedules {@link #drainBacklog} and {@link #failBacklogIfStalled}. The caller must hold the
+   * lock. Draining runs on the timer thread, because commands written on Netty's event loop would
+   * overtake those that other threads have already submitted.
    */
-  private void scheduleBacklog() {
+  private void scheduleBacklogTasks() {
     if (state != State.UP || backlog.isEmpty()) {
       return;
     }
-    if (!draining && pendingCount.get() - backlog.size() <= MAX_IN_FLIGHT / 2) {
-      draining = schedule(this::drain, 0) != null;
+    if (!drainScheduled && pendingCount.get() - backlog.size() <= MAX_IN_FLIGHT / 2) {
+      drainScheduled = schedule(this::drainBacklog, 0) != null;
     }
-    if (!progressCheckScheduled) {
-      scheduleProgressCheck(false);
+    if (!stallCheckScheduled) {
+      scheduleStallCheck(false);
     }
   }
 
-  private void drain() {
+  private void drainBacklog() {
     List<Call<?>> batch = new ArrayList<>();
     lock.lock();
     try {
@@ -192,36 +192,37 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     batch.forEach(this::dispatch);
     lock.lock();
     try {
-      draining = false;
+      drainScheduled = false;
       hasBacklog = !backlog.isEmpty();
-      scheduleBacklog();
+      scheduleBacklogTasks();
     } finally {
       lock.unlock();
     }
   }
 
-  private void scheduleProgressCheck(boolean suspected) {
-    progressCheckScheduled = schedule(() -> checkProgress(suspected), graceNanos) != null;
+  private void scheduleStallCheck(boolean suspected) {
+    stallCheckScheduled =
+        schedule(() -> failBacklogIfStalled(suspected), reconnectGraceNanos) != null;
   }
 
   /**
    * Fails the queued commands if two checks in a row find that the server is not answering. One
    * check is not enough, because a pause of this JVM looks the same.
    */
-  private void checkProgress(boolean suspected) {
+  private void failBacklogIfStalled(boolean suspected) {
     Deque<Call<?>> stalled;
     lock.lock();
     try {
-      progressCheckScheduled = false;
+      stallCheckScheduled = false;
       if (state != State.UP || backlog.isEmpty()) {
         return;
       }
-      boolean silent = silentNanos() >= graceNanos;
+      boolean silent = silentNanos() >= reconnectGraceNanos;
       if (!silent || !suspected) {
-        scheduleProgressCheck(silent);
+        scheduleStallCheck(silent);
         return;
       }
-      stalled = transitionTo(State.UP);
+      stalled = transitionAndTakeBacklog(State.UP);
     } finally {
       lock.unlock();
     }
@@ -232,7 +233,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   @Override
-  public void onProgress() {
+  public void onReplyBytesReceived() {
     silenceTracker.recordProgress();
   }
 
@@ -275,14 +276,14 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   void onConnected() {
     // Lettuce reports connects one at a time, so this increment cannot race.
     connectionId = new ConnectionId(address, connectionId.connectionNumber + 1);
-    lastFailure = "";
+    lastErrorSuffix = "";
     lock.lock();
     try {
-      backlog = transitionTo(State.UP);
+      backlog = transitionAndTakeBacklog(State.UP);
     } finally {
       lock.unlock();
     }
-    drain();
+    drainBacklog();
   }
 
   /** Starts queueing commands. Ignores the repeated calls that failed handshakes cause. */
@@ -292,7 +293,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       if (state == State.UP) {
         state = State.RECONNECTING;
         long disconnect = ++disconnectCount;
-        graceTimer = schedule(() -> endGracePeriod(disconnect), graceNanos);
+        reconnectGraceTimer = schedule(() -> endGracePeriod(disconnect), reconnectGraceNanos);
       }
     } finally {
       lock.unlock();
@@ -316,7 +317,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
       if (state != State.RECONNECTING || disconnect != disconnectCount) {
         return;
       }
-      late = transitionTo(State.DOWN);
+      late = transitionAndTakeBacklog(State.DOWN);
     } finally {
       lock.unlock();
     }
@@ -328,13 +329,13 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   /** Records why the server is unreachable, and fails any commands that await a reconnect. */
   void markUnreachable(String why) {
     Deque<Call<?>> queued;
-    lastFailure = ". Last error: " + why;
+    lastErrorSuffix = ". Last error: " + why;
     lock.lock();
     try {
       if (state != State.RECONNECTING) {
         return;
       }
-      queued = transitionTo(State.DOWN);
+      queued = transitionAndTakeBacklog(State.DOWN);
     } finally {
       lock.unlock();
     }
@@ -344,20 +345,20 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   void close() {
-    for (Call<?> call : transitionTo(State.CLOSED)) {
+    for (Call<?> call : transitionAndTakeBacklog(State.CLOSED)) {
       failUnsent(call, "the connection was closed");
     }
   }
 
-  private Deque<Call<?>> transitionTo(State next) {
+  private Deque<Call<?>> transitionAndTakeBacklog(State next) {
     lock.lock();
     try {
       if (state != State.CLOSED) {
         state = next;
       }
-      if (graceTimer != null) {
-        graceTimer.cancel();
-        graceTimer = null;
+      if (reconnectGraceTimer != null) {
+        reconnectGraceTimer.cancel();
+        reconnectGraceTimer = null;
       }
       Deque<Call<?>> left = backlog;
       backlog = new ArrayDeque<>();
@@ -385,12 +386,12 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   @Override
-  public void onEnded() {
+  public void onCallEnded() {
     pendingCount.decrementAndGet();
     if (hasBacklog) {
       lock.lock();
       try {
-        scheduleBacklog();
+        scheduleBacklogTasks();
       } finally {
         lock.unlock();
       }
@@ -401,7 +402,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   Call.Owner untrackedOwner() {
     return new Call.Owner() {
       @Override
-      public void onEnded() {}
+      public void onCallEnded() {}
 
       @Override
       public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
@@ -422,6 +423,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
             ? "no answer from Redis at " + address + ", the command may have been executed: "
             : "not sent to Redis at " + address + ": ";
     return new StoreException(
-        what + secrets.summary(cause), secrets.unlessItContainsPassword(cause), mayHaveHappened);
+        what + secrets.redactedSummary(cause),
+        secrets.nullIfContainsPassword(cause),
+        mayHaveHappened);
   }
 }

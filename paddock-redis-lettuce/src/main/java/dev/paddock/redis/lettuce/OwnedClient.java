@@ -60,7 +60,7 @@ final class OwnedClient implements NettyCustomizer {
   /** Kept small, so that Redis works on one batch while this process prepares the next. */
   private static final int MAX_COMMANDS_PER_WRITE = 16;
 
-  private static final long SHUTDOWN_SECONDS = 2;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 2;
 
   private final Environment environment;
   private final long silenceLimitNanos;
@@ -189,11 +189,11 @@ final class OwnedClient implements NettyCustomizer {
 
   /** Closes all connections, so that Lettuce resolves the host name again and reconnects. */
   void reconnect() {
-    channels.close(channel -> true);
+    channels.closeMatching(channel -> true);
   }
 
   private void disconnectFrom(SocketAddress address) {
-    channels.close(channel -> address.equals(channel.remoteAddress()));
+    channels.closeMatching(channel -> address.equals(channel.remoteAddress()));
   }
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
@@ -202,7 +202,8 @@ final class OwnedClient implements NettyCustomizer {
     CompletionStage<Void> closing =
         channels
             .closeAll(resources.eventExecutorGroup())
-            .thenCompose(closed -> client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS));
+            .thenCompose(
+                closed -> client.shutdownAsync(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS));
     closing.whenComplete((nothing, failed) -> shutdownResources(done));
     return done;
   }
@@ -210,7 +211,7 @@ final class OwnedClient implements NettyCustomizer {
   private void shutdownResources(CompletableFuture<Void> done) {
     Future<?> unused =
         resources
-            .shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS)
+            .shutdown(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .addListener(ended -> done.complete(null));
   }
 }

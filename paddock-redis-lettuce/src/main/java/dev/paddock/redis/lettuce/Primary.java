@@ -19,7 +19,7 @@ interface Primary {
 
   CompletableFuture<?> close();
 
-  record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
+  record FixedPrimary(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override
     public void startReportingTo(Link link, Runnable onMoved) {

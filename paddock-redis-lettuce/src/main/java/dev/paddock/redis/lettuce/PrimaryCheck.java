@@ -30,44 +30,44 @@ final class PrimaryCheck {
 
   private final Environment environment;
   private final Link link;
-  private final long timeoutNanos;
+  private final long roleTimeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
   /** Incremented at each connect, disconnect and ROLE result, which cancels any earlier check. */
-  private final AtomicLong eventCount = new AtomicLong();
+  private final AtomicLong checkGeneration = new AtomicLong();
 
   PrimaryCheck(
       Environment environment,
       Link link,
-      long timeoutNanos,
+      long roleTimeoutNanos,
       Supplier<CompletionStage<List<byte[]>>> sendRole) {
     this.environment = environment;
     this.link = link;
-    this.timeoutNanos = timeoutNanos;
+    this.roleTimeoutNanos = roleTimeoutNanos;
     this.sendRole = sendRole;
   }
 
   void onConnected() {
-    checkRole(eventCount.incrementAndGet(), 0);
+    checkRole(checkGeneration.incrementAndGet(), 0);
   }
 
   void onDisconnected() {
-    eventCount.incrementAndGet();
+    checkGeneration.incrementAndGet();
     link.onDisconnected();
   }
 
   /** Lets commands through without sending ROLE, because the caller has checked the role. */
   void markVerified() {
-    eventCount.incrementAndGet();
+    checkGeneration.incrementAndGet();
     link.onConnected();
   }
 
   private void checkRole(long startGeneration, int retries) {
-    if (eventCount.get() != startGeneration) {
+    if (checkGeneration.get() != startGeneration) {
       return;
     }
     Environment.Timer timer =
-        environment.schedule(() -> onResult(startGeneration, false, retries), timeoutNanos);
+        environment.schedule(() -> onRoleResult(startGeneration, false, retries), roleTimeoutNanos);
     CompletionStage<List<byte[]>> reply;
     try {
       reply = sendRole.get();
@@ -77,12 +77,12 @@ final class PrimaryCheck {
     reply.whenComplete(
         (says, failed) -> {
           timer.cancel();
-          onResult(startGeneration, failed == null && isReplica(says), retries);
+          onRoleResult(startGeneration, failed == null && isReplica(says), retries);
         });
   }
 
-  private void onResult(long startGeneration, boolean replica, int retries) {
-    if (!eventCount.compareAndSet(startGeneration, startGeneration + 1)) {
+  private void onRoleResult(long startGeneration, boolean replica, int retries) {
+    if (!checkGeneration.compareAndSet(startGeneration, startGeneration + 1)) {
       return;
     }
     if (replica && retries < MAX_RETRIES) {

@@ -37,9 +37,9 @@ final class PubSubClasses {
     try {
       MethodHandles.lookup().ensureInitialized(RedisPubSubAsyncCommandsImpl.class);
       MethodHandles.lookup().ensureInitialized(RedisPubSubReactiveCommandsImpl.class);
-      proxyClass(false);
+      generateProxyClass(false);
       if (cluster) {
-        proxyClass(true);
+        generateProxyClass(true);
       }
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
       log.log(System.Logger.Level.DEBUG, "Could not preload Lettuce's classes", e);
@@ -47,7 +47,7 @@ final class PubSubClasses {
   }
 
   /** Generates the same proxy class as Lettuce, which later finds it in the JDK's cache. */
-  static Class<?> proxyClass(boolean cluster) {
+  static Class<?> generateProxyClass(boolean cluster) {
     Class<?>[] interfaces =
         cluster
             ? new Class<?>[] {RedisClusterPubSubCommands.class, RedisPubSubCommands.class}

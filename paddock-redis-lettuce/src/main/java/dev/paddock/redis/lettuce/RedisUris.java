@@ -35,13 +35,13 @@ final class RedisUris {
 
   static RedisURI parse(String text) {
     RedisAddress address = RedisAddress.parse(text);
-    if (address.primary() == null) {
+    if (address.primaryName() == null) {
       if (address.hosts().size() > 1) {
         throw malformed("it lists several hosts where one is expected");
       }
       return uriPerHost(address).get(0);
     }
-    RedisURI.Builder uri = builderWithSettings(address).withSentinelMasterId(address.primary());
+    RedisURI.Builder uri = builderWithSettings(address).withSentinelMasterId(address.primaryName());
     address.hosts().forEach(host -> uri.withSentinel(RedisURI.create(host.name(), host.port())));
     // Apply the TLS settings again, so that they cover the Sentinels too.
     return validatedCopy(applyTls(uri, address).build());
@@ -80,11 +80,11 @@ final class RedisUris {
 
   private static RedisURI.Builder applyTls(RedisURI.Builder uri, RedisAddress address) {
     return uri.withSsl(address.tls())
-        .withVerifyPeer(SslVerifyMode.valueOf(address.verification().name()));
+        .withVerifyPeer(SslVerifyMode.valueOf(address.tlsVerification().name()));
   }
 
   /** Copies the seed URIs. All of them get the first URI's settings, except for host and port. */
-  static List<RedisURI> seeds(Collection<RedisURI> nodes) {
+  static List<RedisURI> validatedSeedCopies(Collection<RedisURI> nodes) {
     List<RedisURI> seeds = new ArrayList<>();
     for (RedisURI node : nodes) {
       RedisURI own = validatedCopy(node);
@@ -147,7 +147,7 @@ final class RedisUris {
     requireNonNull(uri, "uri");
     if (uri.getSentinels().isEmpty() && uri.getSentinelMasterId() == null) {
       checkHost(uri, "the RedisURI");
-      return copy(uri, uri.getTimeout());
+      return copyWithTimeout(uri, uri.getTimeout());
     }
     String name = uri.getSentinelMasterId();
     if (uri.getSentinels().isEmpty() || name == null || name.isEmpty()) {
@@ -160,7 +160,7 @@ final class RedisUris {
     for (RedisURI sentinel : uri.getSentinels()) {
       checkHost(sentinel, "the RedisURI of a Sentinel");
     }
-    return copy(uri, uri.getTimeout());
+    return copyWithTimeout(uri, uri.getTimeout());
   }
 
   private static void checkHost(RedisURI uri, String what) {
@@ -178,7 +178,7 @@ final class RedisUris {
   }
 
   /** Returns a copy with another timeout, which Lettuce applies to the handshake. */
-  static RedisURI copy(RedisURI uri, Duration timeout) {
+  static RedisURI copyWithTimeout(RedisURI uri, Duration timeout) {
     RedisURI.Builder builder = RedisURI.builder(uri).withTimeout(timeout);
     if (!hasSentinels(uri)) {
       return builder.build();
@@ -186,7 +186,7 @@ final class RedisUris {
     // Build with a placeholder Sentinel, then swap in copies of the real ones. The builder does not
     // copy Sentinels, and overwrites the TLS settings of any that it is given.
     List<RedisURI> sentinels =
-        uri.getSentinels().stream().map(sentinel -> copy(sentinel, timeout)).toList();
+        uri.getSentinels().stream().map(sentinel -> copyWithTimeout(sentinel, timeout)).toList();
     RedisURI copy =
         builder
             .withSentinel(RedisURI.create(uri.getSentinels().get(0).getHost(), 1))
@@ -201,7 +201,7 @@ final class RedisUris {
    * Returns how long each step of connecting may take, so that one Sentinel that hangs does not use
    * up the time of the others and of the primary.
    */
-  static Duration stepTimeout(RedisURI uri, Duration connectTimeout) {
+  static Duration connectTimeoutPerServer(RedisURI uri, Duration connectTimeout) {
     return connectTimeout.dividedBy(uri.getSentinels().size() + 1L);
   }
 
@@ -211,6 +211,6 @@ final class RedisUris {
           + " of the Sentinels "
           + uri.getSentinels().stream().map(RedisUris::address).collect(Collectors.joining(","));
     }
-    return RedisUriText.address(uri.getHost(), uri.getPort());
+    return RedisUriText.formatAddress(uri.getHost(), uri.getPort());
   }
 }

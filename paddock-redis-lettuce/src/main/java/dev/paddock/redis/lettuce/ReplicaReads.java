@@ -16,15 +16,15 @@ import java.util.function.Function;
 /** Routes reads by Lettuce's ReadFrom setting, and falls back to the primary. Thread-safe. */
 final class ReplicaReads implements Call.Owner {
   /** The maximum number of pending replica reads. Further reads go straight to the primary. */
-  static final int MAX_PENDING = 1_000;
+  static final int MAX_PENDING_READS = 1_000;
 
   private static final long REPLICA_BACKOFF_NANOS = 1_000_000_000;
 
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
-  private final Link link;
+  private final Link primaryLink;
   private final long timeoutNanos;
-  private final AtomicInteger pending = new AtomicInteger();
+  private final AtomicInteger pendingReads = new AtomicInteger();
 
   /** The nanoTime of the last replica timeout, after which replicas are skipped for a second. */
   private volatile long lastTimeoutNanos;
@@ -32,17 +32,17 @@ final class ReplicaReads implements Call.Owner {
   /**
    * Creates a reader that owns the given connection.
    *
-   * @param link the link to the primary
+   * @param primaryLink the link to the primary
    * @param timeoutNanos how long to wait for a replica before reading from the primary
    */
   ReplicaReads(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,
-      Link link,
+      Link primaryLink,
       long timeoutNanos) {
     this.environment = environment;
     this.connection = connection;
-    this.link = link;
+    this.primaryLink = primaryLink;
     this.timeoutNanos = timeoutNanos;
     this.lastTimeoutNanos = environment.nanoTime() - REPLICA_BACKOFF_NANOS;
   }
@@ -50,18 +50,18 @@ final class ReplicaReads implements Call.Owner {
   /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
     if (environment.nanoTime() - lastTimeoutNanos < REPLICA_BACKOFF_NANOS) {
-      return link.send(command.apply(link));
+      return primaryLink.send(command.apply(primaryLink));
     }
-    if (pending.incrementAndGet() > MAX_PENDING) {
-      pending.decrementAndGet();
-      return link.send(command.apply(link));
+    if (pendingReads.incrementAndGet() > MAX_PENDING_READS) {
+      pendingReads.decrementAndGet();
+      return primaryLink.send(command.apply(primaryLink));
     }
     CompletableFuture<T> result = new CompletableFuture<>();
     AtomicBoolean fellBack = new AtomicBoolean();
     Runnable fallBack =
         () -> {
           if (fellBack.compareAndSet(false, true) && !result.isDone()) {
-            CompletionStage<T> primary = link.send(command.apply(link));
+            CompletionStage<T> primary = primaryLink.send(command.apply(primaryLink));
             primary.whenComplete(
                 (value, failed) -> {
                   if (failed == null) {
@@ -105,17 +105,17 @@ final class ReplicaReads implements Call.Owner {
   }
 
   int pendingCount() {
-    return pending.get();
+    return pendingReads.get();
   }
 
   @Override
-  public void onEnded() {
-    pending.decrementAndGet();
+  public void onCallEnded() {
+    pendingReads.decrementAndGet();
   }
 
   @Override
   public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
-    return link.noReplyException(cause, mayHaveHappened);
+    return primaryLink.noReplyException(cause, mayHaveHappened);
   }
 
   CompletableFuture<Void> close() {

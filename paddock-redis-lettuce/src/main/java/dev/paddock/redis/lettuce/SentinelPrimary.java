@@ -45,7 +45,7 @@ final class SentinelPrimary implements Primary {
   private final SentinelWatch watch;
 
   /** Serializes failovers and connection events, so that an old connection's events are ignored. */
-  private final Serial serial =
+  private final Serial eventExecutor =
       new Serial(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
 
@@ -53,7 +53,7 @@ final class SentinelPrimary implements Primary {
   private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
       ConcurrentHashMap.newKeySet();
 
-  private volatile @Nullable Fixed current;
+  private volatile @Nullable FixedPrimary currentPrimary;
   private volatile boolean closed;
 
   SentinelPrimary(
@@ -78,10 +78,10 @@ final class SentinelPrimary implements Primary {
 
   /** Asks the Sentinels, and connects to the primary. If the stage fails, call {@link #close}. */
   CompletionStage<?> open() {
-    return watch.start().thenCompose(this::connectTo).thenAccept(first -> current = first);
+    return watch.start().thenCompose(this::connectTo).thenAccept(first -> currentPrimary = first);
   }
 
-  private CompletionStage<Fixed> connectTo(Host host) {
+  private CompletionStage<FixedPrimary> connectTo(Host host) {
     RedisURI uri =
         RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
@@ -91,7 +91,7 @@ final class SentinelPrimary implements Primary {
               if (closed) {
                 closeConnection(connection);
               }
-              return new Fixed(uri, connection);
+              return new FixedPrimary(uri, connection);
             });
   }
 
@@ -100,9 +100,9 @@ final class SentinelPrimary implements Primary {
     return CompletableFuture.completedFuture(uri)
         .thenComposeAsync(
             target -> {
-              Fixed now = current;
+              FixedPrimary now = currentPrimary;
               if (now != null) {
-                Connections.requireRunning(now.connection());
+                Connections.requireClientRunning(now.connection());
               }
               return client.connectAsync(ByteArrayCodec.INSTANCE, target);
             },
@@ -111,12 +111,12 @@ final class SentinelPrimary implements Primary {
 
   @Override
   public RedisURI uri() {
-    return requireNonNull(current).uri();
+    return requireNonNull(currentPrimary).uri();
   }
 
   @Override
   public StatefulRedisConnection<byte[], byte[]> connection() {
-    return requireNonNull(current).connection();
+    return requireNonNull(currentPrimary).connection();
   }
 
   @Override
@@ -124,9 +124,9 @@ final class SentinelPrimary implements Primary {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, link, commandTimeoutNanos, () -> sendRole(link, connection()));
-    serial.execute(
+    eventExecutor.execute(
         () -> {
-          listen(connection(), check);
+          forwardConnectionEvents(connection(), check);
           check.onDisconnected();
           check.onConnected();
         });
@@ -135,7 +135,7 @@ final class SentinelPrimary implements Primary {
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)
                 .thenCompose(next -> requirePrimary(link, next))
-                .thenAcceptAsync(next -> switchPrimary(next, check), serial::execute)
+                .thenAcceptAsync(next -> switchPrimary(next, check), eventExecutor::execute)
                 .thenRun(onMoved));
   }
 
@@ -146,7 +146,7 @@ final class SentinelPrimary implements Primary {
     return call;
   }
 
-  private CompletionStage<Fixed> requirePrimary(Link link, Fixed next) {
+  private CompletionStage<FixedPrimary> requirePrimary(Link link, FixedPrimary next) {
     Call<List<byte[]>> role = sendRole(link, next.connection());
     afterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
@@ -163,11 +163,11 @@ final class SentinelPrimary implements Primary {
         });
   }
 
-  private void switchPrimary(Fixed next, PrimaryCheck check) {
+  private void switchPrimary(FixedPrimary next, PrimaryCheck check) {
     StatefulRedisConnection<byte[], byte[]> former = connection();
-    listen(next.connection(), check);
+    forwardConnectionEvents(next.connection(), check);
     check.onDisconnected();
-    current = next;
+    currentPrimary = next;
     check.markVerified();
     if (former.isOpen()) {
       // Close the old connection later, so that commands in flight can get their replies.
@@ -177,7 +177,8 @@ final class SentinelPrimary implements Primary {
     }
   }
 
-  private void listen(StatefulRedisConnection<byte[], byte[]> source, PrimaryCheck check) {
+  private void forwardConnectionEvents(
+      StatefulRedisConnection<byte[], byte[]> source, PrimaryCheck check) {
     source.addListener(
         new RedisConnectionStateListener() {
           @Override
@@ -191,7 +192,7 @@ final class SentinelPrimary implements Primary {
           }
 
           private void report(Runnable event) {
-            serial.execute(
+            eventExecutor.execute(
                 () -> {
                   if (source.equals(connection())) {
                     event.run();

@@ -29,7 +29,7 @@ final class Topology {
   private final RedisClusterClient client;
   private final Secrets secrets;
   private final Runnable onRefreshed;
-  private final TopologyRefresh refresh;
+  private final TopologyRefresh refreshScheduler;
   private final Disposable eventSubscription;
   private volatile CompletionStage<?> lastRefresh = CompletableFuture.completedFuture(null);
   private volatile boolean closed;
@@ -43,7 +43,8 @@ final class Topology {
   Topology(
       Environment environment, RedisClusterClient client, Secrets secrets, Runnable onRefreshed) {
     // Refresh on the executor, because an application's client may block on DNS lookups.
-    this.refresh = new TopologyRefresh(environment, environment.executor(), this::reloadPartitions);
+    this.refreshScheduler =
+        new TopologyRefresh(environment, environment.executor(), this::reloadPartitions);
     this.client = client;
     this.secrets = secrets;
     this.onRefreshed = onRefreshed;
@@ -55,7 +56,7 @@ final class Topology {
             .eventBus()
             .get()
             .filter(ClusterTopologyChangedEvent.class::isInstance)
-            .subscribe(event -> refresh());
+            .subscribe(event -> requestRefresh());
   }
 
   @Nullable RedisClusterNode primaryOf(int slot) {
@@ -80,9 +81,9 @@ final class Topology {
     return names;
   }
 
-  void refresh() {
+  void requestRefresh() {
     if (!closed) {
-      refresh.request();
+      refreshScheduler.request();
     }
   }
 
@@ -99,7 +100,9 @@ final class Topology {
           if (failed != null) {
             log.log(
                 System.Logger.Level.DEBUG,
-                () -> "the topology of the cluster can't be read: " + secrets.summary(failed));
+                () ->
+                    "the topology of the cluster can't be read: "
+                        + secrets.redactedSummary(failed));
           }
           onRefreshed.run();
         });
@@ -109,7 +112,7 @@ final class Topology {
    * Returns the host by which Lettuce knows a node. Lettuce reads IP addresses from CLUSTER NODES,
    * while redirects may carry announced host names. Blocks to resolve such a name.
    */
-  String knownHost(String host, int port) {
+  String resolveToKnownHost(String host, int port) {
     if (client.getPartitions().getPartition(host, port) != null) {
       return host;
     }

@@ -32,6 +32,7 @@ final class ClusterFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         cluster,
-        environment -> LettuceRedis.connect(cluster.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.connect(cluster.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -33,6 +33,7 @@ final class ClusterLeaseStoreIT extends LeaseStoreTck {
   protected LeaseStoreHarness newHarness() {
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
-        environment -> LettuceRedis.leases(cluster.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.leases(cluster.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

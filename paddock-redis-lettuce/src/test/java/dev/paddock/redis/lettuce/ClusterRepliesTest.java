@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.FakeServer.bulk;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,7 +59,7 @@ final class ClusterRepliesTest {
     other = node("other");
     port = server.port();
     otherPort = other.port();
-    transport = opened(Transports.OPTIONS);
+    transport = opened(Transports.LONG_TIMEOUT_OPTIONS);
   }
 
   private FakeServer node(String name) {
@@ -157,7 +157,7 @@ final class ClusterRepliesTest {
       })
   void transientRefusal_thatLasts_isTheErrorInTheEnd(String error) throws Exception {
     answeringTheImpatient(n -> "-" + error + "\r\n");
-    assertThat(failure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
+    assertThat(awaitFailure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals.get()).isGreaterThan(1);
     assertThat(transport.pendingRetryCount()).isZero();
   }
@@ -176,7 +176,7 @@ final class ClusterRepliesTest {
       })
   void otherError_isPassedOnAtOnce(String error) throws Exception {
     answering(n -> n == 0 ? "-" + error + "\r\n" : DONE);
-    assertThat(failure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
+    assertThat(awaitFailure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals).hasValue(1);
   }
 
@@ -195,11 +195,11 @@ final class ClusterRepliesTest {
       transport.close();
       transport =
           ((ClusterStoreFactory) LettuceRedis.using(client))
-              .openTransport(environment, Transports.OPTIONS);
+              .openTransport(environment, Transports.LONG_TIMEOUT_OPTIONS);
       int before = topologies.get();
       assertThat(text(get(eval()).get(0))).isEqualTo("done");
       assertThat(received).containsExactly("owner EVAL", "other EVAL");
-      until(() -> topologies.get() > before);
+      waitUntil(() -> topologies.get() > before);
       transport.close();
     }
   }
@@ -252,9 +252,9 @@ final class ClusterRepliesTest {
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     server.close();
     ClusterNode node = requireNonNull(transport.node("127.0.0.1:" + port));
-    until(() -> !node.link().isUp());
+    waitUntil(() -> !node.link().isUp());
     for (int i = 0; i < 3; i++) {
-      assertThat(failure(eval()))
+      assertThat(awaitFailure(eval()))
           .isInstanceOfSatisfying(
               StoreException.class, e -> assertThat(e.mayHaveHappened()).isFalse());
     }
@@ -265,9 +265,11 @@ final class ClusterRepliesTest {
   void close_withCommandsThatPause_endsThem() throws Exception {
     answering(n -> "-TRYAGAIN later\r\n");
     CompletableFuture<List<byte[]>> reply = eval();
-    until(() -> transport.pendingRetryCount() == 1);
+    waitUntil(() -> transport.pendingRetryCount() == 1);
     transport.close();
-    assertThat(failure(reply)).isInstanceOf(StoreException.class).hasMessageContaining("closed");
+    assertThat(awaitFailure(reply))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("closed");
     assertThat(transport.pendingRetryCount()).isZero();
   }
 }

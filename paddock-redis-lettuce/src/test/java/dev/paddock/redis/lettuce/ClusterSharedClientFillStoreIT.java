@@ -40,6 +40,8 @@ final class ClusterSharedClientFillStoreIT extends FillStoreTck {
   @Override
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
-        cluster, environment -> LettuceRedis.using(client).open(environment, Transports.OPTIONS));
+        cluster,
+        environment ->
+            LettuceRedis.using(client).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

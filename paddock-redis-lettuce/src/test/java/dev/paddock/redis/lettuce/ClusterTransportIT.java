@@ -4,13 +4,13 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.OPTIONS;
+import static dev.paddock.testkit.internal.Transports.LONG_TIMEOUT_OPTIONS;
 import static dev.paddock.testkit.internal.Transports.SHORT_TIMEOUT_OPTIONS;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -73,7 +73,7 @@ final class ClusterTransportIT {
 
   @BeforeEach
   void connect() {
-    transport = opened(OPTIONS);
+    transport = opened(LONG_TIMEOUT_OPTIONS);
   }
 
   @AfterEach
@@ -132,7 +132,7 @@ final class ClusterTransportIT {
   @MethodSource("keys")
   void key_ofAnyBytes_isFilledAndRead(byte[] bytes) throws Exception {
     StoreKey key = StoreKey.of(bytes);
-    FillStore store = LettuceRedis.connect(cluster.uri()).open(environment, OPTIONS);
+    FillStore store = LettuceRedis.connect(cluster.uri()).open(environment, LONG_TIMEOUT_OPTIONS);
     try {
       String owner = "0123456789abcdef0123456789abcdef";
       AcquireReply lease =
@@ -177,7 +177,7 @@ final class ClusterTransportIT {
   @Test
   void oneNode_namedAlone_isFoundToBeOfACluster() throws Exception {
     RedisServerProcess node = cluster.nodes().get(4);
-    FillStore store = LettuceRedis.connect(node.uri()).open(environment, OPTIONS);
+    FillStore store = LettuceRedis.connect(node.uri()).open(environment, LONG_TIMEOUT_OPTIONS);
     try {
       for (int i = 0; i < 20; i++) {
         assertThat(get(store.read(StoreKey.of("alone-" + i)))).isEqualTo(ReadReply.MISSING);
@@ -193,7 +193,7 @@ final class ClusterTransportIT {
     try {
       StoreFactory factory =
           LettuceRedis.using(client, RedisURI.create(cluster.nodes().get(0).uri()));
-      assertThatThrownBy(() -> factory.open(environment, OPTIONS))
+      assertThatThrownBy(() -> factory.open(environment, LONG_TIMEOUT_OPTIONS))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("LettuceRedis.using(RedisClusterClient)");
     } finally {
@@ -205,7 +205,7 @@ final class ClusterTransportIT {
   void listOfServers_thatAreNoCluster_isRefusedWithAdvice() {
     try (RedisServerProcess single = RedisServerProcess.start()) {
       StoreFactory factory = LettuceRedis.connect(single.uri() + ",127.0.0.1:" + single.port());
-      assertThatThrownBy(() -> factory.open(environment, OPTIONS))
+      assertThatThrownBy(() -> factory.open(environment, LONG_TIMEOUT_OPTIONS))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("not a cluster node");
     }
@@ -230,7 +230,7 @@ final class ClusterTransportIT {
 
     assertThat(count(keys)).isEqualTo("2");
     assertThat(text(get(transport.get(keys[0])))).isEqualTo("2");
-    until(() -> !transport.nodeOf(keys[0]).equals(before));
+    waitUntil(() -> !transport.nodeOf(keys[0]).equals(before));
     assertThat(String.valueOf(transport.nodeOf(keys[0])))
         .contains(":" + cluster.masterOf(keys[0]).port());
   }
@@ -258,7 +258,7 @@ final class ClusterTransportIT {
     migration.begin();
     migration.move(keys[1]);
     CompletableFuture<List<byte[]>> reply = transport.eval(COUNT, keys, NONE).toCompletableFuture();
-    until(() -> transport.pendingRetryCount() == 1);
+    waitUntil(() -> transport.pendingRetryCount() == 1);
     assertThat(reply).isNotDone();
     migration.moveAll();
 
@@ -276,7 +276,7 @@ final class ClusterTransportIT {
     migration.begin();
     migration.move(keys[1]);
 
-    assertThat(failure(transport.eval(COUNT, keys, NONE)))
+    assertThat(awaitFailure(transport.eval(COUNT, keys, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("TRYAGAIN");
     assertThat(transport.pendingRetryCount()).isZero();
@@ -288,7 +288,7 @@ final class ClusterTransportIT {
   @Test
   void scriptsFlushedEverywhere_noScript_isReportedByEachNode() throws Exception {
     cluster.console().command("SCRIPT", "FLUSH");
-    assertThat(failure(transport.evalsha("0".repeat(40), pair("s"), NONE)))
+    assertThat(awaitFailure(transport.evalsha("0".repeat(40), pair("s"), NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("NOSCRIPT");
   }
@@ -300,12 +300,12 @@ final class ClusterTransportIT {
     assertThat(count(keys)).isEqualTo("1");
     RedisServerProcess killed = cluster.killMasterOf(keys[0]);
     String name = "127.0.0.1:" + killed.port();
-    until(() -> !isUp(name));
-    assertThat(failure(transport.get(keys[0])))
+    waitUntil(() -> !isUp(name));
+    assertThat(awaitFailure(transport.get(keys[0])))
         .isInstanceOfSatisfying(
             StoreException.class, e -> assertThat(e.mayHaveHappened()).isFalse());
     cluster.awaitMaster(keys[0]);
-    until(() -> succeeds(keys[0]));
+    waitUntil(() -> succeeds(keys[0]));
 
     killed.restart();
     cluster.awaitStable();
@@ -325,7 +325,7 @@ final class ClusterTransportIT {
     Object before = transport.nodeOf(keys[0]);
     RedisServerProcess killed = cluster.killMasterOf(keys[0]);
     String name = "127.0.0.1:" + killed.port();
-    until(() -> !isUp(name));
+    waitUntil(() -> !isUp(name));
     CompletableFuture<byte[]> held = transport.get(keys[0]).toCompletableFuture();
 
     assertThat(get(held)).isIn(null, bytes("1"));
@@ -363,11 +363,11 @@ final class ClusterTransportIT {
     assertThat(shardSubscribers(channel)).isEqualTo(1);
     assertThat(transport.subscriptions().nodeCount()).isEqualTo(1);
     publish(channel);
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     subscription.close();
     second.close();
 
-    until(() -> shardSubscribers(channel) == 0);
+    waitUntil(() -> shardSubscribers(channel) == 0);
     assertThat(transport.subscriptions().size()).isZero();
   }
 
@@ -379,13 +379,13 @@ final class ClusterTransportIT {
         transport.subscribe(channel, message -> hints.incrementAndGet());
     assertThat(get(subscription.ready())).isTrue();
     away(channel).run();
-    until(() -> shardSubscribers(channel) == 1);
+    waitUntil(() -> shardSubscribers(channel) == 1);
     // Messages may have been missed in between.
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     publish(channel);
-    until(() -> hints.get() == 2);
+    waitUntil(() -> hints.get() == 2);
     subscription.close();
-    until(() -> shardSubscribers(channel) == 0);
+    waitUntil(() -> shardSubscribers(channel) == 0);
   }
 
   @Test
@@ -397,11 +397,11 @@ final class ClusterTransportIT {
     assertThat(get(transport.subscribe(two, message -> hints.incrementAndGet()).ready())).isTrue();
     cluster.masterOf(one).console().command("CLIENT", "KILL", "TYPE", "pubsub");
 
-    until(() -> hints.get() >= 2);
-    until(() -> shardSubscribers(one) == 1 && shardSubscribers(two) == 1);
+    waitUntil(() -> hints.get() >= 2);
+    waitUntil(() -> shardSubscribers(one) == 1 && shardSubscribers(two) == 1);
     int before = hints.get();
     publish(two);
-    until(() -> hints.get() > before);
+    waitUntil(() -> hints.get() > before);
   }
 
   /** Another slot of the same master. */
@@ -427,10 +427,10 @@ final class ClusterTransportIT {
     RedisServerProcess killed = cluster.killMasterOf(channel);
     cluster.awaitMaster(channel);
     // As a waiter's polls do: their failures show that the topology is out of date.
-    until(() -> succeeds(channel) && shardSubscribers(channel) == 1);
+    waitUntil(() -> succeeds(channel) && shardSubscribers(channel) == 1);
     int before = hints.get();
     publish(channel);
-    until(() -> hints.get() > before);
+    waitUntil(() -> hints.get() > before);
     subscription.close();
     killed.restart();
     cluster.awaitStable();

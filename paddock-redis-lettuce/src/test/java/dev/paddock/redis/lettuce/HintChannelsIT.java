@@ -7,7 +7,7 @@ package dev.paddock.redis.lettuce;
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
 import static dev.paddock.testkit.internal.Transports.bytes;
 import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spi.HintSubscription;
@@ -97,7 +97,7 @@ final class HintChannelsIT {
     assertThat(get(second.ready())).isTrue();
     first.close();
     second.close();
-    until(() -> subscribedChannels() == 0);
+    waitUntil(() -> subscribedChannels() == 0);
 
     assertThat(proxy.connections()).isEqualTo(2);
   }
@@ -113,7 +113,7 @@ final class HintChannelsIT {
         .isTrue();
     publish();
 
-    until(() -> first.get() == 1 && second.get() == 1);
+    waitUntil(() -> first.get() == 1 && second.get() == 1);
     assertThat(subscribers(CHANNEL)).isEqualTo(1);
     assertThat(other).hasValue(0);
   }
@@ -126,12 +126,12 @@ final class HintChannelsIT {
     first.close();
     first.close();
     publish();
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     assertThat(subscribers(CHANNEL)).isEqualTo(1);
     second.close();
 
-    until(() -> subscribers(CHANNEL) == 0);
-    until(() -> transport.subscriptions().size() == 0);
+    waitUntil(() -> subscribers(CHANNEL) == 0);
+    waitUntil(() -> transport.subscriptions().channelCount() == 0);
     publish();
     assertThat(hints).hasValue(1);
   }
@@ -149,10 +149,10 @@ final class HintChannelsIT {
         });
     subscribe(hints::incrementAndGet);
     publish();
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     publish();
 
-    until(() -> hints.get() == 2);
+    waitUntil(() -> hints.get() == 2);
   }
 
   @Test
@@ -171,7 +171,7 @@ final class HintChannelsIT {
     assertThat(get(get(next).ready())).isTrue();
     publish();
 
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
   }
 
   @Test
@@ -185,7 +185,7 @@ final class HintChannelsIT {
     publish();
 
     assertThat(get(closed)).isTrue();
-    until(() -> proxy.connections() == 0);
+    waitUntil(() -> proxy.connections() == 0);
   }
 
   @Test
@@ -201,7 +201,7 @@ final class HintChannelsIT {
       assertThat(get(hinted)).isTrue();
       last.close();
     }
-    until(() -> subscribers(CHANNEL) == 0);
+    waitUntil(() -> subscribers(CHANNEL) == 0);
   }
 
   @Test
@@ -212,8 +212,8 @@ final class HintChannelsIT {
     server.resume();
 
     assertThat(get(subscription.ready())).isFalse();
-    until(() -> transport.subscriptions().size() == 0);
-    until(() -> subscribers(CHANNEL) == 0);
+    waitUntil(() -> transport.subscriptions().channelCount() == 0);
+    waitUntil(() -> subscribers(CHANNEL) == 0);
   }
 
   @Test
@@ -242,8 +242,8 @@ final class HintChannelsIT {
     }
     threads.shutdown();
 
-    until(() -> transport.subscriptions().size() == 0);
-    until(() -> subscribedChannels() == 0);
+    waitUntil(() -> transport.subscriptions().channelCount() == 0);
+    waitUntil(() -> subscribedChannels() == 0);
   }
 
   @Test
@@ -251,13 +251,13 @@ final class HintChannelsIT {
     AtomicInteger hints = new AtomicInteger();
     HintSubscription first = subscribe(hints::incrementAndGet);
     proxy.reset();
-    until(() -> hints.get() == 1);
-    until(() -> subscribers(CHANNEL) == 1);
+    waitUntil(() -> hints.get() == 1);
+    waitUntil(() -> subscribers(CHANNEL) == 1);
     publish();
 
-    until(() -> hints.get() == 2);
+    waitUntil(() -> hints.get() == 2);
     first.close();
-    until(() -> subscribers(CHANNEL) == 0);
+    waitUntil(() -> subscribers(CHANNEL) == 0);
   }
 
   @ParameterizedTest
@@ -290,10 +290,10 @@ final class HintChannelsIT {
           assertThat(subscribers(bytes("c" + i))).as("channel %s", i).isEqualTo(1);
         } else {
           byte[] channel = bytes("c" + i);
-          until(() -> subscribers(channel) == 1);
+          waitUntil(() -> subscribers(channel) == 1);
         }
         server.console().command("PUBLISH", "c" + i, "");
-        until(() -> mine.get() > before);
+        waitUntil(() -> mine.get() > before);
       }
       for (int i = 0; i < 60; i++) {
         subscriptions.get(i).close();
@@ -301,8 +301,8 @@ final class HintChannelsIT {
           proxy.reset();
         }
       }
-      until(() -> another.subscriptions().size() == 0);
-      until(() -> subscribedChannels() == 0);
+      waitUntil(() -> another.subscriptions().channelCount() == 0);
+      waitUntil(() -> subscribedChannels() == 0);
     } finally {
       another.close();
       client.shutdown(0, 2, TimeUnit.SECONDS);
@@ -317,12 +317,12 @@ final class HintChannelsIT {
     HintSubscription meanwhile = transport.subscribe(bytes("meanwhile"), message -> {});
     server.restart();
 
-    until(() -> subscribers(CHANNEL) == 1);
-    until(() -> subscribers(bytes("meanwhile")) == 1);
+    waitUntil(() -> subscribers(CHANNEL) == 1);
+    waitUntil(() -> subscribers(bytes("meanwhile")) == 1);
     publish();
-    until(() -> hints.get() >= 1);
+    waitUntil(() -> hints.get() >= 1);
     meanwhile.close();
-    until(() -> subscribers(bytes("meanwhile")) == 0);
+    waitUntil(() -> subscribers(bytes("meanwhile")) == 0);
   }
 
   @Test
@@ -333,19 +333,19 @@ final class HintChannelsIT {
     assertThat(get(closed.ready())).isTrue();
     proxy.refuse(true);
     proxy.reset();
-    until(() -> subscribers(CHANNEL) == 0 && !transport.subscriptions().isConnected());
+    waitUntil(() -> subscribers(CHANNEL) == 0 && !transport.subscriptions().isConnected());
     closed.close();
     for (int i = 0; i < 1000; i++) {
       gone.add(transport.subscribe(bytes("gone" + i), message -> {}));
     }
     gone.forEach(HintSubscription::close);
-    until(() -> transport.subscriptions().size() <= 2);
+    waitUntil(() -> transport.subscriptions().channelCount() <= 2);
     proxy.heal();
 
-    until(() -> subscribers(CHANNEL) == 1);
-    until(() -> subscribedChannels() == 1);
+    waitUntil(() -> subscribers(CHANNEL) == 1);
+    waitUntil(() -> subscribedChannels() == 1);
     kept.close();
-    until(() -> subscribedChannels() == 0 && transport.subscriptions().size() == 0);
+    waitUntil(() -> subscribedChannels() == 0 && transport.subscriptions().channelCount() == 0);
   }
 
   @Test
@@ -356,7 +356,7 @@ final class HintChannelsIT {
     assertThat(get(early.ready())).isFalse();
     proxy.heal();
 
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     assertThat(get(transport.subscribe(CHANNEL, message -> {}).ready())).isTrue();
   }
 
@@ -371,10 +371,10 @@ final class HintChannelsIT {
 
     assertThat(get(second.ready())).isFalse();
     server.resume();
-    until(() -> subscribers(bytes("late")) == 1);
+    waitUntil(() -> subscribers(bytes("late")) == 1);
     second.close();
     first.close();
-    until(() -> transport.subscriptions().size() == 0);
+    waitUntil(() -> transport.subscriptions().channelCount() == 0);
   }
 
   @Test
@@ -387,8 +387,8 @@ final class HintChannelsIT {
     assertThat(get(subscription.ready())).isTrue();
     server.console().command("PUBLISH", "mine", "");
 
-    until(() -> hints.get() == 1);
+    waitUntil(() -> hints.get() == 1);
     subscription.close();
-    until(() -> transport.subscriptions().size() == 0);
+    waitUntil(() -> transport.subscriptions().channelCount() == 0);
   }
 }

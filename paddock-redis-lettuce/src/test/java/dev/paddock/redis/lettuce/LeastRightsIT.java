@@ -84,7 +84,7 @@ final class LeastRightsIT {
 
       Runnable untilHintsAreRefused =
           () ->
-              Transports.until(
+              Transports.waitUntil(
                   () ->
                       LeastRights.refused(server).stream()
                           .anyMatch(entry -> entry.contains("subscribe")));

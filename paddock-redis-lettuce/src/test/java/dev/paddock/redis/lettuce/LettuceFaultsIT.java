@@ -4,10 +4,10 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spi.StoreOptions;
@@ -34,21 +34,21 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
   private void beImpatient() {
     reopen(Transports.SHORT_TIMEOUT_OPTIONS);
-    until(() -> proxy.connections() == 1);
+    waitUntil(() -> proxy.connections() == 1);
   }
 
   /** Cuts the connection, and comes back when a new one is there. */
   private void reconnect() {
     Object node = transport.nodeOf(TEST_KEY);
     proxy.reset();
-    until(() -> !transport.nodeOf(TEST_KEY).equals(node));
+    waitUntil(() -> !transport.nodeOf(TEST_KEY).equals(node));
   }
 
   @Test
   void blackHole_leavesTheStageOpen_untilTheConnectionGoes() throws Exception {
     proxy.blackHoleDown(true);
     CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
-    until(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
+    waitUntil(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
     assertThat(read).isNotDone();
     assertThat(transport.link().pendingCount()).isEqualTo(1);
     proxy.healByReset();
@@ -63,17 +63,17 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     proxy.blackHoleUp(true);
     CompletableFuture<byte[]> first = transport.get(TEST_KEY).toCompletableFuture();
     // Nothing but our own commands tells that the peer has gone; nobody resets the connection.
-    until(
+    waitUntil(
         () -> {
           CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
-          return read.isCompletedExceptionally() && failsUnsent(read);
+          return read.isCompletedExceptionally() && failsAsNotExecuted(read);
         });
     assertThat(first).isNotDone();
     // The next connection's handshake went into the hole, too.
     proxy.healByReset();
 
     assertThat(get(first)).isNull();
-    until(() -> works(transport.get(TEST_KEY)));
+    waitUntil(() -> works(transport.get(TEST_KEY)));
   }
 
   @Test
@@ -82,7 +82,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     for (int cut = 0; cut < 10; cut++) {
       Object node = transport.nodeOf(TEST_KEY);
       proxy.reset();
-      until(
+      waitUntil(
           () -> {
             reads.add(transport.get(TEST_KEY).toCompletableFuture());
             return !transport.nodeOf(TEST_KEY).equals(node);
@@ -100,25 +100,26 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
-      until(() -> !transport.link().isUp());
-      until(
+      waitUntil(() -> !transport.link().isUp());
+      waitUntil(
           () ->
-              failsUnsent(transport.get(TEST_KEY))
+              failsAsNotExecuted(transport.get(TEST_KEY))
                   // At once, not after a wait: the bridge is over.
                   && transport.get(TEST_KEY).toCompletableFuture().isCompletedExceptionally());
       int before = transport.link().pendingCount();
       for (int i = 0; i < 20_000; i++) {
         CompletableFuture<?> failed =
-            transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
+            transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
         assertThat(failed).isCompletedExceptionally();
       }
       assertThat(transport.link().pendingCount()).isEqualTo(before);
-      assertThat(failsUnsent(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY))).isTrue();
+      assertThat(failsAsNotExecuted(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY)))
+          .isTrue();
     } finally {
       server.restart();
     }
 
-    until(() -> works(transport.get(TEST_KEY)));
+    waitUntil(() -> works(transport.get(TEST_KEY)));
     assertThat(readCounter()).isEqualTo("0");
     assertThat(transport.link().pendingCount()).isZero();
   }
@@ -129,23 +130,24 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
   @Test
   void serverRestart_heals_andForgetsScripts() throws Exception {
-    String sha = server.console().text("SCRIPT", "LOAD", INCR);
+    String sha = server.console().text("SCRIPT", "LOAD", INCR_SCRIPT);
     get(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY));
     Object node = transport.nodeOf(TEST_KEY);
     server.kill();
     server.restart();
-    until(() -> !transport.nodeOf(TEST_KEY).equals(node));
+    waitUntil(() -> !transport.nodeOf(TEST_KEY).equals(node));
 
-    assertThat(failure(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY)))
+    assertThat(awaitFailure(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY)))
         .hasMessageContaining("NOSCRIPT");
-    assertThat(text(get(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY)).get(0))).isEqualTo("1");
+    assertThat(text(get(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY)).get(0)))
+        .isEqualTo("1");
   }
 
   @Test
   void abortedConnections_inQuickSuccession_loseNoCommand() throws Exception {
     List<CompletableFuture<List<byte[]>>> replies = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
-      replies.add(transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture());
+      replies.add(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture());
       if (i % 50 == 25) {
         proxy.reset();
       }

@@ -30,6 +30,7 @@ final class LettuceFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         server,
-        environment -> LettuceRedis.connect(server.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.connect(server.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

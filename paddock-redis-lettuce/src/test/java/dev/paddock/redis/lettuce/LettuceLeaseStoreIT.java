@@ -31,6 +31,7 @@ final class LettuceLeaseStoreIT extends LeaseStoreTck {
   protected LeaseStoreHarness newHarness() {
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
-        environment -> LettuceRedis.leases(server.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.leases(server.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

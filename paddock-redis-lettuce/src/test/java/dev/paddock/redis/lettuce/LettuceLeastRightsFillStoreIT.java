@@ -53,7 +53,8 @@ final class LettuceLeastRightsFillStoreIT extends FillStoreTck {
     return new Harness(
         new RedisServerHarness(
             server,
-            environment -> LettuceRedis.connect(uri).open(environment, Transports.OPTIONS)));
+            environment ->
+                LettuceRedis.connect(uri).open(environment, Transports.LONG_TIMEOUT_OPTIONS)));
   }
 
   /** Where the suite takes rights from the user of the stores, that is another one here. */

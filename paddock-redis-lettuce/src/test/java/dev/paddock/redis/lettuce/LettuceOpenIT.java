@@ -6,10 +6,10 @@ package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.FakeServer.bulk;
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -120,7 +120,7 @@ final class LettuceOpenIT {
   }
 
   private StoreException refusal(String uri) {
-    return refusal(uri, Transports.OPTIONS.connectTimeout());
+    return refusal(uri, Transports.LONG_TIMEOUT_OPTIONS.connectTimeout());
   }
 
   private static List<String> messages(Throwable thrown) {
@@ -143,12 +143,14 @@ final class LettuceOpenIT {
   @Test
   void store_ofTheProvider_opensAndCloses() {
     FillStore store =
-        new LettuceStoreProvider().factory(server.uri()).open(environment, Transports.OPTIONS);
+        new LettuceStoreProvider()
+            .factory(server.uri())
+            .open(environment, Transports.LONG_TIMEOUT_OPTIONS);
     assertThat(store.nowMillis(StoreKey.of("k"))).isPositive();
-    until(() -> clients() == 1);
+    waitUntil(() -> clients() == 1);
     store.close();
 
-    until(() -> clients() == 0);
+    waitUntil(() -> clients() == 0);
   }
 
   @Test
@@ -314,7 +316,7 @@ final class LettuceOpenIT {
   @Test
   void userWithoutInfo_isLetIn() throws Exception {
     LettuceTransport transport = open(as("blind", PASSWORD), environment);
-    assertThat(failure(transport.sendCommand("INFO", "server")))
+    assertThat(awaitFailure(transport.sendCommand("INFO", "server")))
         .isInstanceOf(RedisReplyException.class);
     assertThat(get(transport.get(KEY[0]))).isNull();
     transport.close();
@@ -343,7 +345,7 @@ final class LettuceOpenIT {
     LettuceTransport transport = open(as("deaf", PASSWORD), environment);
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
-    assertThat(transport.subscriptions().size()).isZero();
+    assertThat(transport.subscriptions().channelCount()).isZero();
     assertThat(get(transport.get(KEY[0]))).isNull();
     assertThat(get(transport.eval(bytes("return {'x'}"), KEY, NONE))).hasSize(1);
     transport.close();
@@ -359,7 +361,7 @@ final class LettuceOpenIT {
     try (FakeServer echo =
         new FakeServer(request -> "-ERR unknown command, with args: " + request + "\r\n")) {
       assertThat(refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + echo.port()))
-          .hasMessageContaining(Secrets.HIDDEN);
+          .hasMessageContaining(Secrets.REDACTED_MESSAGE);
     }
   }
 
@@ -373,10 +375,10 @@ final class LettuceOpenIT {
             Transports.SHORT_TIMEOUT_OPTIONS);
     assertThat(get(transport.get(KEY[0]))).isNull();
     admin.command("ACL", "DELUSER", "leaver");
-    until(() -> !transport.link().isUp());
-    until(
+    waitUntil(() -> !transport.link().isUp());
+    waitUntil(
         () -> {
-          Throwable thrown = failure(transport.get(KEY[0]));
+          Throwable thrown = awaitFailure(transport.get(KEY[0]));
           assertThat(thrown).isInstanceOf(StoreException.class);
           assertThat(messages(thrown)).noneMatch(message -> message.contains(PASSWORD));
           return !((StoreException) thrown).mayHaveHappened();
@@ -384,7 +386,7 @@ final class LettuceOpenIT {
 
     // And it heals when the user is back.
     admin.command("ACL", "SETUSER", "leaver", "on", ">" + PASSWORD, "~*", "&*", "+@all");
-    until(() -> get(transport.get(KEY[0]).handle((value, thrown) -> thrown == null)));
+    waitUntil(() -> get(transport.get(KEY[0]).handle((value, thrown) -> thrown == null)));
     transport.close();
   }
 
@@ -395,7 +397,7 @@ final class LettuceOpenIT {
         .isThrownBy(() -> open(server.uri(), environment));
 
     assertThat(Thread.interrupted()).isTrue();
-    until(() -> clients() == 0);
+    waitUntil(() -> clients() == 0);
   }
 
   @Test
@@ -413,9 +415,9 @@ final class LettuceOpenIT {
                     environment));
     assertThat(thrown).isInstanceOf(StoreException.class);
 
-    until(() -> clients() == 0);
+    waitUntil(() -> clients() == 0);
     client.shutdown(0, 2, TimeUnit.SECONDS);
-    until(
+    waitUntil(
         () ->
             Thread.getAllStackTraces().keySet().stream()
                 .noneMatch(thread -> thread.getName().startsWith("lettuce-")));

@@ -40,6 +40,7 @@ final class LettuceRedis62LeaseStoreIT extends LeaseStoreTck {
     RedisServerProcess started = Objects.requireNonNull(server);
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
-        environment -> LettuceRedis.leases(started.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.leases(started.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

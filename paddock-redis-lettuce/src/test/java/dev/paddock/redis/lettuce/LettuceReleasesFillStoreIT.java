@@ -47,6 +47,7 @@ final class LettuceReleasesFillStoreIT extends FillStoreTck {
     RedisServerProcess started = Objects.requireNonNull(server, release.name());
     return new RedisServerHarness(
         started,
-        environment -> LettuceRedis.connect(started.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.connect(started.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

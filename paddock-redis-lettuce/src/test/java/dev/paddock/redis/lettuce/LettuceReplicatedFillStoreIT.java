@@ -33,6 +33,7 @@ final class LettuceReplicatedFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         group.primary(),
         environment ->
-            LettuceRedis.connect(group.primary().uri()).open(environment, Transports.OPTIONS));
+            LettuceRedis.connect(group.primary().uri())
+                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -34,6 +34,7 @@ final class LettuceSentinelFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         group.primary(),
-        environment -> LettuceRedis.connect(group.uri()).open(environment, Transports.OPTIONS));
+        environment ->
+            LettuceRedis.connect(group.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

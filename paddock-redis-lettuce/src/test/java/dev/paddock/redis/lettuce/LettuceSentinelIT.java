@@ -8,7 +8,7 @@ import static dev.paddock.redis.lettuce.LettuceTransports.open;
 import static dev.paddock.testkit.internal.Transports.bytes;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -101,7 +101,7 @@ final class LettuceSentinelIT {
   }
 
   private StoreException refusal(StoreFactory factory) {
-    return refusal(factory, Transports.OPTIONS.connectTimeout());
+    return refusal(factory, Transports.LONG_TIMEOUT_OPTIONS.connectTimeout());
   }
 
   @Test
@@ -176,18 +176,18 @@ final class LettuceSentinelIT {
 
     RedisServerProcess next = group.awaitNewPrimary(group.failover());
     group.awaitSync();
-    until(() -> !transport.nodeOf(K).equals(node));
+    waitUntil(() -> !transport.nodeOf(K).equals(node));
     get(transport.eval(WRITE, KEY, NONE));
     try (RedisCommands primary = next.connect()) {
       assertThat(primary.text("GET", "k")).isEqualTo("1");
       hints.set(0);
-      until(
+      waitUntil(
           () -> {
             primary.command("PUBLISH", K, "");
             return hints.get() > 0;
           });
       // A replica passes messages on; the subscription itself is on the new primary, too.
-      until(() -> subscribers(primary) == 1);
+      waitUntil(() -> subscribers(primary) == 1);
     }
     assertThat(get(transport.timeMicros(K))).isPositive();
     transport.close();
@@ -210,7 +210,7 @@ final class LettuceSentinelIT {
       Object node = transport.nodeOf(K);
       RedisServerProcess next = group.awaitNewPrimary(group.failover());
       group.awaitSync();
-      until(() -> !transport.nodeOf(K).equals(node));
+      waitUntil(() -> !transport.nodeOf(K).equals(node));
       get(transport.eval(bytes("redis.call('SET', KEYS[1], '2') return {}"), KEY, NONE));
       assertThat(next.connect().text("GET", "k")).isEqualTo("2");
       transport.close();
@@ -234,10 +234,10 @@ final class LettuceSentinelIT {
     Object node = transport.nodeOf(K);
     group.awaitNewPrimary(group.failover());
     group.awaitSync();
-    until(() -> !transport.nodeOf(K).equals(node));
+    waitUntil(() -> !transport.nodeOf(K).equals(node));
     get(transport.eval(bytes("redis.call('SET', KEYS[1], '3') return {}"), KEY, NONE));
     group.awaitSync();
-    until(() -> "3".equals(text(get(transport.get(K)))));
+    waitUntil(() -> "3".equals(text(get(transport.get(K)))));
     transport.close();
   }
 

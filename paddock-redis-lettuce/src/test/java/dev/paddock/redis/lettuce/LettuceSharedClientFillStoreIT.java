@@ -43,6 +43,6 @@ final class LettuceSharedClientFillStoreIT extends FillStoreTck {
         server,
         environment ->
             LettuceRedis.using(client, RedisURI.create(server.uri()))
-                .open(environment, Transports.OPTIONS));
+                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 }

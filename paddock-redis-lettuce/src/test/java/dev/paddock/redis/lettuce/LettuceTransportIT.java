@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -109,17 +109,18 @@ final class LettuceTransportIT {
     byte[][] key = {bytes("k")};
     server.console().command("LPUSH", "list", "x");
 
-    assertThat(failure(transport.evalsha("0".repeat(40), key, NONE)))
+    assertThat(awaitFailure(transport.evalsha("0".repeat(40), key, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("NOSCRIPT");
-    assertThat(failure(transport.get(bytes("list"))))
+    assertThat(awaitFailure(transport.get(bytes("list"))))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("WRONGTYPE");
     assertThat(
-            failure(transport.eval(bytes("return redis.error_reply('NO such luck')"), key, NONE)))
+            awaitFailure(
+                transport.eval(bytes("return redis.error_reply('NO such luck')"), key, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("NO such luck");
-    assertThat(failure(transport.eval(bytes("this is no Lua"), key, NONE)))
+    assertThat(awaitFailure(transport.eval(bytes("this is no Lua"), key, NONE)))
         .isInstanceOf(RedisReplyException.class);
     assertThat(get(transport.get(bytes("missing")))).isNull();
     assertThat(transport.link().pendingCount()).isZero();
@@ -177,10 +178,10 @@ final class LettuceTransportIT {
     transport.close();
     transport.close();
 
-    assertThat(failure(transport.get(bytes("k")))).isInstanceOf(StoreException.class);
+    assertThat(awaitFailure(transport.get(bytes("k")))).isInstanceOf(StoreException.class);
     assertThat(get(transport.subscribe(bytes("c"), message -> {}).ready())).isFalse();
-    until(() -> lettuceThreads(before).isEmpty());
-    until(() -> clients() == 0);
+    waitUntil(() -> lettuceThreads(before).isEmpty());
+    waitUntil(() -> clients() == 0);
   }
 
   @Test
@@ -212,7 +213,7 @@ final class LettuceTransportIT {
     }
 
     assertThat(get(closed).getName()).contains("lettuce");
-    until(() -> lettuceThreads(before).isEmpty());
+    waitUntil(() -> lettuceThreads(before).isEmpty());
   }
 
   @Test
@@ -223,7 +224,7 @@ final class LettuceTransportIT {
     transport.close();
 
     assertThat(Thread.interrupted()).isTrue();
-    until(() -> lettuceThreads(before).isEmpty());
+    waitUntil(() -> lettuceThreads(before).isEmpty());
   }
 
   @Test
@@ -232,11 +233,11 @@ final class LettuceTransportIT {
     server.pause();
     try {
       CompletableFuture<?> under = transport.get(bytes("k")).toCompletableFuture();
-      until(() -> transport.link().pendingCount() == 1);
+      waitUntil(() -> transport.link().pendingCount() == 1);
       transport.close();
 
       // It was on its way, and the stopped server may yet read it.
-      assertThat(failure(under))
+      assertThat(awaitFailure(under))
           .isInstanceOfSatisfying(
               StoreException.class, thrown -> assertThat(thrown.mayHaveHappened()).isTrue());
     } finally {
@@ -251,10 +252,10 @@ final class LettuceTransportIT {
       LettuceTransport transport =
           open(LettuceRedis.using(client, RedisURI.create(server.uri())), environment);
       assertThat(get(transport.subscribe(bytes("c"), message -> {}).ready())).isTrue();
-      until(() -> clients() == 2);
+      waitUntil(() -> clients() == 2);
       transport.close();
 
-      until(() -> clients() == 0);
+      waitUntil(() -> clients() == 0);
       assertThat(client.connect().sync().ping()).isEqualTo("PONG");
     } finally {
       client.shutdown(0, 2, TimeUnit.SECONDS);
@@ -280,7 +281,7 @@ final class LettuceTransportIT {
         (LettuceStoreFactory) LettuceRedis.using(client, RedisURI.create(server.uri()));
 
     org.assertj.core.api.Assertions.assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(() -> factory.openTransport(environment, Transports.OPTIONS));
+        .isThrownBy(() -> factory.openTransport(environment, Transports.LONG_TIMEOUT_OPTIONS));
   }
 
   @Test
@@ -304,15 +305,15 @@ final class LettuceTransportIT {
     get(transport.eval(write, key, NONE));
     server.console().command("REPLICAOF", "127.0.0.1", "1");
     try {
-      assertThat(failure(transport.eval(write, key, NONE)))
+      assertThat(awaitFailure(transport.eval(write, key, NONE)))
           .isInstanceOf(RedisReplyException.class)
           .hasMessageContaining("READONLY");
-      until(() -> !transport.nodeOf(bytes("k")).equals(node));
+      waitUntil(() -> !transport.nodeOf(bytes("k")).equals(node));
       Object second = transport.nodeOf(bytes("k"));
 
       // A server that stays a replica does not cost a connection for each write.
       for (int i = 0; i < 20; i++) {
-        assertThat(failure(transport.eval(write, key, NONE))).hasMessageContaining("READONLY");
+        assertThat(awaitFailure(transport.eval(write, key, NONE))).hasMessageContaining("READONLY");
       }
       assertThat(transport.nodeOf(bytes("k"))).isEqualTo(second);
     } finally {

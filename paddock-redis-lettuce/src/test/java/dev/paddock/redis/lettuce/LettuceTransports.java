@@ -19,7 +19,7 @@ final class LettuceTransports {
   }
 
   static LettuceTransport open(StoreFactory factory, Environment environment) {
-    return open(factory, environment, Transports.OPTIONS);
+    return open(factory, environment, Transports.LONG_TIMEOUT_OPTIONS);
   }
 
   static LettuceTransport open(String uri, Environment environment) {

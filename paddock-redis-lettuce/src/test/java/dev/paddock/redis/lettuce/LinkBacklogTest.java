@@ -26,7 +26,7 @@ final class LinkBacklogTest {
           "h:1",
           Secrets.unknown(),
           TIMEOUT.toNanos(),
-          ConnectionPolicy.MAX_PENDING,
+          ConnectionPolicy.MAX_PENDING_COMMANDS,
           wired::add,
           () -> {});
   private final List<Call<?>> sent = new ArrayList<>();
@@ -42,7 +42,7 @@ final class LinkBacklogTest {
     send(2 * Link.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
       assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
-      link.onProgress();
+      link.onReplyBytesReceived();
       wired.get(answered).complete();
       send(answered < Link.MAX_IN_FLIGHT ? 1 : 0);
       environment.advance(Duration.ofMillis(10));

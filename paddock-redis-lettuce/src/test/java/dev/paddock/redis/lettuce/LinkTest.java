@@ -44,7 +44,7 @@ final class LinkTest {
 
   private Call<byte[]> call() {
     return new Call<>(
-        link, CommandType.GET, new ValueOutput<>(ByteArrayCodec.INSTANCE), Call.args().add("k"));
+        link, CommandType.GET, new ValueOutput<>(ByteArrayCodec.INSTANCE), Call.newArgs().add("k"));
   }
 
   private Call<byte[]> send() {

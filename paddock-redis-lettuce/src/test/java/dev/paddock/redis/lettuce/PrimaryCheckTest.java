@@ -54,7 +54,7 @@ final class PrimaryCheckTest {
             link,
             CommandType.GET,
             new ValueOutput<>(ByteArrayCodec.INSTANCE),
-            Call.args().add("k")));
+            Call.newArgs().add("k")));
   }
 
   private void sendAndForget() {

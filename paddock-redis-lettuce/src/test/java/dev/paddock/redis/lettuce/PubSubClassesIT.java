@@ -57,7 +57,7 @@ final class PubSubClassesIT {
               .redirectOutput(output.toFile())
               .start();
       try {
-        Transports.until(
+        Transports.waitUntil(
             () -> {
               String printed = Files.readString(output);
               return printed.contains("connected: ")
@@ -80,7 +80,7 @@ final class PubSubClassesIT {
     try (RedisServerProcess redis = RedisServerProcess.start();
         RedisClient client = RedisClient.create(redis.uri())) {
       assertThat(client.connectPubSub().sync().getClass())
-          .isSameAs(PubSubClasses.proxyClass(false));
+          .isSameAs(PubSubClasses.generateProxyClass(false));
     }
   }
 
@@ -88,7 +88,8 @@ final class PubSubClassesIT {
   void preloadedClusterProxy_isTheOneThatLettuceUses() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
         RedisClusterClient client = RedisClusterClient.create(cluster.nodes().get(0).uri())) {
-      assertThat(client.connectPubSub().sync().getClass()).isSameAs(PubSubClasses.proxyClass(true));
+      assertThat(client.connectPubSub().sync().getClass())
+          .isSameAs(PubSubClasses.generateProxyClass(true));
     }
   }
 }

@@ -226,7 +226,8 @@ final class RedisUrisTest {
             .withSsl(true)
             .build();
     uri.getSentinels().get(1).setSsl(false);
-    RedisURI copy = RedisUris.copy(RedisUris.validatedCopy(uri), Duration.ofMillis(1234));
+    RedisURI copy =
+        RedisUris.copyWithTimeout(RedisUris.validatedCopy(uri), Duration.ofMillis(1234));
     uri.getSentinels().get(0).setHost("elsewhere");
     uri.getSentinels().remove(1);
 
@@ -243,8 +244,10 @@ final class RedisUrisTest {
     assertThat(credentials(copy.getSentinels().get(0)).getUsername()).isEqualTo("watch");
     assertThat(credentials(copy.getSentinels().get(0)).getPassword())
         .isEqualTo("sesame".toCharArray());
-    assertThat(RedisUris.secrets(copy).redact("it says sesame")).isEqualTo(Secrets.HIDDEN);
-    assertThat(RedisUris.secrets(copy).redact("it says hunter22")).isEqualTo(Secrets.HIDDEN);
+    assertThat(RedisUris.secrets(copy).redact("it says sesame"))
+        .isEqualTo(Secrets.REDACTED_MESSAGE);
+    assertThat(RedisUris.secrets(copy).redact("it says hunter22"))
+        .isEqualTo(Secrets.REDACTED_MESSAGE);
     assertThat(RedisUris.secrets(copy).redact("it says nothing")).isEqualTo("it says nothing");
   }
 
@@ -271,8 +274,10 @@ final class RedisUrisTest {
   void step_ofConnecting_isAShareOfTheWhole() {
     Duration whole = Duration.ofSeconds(10);
 
-    assertThat(RedisUris.stepTimeout(RedisUris.parse("redis://h"), whole)).isEqualTo(whole);
-    assertThat(RedisUris.stepTimeout(RedisUris.parse("redis-sentinel://a,b,c#m"), whole))
+    assertThat(RedisUris.connectTimeoutPerServer(RedisUris.parse("redis://h"), whole))
+        .isEqualTo(whole);
+    assertThat(
+            RedisUris.connectTimeoutPerServer(RedisUris.parse("redis-sentinel://a,b,c#m"), whole))
         .isEqualTo(Duration.ofMillis(2500));
   }
 
@@ -290,7 +295,7 @@ final class RedisUrisTest {
   @Test
   void copy_ofUri_keepsAllButTheTimeout() {
     RedisURI uri = RedisUris.parse("rediss://u:hunter22@h:1/2?clientName=me&verifyPeer=NONE");
-    RedisURI copy = RedisUris.copy(uri, Duration.ofMillis(1234));
+    RedisURI copy = RedisUris.copyWithTimeout(uri, Duration.ofMillis(1234));
 
     assertThat(copy.getTimeout()).isEqualTo(Duration.ofMillis(1234));
     assertThat(copy.getHost()).isEqualTo("h");
@@ -360,14 +365,15 @@ final class RedisUrisTest {
   @Test
   void seeds_takeAllButTheHostFromTheFirst() {
     RedisURI first = RedisUris.parse("rediss://al:hunter22@one:7000");
-    List<RedisURI> seeds = RedisUris.seeds(List.of(first, RedisUris.parse("redis://two:7001")));
+    List<RedisURI> seeds =
+        RedisUris.validatedSeedCopies(List.of(first, RedisUris.parse("redis://two:7001")));
 
     assertThat(seeds).extracting(RedisUris::address).containsExactly("one:7000", "two:7001");
     assertThat(seeds.get(1).isSsl()).isTrue();
     assertThat(credentials(seeds.get(1)).getPassword()).isEqualTo("hunter22".toCharArray());
-    assertThatIllegalArgumentException().isThrownBy(() -> RedisUris.seeds(List.of()));
+    assertThatIllegalArgumentException().isThrownBy(() -> RedisUris.validatedSeedCopies(List.of()));
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> RedisUris.seeds(List.of(RedisUris.parse("redis://one/3"))));
+        .isThrownBy(() -> RedisUris.validatedSeedCopies(List.of(RedisUris.parse("redis://one/3"))));
   }
 
   @Test

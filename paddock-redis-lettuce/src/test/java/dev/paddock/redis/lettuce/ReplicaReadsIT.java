@@ -8,7 +8,7 @@ import static dev.paddock.redis.lettuce.LettuceTransports.open;
 import static dev.paddock.testkit.internal.Transports.bytes;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
@@ -150,7 +150,7 @@ final class ReplicaReadsIT {
     }
     primary().console().command("SET", K, "w");
     group.awaitSync();
-    until(() -> "w".equals(text(get(transport.get(K)))));
+    waitUntil(() -> "w".equals(text(get(transport.get(K)))));
     transport.close();
   }
 
@@ -178,18 +178,18 @@ final class ReplicaReadsIT {
     environment.schedule(sent::join, 0);
     try {
       List<CompletableFuture<byte[]>> reads = new ArrayList<>();
-      for (int i = 0; i < ReplicaReads.MAX_PENDING + 500; i++) {
+      for (int i = 0; i < ReplicaReads.MAX_PENDING_READS + 500; i++) {
         reads.add(transport.get(K).toCompletableFuture());
       }
       sent.complete(true);
-      assertThat(transport.pendingReplicaReads()).isEqualTo(ReplicaReads.MAX_PENDING);
+      assertThat(transport.pendingReplicaReads()).isEqualTo(ReplicaReads.MAX_PENDING_READS);
       for (CompletableFuture<byte[]> read : reads) {
         assertThat(text(get(read))).isEqualTo("v");
       }
     } finally {
       replica().resume();
     }
-    until(() -> transport.pendingReplicaReads() == 0);
+    waitUntil(() -> transport.pendingReplicaReads() == 0);
     transport.close();
   }
 

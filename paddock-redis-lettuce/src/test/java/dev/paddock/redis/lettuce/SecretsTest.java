@@ -22,17 +22,19 @@ final class SecretsTest {
   void cause_withoutPassword_isKept() {
     Exception harmless = new IllegalStateException("refused", new RuntimeException("closed"));
 
-    assertThat(secrets.unlessItContainsPassword(harmless)).isSameAs(harmless);
-    assertThat(secrets.summary(harmless)).isEqualTo("IllegalStateException: refused");
+    assertThat(secrets.nullIfContainsPassword(harmless)).isSameAs(harmless);
+    assertThat(secrets.redactedSummary(harmless)).isEqualTo("IllegalStateException: refused");
   }
 
   @Test
   void refusedConnection_insideOfWrappers_isSaidInPlainWords() {
     Exception refused = new ConnectException("Connection refused: /127.0.0.1:6379");
 
-    assertThat(Secrets.unknown().summary(new CompletionException(refused)))
+    assertThat(Secrets.unknown().redactedSummary(new CompletionException(refused)))
         .isEqualTo("the connection was refused");
-    assertThat(Secrets.unknown().summary(new ExecutionException(new IOException("broken pipe"))))
+    assertThat(
+            Secrets.unknown()
+                .redactedSummary(new ExecutionException(new IOException("broken pipe"))))
         .isEqualTo("IOException: broken pipe");
   }
 
@@ -40,8 +42,8 @@ final class SecretsTest {
   void password_inMessage_isHidden() {
     Exception leak = new IllegalStateException("args beginning with: `hun/ter22`");
 
-    assertThat(secrets.unlessItContainsPassword(leak)).isNull();
-    assertThat(secrets.summary(leak)).isEqualTo(Secrets.HIDDEN);
+    assertThat(secrets.nullIfContainsPassword(leak)).isNull();
+    assertThat(secrets.redactedSummary(leak)).isEqualTo(Secrets.REDACTED_MESSAGE);
   }
 
   @Test
@@ -50,8 +52,8 @@ final class SecretsTest {
     Exception suppressing = new IllegalStateException("b");
     suppressing.addSuppressed(new RuntimeException("c", new Error("is hun/ter22")));
 
-    assertThat(secrets.unlessItContainsPassword(cause)).isNull();
-    assertThat(secrets.unlessItContainsPassword(suppressing)).isNull();
+    assertThat(secrets.nullIfContainsPassword(cause)).isNull();
+    assertThat(secrets.nullIfContainsPassword(suppressing)).isNull();
   }
 
   @Test
@@ -60,14 +62,14 @@ final class SecretsTest {
     Exception second = new IllegalStateException("b", first);
     first.initCause(second);
 
-    assertThat(secrets.unlessItContainsPassword(first)).isSameAs(first);
+    assertThat(secrets.nullIfContainsPassword(first)).isSameAs(first);
   }
 
   @Test
   void nothing_isHiddenWithoutAPassword() {
     Exception any = new IllegalStateException("hun/ter22");
 
-    assertThat(RedisUris.secrets(RedisURI.create("localhost", 1)).unlessItContainsPassword(any))
+    assertThat(RedisUris.secrets(RedisURI.create("localhost", 1)).nullIfContainsPassword(any))
         .isSameAs(any);
   }
 }

@@ -5,10 +5,10 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -115,8 +115,8 @@ final class ServerStatesIT {
   }
 
   private void healed() {
-    until(() -> events.stream().anyMatch(CacheEvent.InvalidationReplayed.class::isInstance));
-    until(() -> "known 1".equals(cache.getIfPresent("known")));
+    waitUntil(() -> events.stream().anyMatch(CacheEvent.InvalidationReplayed.class::isInstance));
+    waitUntil(() -> "known 1".equals(cache.getIfPresent("known")));
     int before = loads.get();
     assertThat(load("known")).isEqualTo("known 1");
     assertThat(loads).hasValue(before);
@@ -129,7 +129,7 @@ final class ServerStatesIT {
     server.console().command("CONFIG", "SET", "busy-reply-threshold", "20");
     RedisCommands looping = server.connect();
     Future<?> loop = threads.submit(() -> looping.command("EVAL", "while true do end", "0"));
-    until(() -> says("BUSY"));
+    waitUntil(() -> says("BUSY"));
     try {
       refusing("BUSY");
     } finally {
@@ -149,7 +149,7 @@ final class ServerStatesIT {
     server.console().command("CONFIG", "SET", "key-load-delay", "1000");
     RedisCommands reloading = server.connect();
     Future<?> reload = threads.submit(() -> reloading.command("DEBUG", "RELOAD"));
-    until(() -> says("LOADING"));
+    waitUntil(() -> says("LOADING"));
     refusing("LOADING");
     server.console().command("CONFIG", "SET", "key-load-delay", "0");
     // Its value was in the data set all the time: nothing was taken for a miss.
@@ -191,10 +191,10 @@ final class ServerStatesIT {
       Object node = transport.nodeOf(key);
       server.console().command("REPLICAOF", "127.0.0.1", "1");
       byte[] write = bytes("redis.call('SET', KEYS[1], '1') return {}");
-      assertThat(failure(transport.eval(write, new byte[][] {key}, new byte[0][])))
+      assertThat(awaitFailure(transport.eval(write, new byte[][] {key}, new byte[0][])))
           .hasMessageContaining("READONLY");
 
-      until(() -> !transport.nodeOf(key).equals(node));
+      waitUntil(() -> !transport.nodeOf(key).equals(node));
       server.console().command("REPLICAOF", "NO", "ONE");
       assertThat(get(transport.eval(write, new byte[][] {key}, new byte[0][]))).isEmpty();
       // The application's own connections are none of our business.

@@ -29,14 +29,14 @@ public final class AnyShardReader {
 
   private static final long HEDGE_DELAY_NANOS = 250_000_000;
 
-  private final List<String> keys;
-  private final ObjLongConsumer<Runnable> timer;
+  private final List<String> routingKeys;
+  private final ObjLongConsumer<Runnable> scheduler;
   private volatile int preferredShard;
 
   /** Takes one key for each shard to try, and a timer whose delays are in nanoseconds. */
-  public AnyShardReader(List<String> keys, ObjLongConsumer<Runnable> timer) {
-    this.keys = keys;
-    this.timer = timer;
+  public AnyShardReader(List<String> routingKeys, ObjLongConsumer<Runnable> scheduler) {
+    this.routingKeys = routingKeys;
+    this.scheduler = scheduler;
   }
 
   /**
@@ -67,13 +67,13 @@ public final class AnyShardReader {
 
     void askNextShard() {
       int attempt = attemptCount.getAndIncrement();
-      if (attempt >= keys.size() || answer.isDone()) {
+      if (attempt >= routingKeys.size() || answer.isDone()) {
         return;
       }
-      int shard = (firstShard + attempt) % keys.size();
+      int shard = (firstShard + attempt) % routingKeys.size();
       try {
         command
-            .apply(keys.get(shard).getBytes(US_ASCII))
+            .apply(routingKeys.get(shard).getBytes(US_ASCII))
             .whenComplete(
                 (reply, error) -> {
                   if (error == null) {
@@ -83,8 +83,8 @@ public final class AnyShardReader {
                     onFailure(Completions.unwrapAll(error));
                   }
                 });
-        if (attempt + 1 < keys.size() && !answer.isDone()) {
-          timer.accept(this::askNextShard, HEDGE_DELAY_NANOS);
+        if (attempt + 1 < routingKeys.size() && !answer.isDone()) {
+          scheduler.accept(this::askNextShard, HEDGE_DELAY_NANOS);
         }
       } catch (RuntimeException e) {
         answer.completeExceptionally(e);
@@ -92,7 +92,7 @@ public final class AnyShardReader {
     }
 
     private void onFailure(Throwable error) {
-      if (isNonRoutingError(error) || failureCount.incrementAndGet() == keys.size()) {
+      if (isNonRoutingError(error) || failureCount.incrementAndGet() == routingKeys.size()) {
         answer.completeExceptionally(error);
       } else {
         askNextShard();

@@ -33,7 +33,8 @@ public final class Causes {
     }
   }
 
-  public static <T extends Throwable> @Nullable T first(List<Throwable> chain, Class<T> type) {
+  public static <T extends Throwable> @Nullable T firstOfType(
+      List<Throwable> chain, Class<T> type) {
     for (Throwable each : chain) {
       if (type.isInstance(each)) {
         return type.cast(each);

@@ -28,19 +28,20 @@ public record ClusterReply(Kind kind, String host, int port) {
     OTHER
   }
 
-  private static final Pattern REDIRECT = Pattern.compile("(MOVED|ASK) \\d{1,5} (.*):(\\d{1,5})");
+  private static final Pattern REDIRECT_ERROR =
+      Pattern.compile("(MOVED|ASK) \\d{1,5} (.*):(\\d{1,5})");
 
   /** Finds READONLY anywhere in an error, since a script's error wraps that of its command. */
-  private static final Pattern READ_ONLY =
+  private static final Pattern READ_ONLY_ERROR =
       Pattern.compile("(?<![A-Za-z0-9_])READONLY(?![A-Za-z0-9_])");
 
   /** Matches the prefix that a script adds to an error if it has already written something. */
-  private static final Pattern PARTIAL =
+  private static final Pattern PARTIAL_WRITE_ERROR =
       Pattern.compile("(?<![A-Za-z0-9_])PARTIAL(?![A-Za-z0-9_])");
 
   public static ClusterReply of(RedisReplyException error) {
     String text = String.valueOf(error.getMessage());
-    Matcher redirect = REDIRECT.matcher(text);
+    Matcher redirect = REDIRECT_ERROR.matcher(text);
     if (redirect.lookingAt()) {
       int port = Integer.parseInt(redirect.group(3));
       boolean known = port >= 1 && port <= 65535 && !redirect.group(2).equals("?");
@@ -57,7 +58,7 @@ public record ClusterReply(Kind kind, String host, int port) {
     boolean changes =
         text.startsWith("CLUSTERDOWN")
             || text.startsWith("MASTERDOWN")
-            || READ_ONLY.matcher(text).find();
-    return changes && !PARTIAL.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
+            || READ_ONLY_ERROR.matcher(text).find();
+    return changes && !PARTIAL_WRITE_ERROR.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
   }
 }

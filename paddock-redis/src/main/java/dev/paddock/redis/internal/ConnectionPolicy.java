@@ -10,11 +10,11 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Decides when the connections to a server are replaced. Thread-safe. */
 public final class ConnectionPolicy {
-  public static final int MAX_PENDING = 500_000;
+  public static final int MAX_PENDING_COMMANDS = 500_000;
 
   private static final long RECONNECT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final long MIN_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final int MAX_SILENT_TIMEOUTS = 5;
+  private static final long MIN_SILENCE_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int SILENCE_LIMIT_IN_TIMEOUTS = 5;
 
   private final Environment environment;
   private final AtomicLong lastReconnectNanos;
@@ -38,7 +38,7 @@ public final class ConnectionPolicy {
 
   /** Returns how long a connection with pending commands may be silent before it is closed. */
   public static long silenceLimitNanos(long commandNanos) {
-    return Math.max(MIN_SILENCE_NANOS, MAX_SILENT_TIMEOUTS * commandNanos);
+    return Math.max(MIN_SILENCE_LIMIT_NANOS, SILENCE_LIMIT_IN_TIMEOUTS * commandNanos);
   }
 
   /**

@@ -33,7 +33,7 @@ public final class OpenFailures {
   private static final String NO_PRIMARY_MESSAGE =
       "the Sentinels know no primary of that name: check the name, which follows '#' in a URI";
 
-  private final String server;
+  private final String serverDescription;
   private final int database;
   private final boolean usesTls;
   private final Secrets secrets;
@@ -41,13 +41,13 @@ public final class OpenFailures {
   private final ClientErrors clientErrors;
 
   public OpenFailures(
-      String server,
+      String serverDescription,
       int database,
       boolean tls,
       Secrets secrets,
       StoreOptions options,
       ClientErrors clientErrors) {
-    this.server = server;
+    this.serverDescription = serverDescription;
     this.database = database;
     this.usesTls = tls;
     this.secrets = secrets;
@@ -57,7 +57,7 @@ public final class OpenFailures {
 
   /** Creates the exception for an unsuitable server. {@code text} follows the server's name. */
   public StoreException unsuitableServer(String text) {
-    return new StoreException(server + text, null, false);
+    return new StoreException(serverDescription + text, null, false);
   }
 
   public StoreException unexpectedCluster(String remedy) {
@@ -68,15 +68,16 @@ public final class OpenFailures {
     return unsuitableServer(NOT_A_CLUSTER_MESSAGE);
   }
 
-  public StoreException noPrimary() {
-    return new StoreException("can't open " + server + ": " + NO_PRIMARY_MESSAGE, null, false);
+  public StoreException unknownPrimaryName() {
+    return new StoreException(
+        "can't open " + serverDescription + ": " + NO_PRIMARY_MESSAGE, null, false);
   }
 
   /** Creates the exception for when all Sentinels fail, preferring an error reply as its cause. */
-  RuntimeException noSentinel(List<Throwable> failures) {
+  RuntimeException noSentinelAnswered(List<Throwable> failures) {
     Throwable cause =
         failures.stream()
-            .filter(each -> errorReply(Causes.of(each)) != null)
+            .filter(each -> findErrorReply(Causes.of(each)) != null)
             .findFirst()
             .orElse(failures.get(failures.size() - 1));
     // Include "Redis Sentinel", as Lettuce does. This class detects Sentinel failures by that text.
@@ -94,19 +95,19 @@ public final class OpenFailures {
       return ours;
     }
     return new StoreException(
-        "can't open " + server + ": " + reason(chain),
-        secrets.unlessItContainsPassword(failed),
+        "can't open " + serverDescription + ": " + describeFailure(chain),
+        secrets.nullIfContainsPassword(failed),
         false);
   }
 
   /** Works like {@link #explain}, but blames an authentication error on the Sentinel's password. */
   public RuntimeException explainSentinel(Exception failed) {
-    String reply = errorReply(Causes.of(failed));
+    String reply = findErrorReply(Causes.of(failed));
     boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);
-    return explain(denied ? noSentinel(List.of(failed)) : failed);
+    return explain(denied ? noSentinelAnswered(List.of(failed)) : failed);
   }
 
-  private String reason(List<Throwable> chain) {
+  private String describeFailure(List<Throwable> chain) {
     for (Throwable each : chain) {
       if (String.valueOf(each.getMessage()).contains("cluster support disabled")) {
         return "it" + NOT_A_CLUSTER_MESSAGE;
@@ -117,14 +118,14 @@ public final class OpenFailures {
       return NO_PRIMARY_MESSAGE;
     }
     return chain.stream().anyMatch(each -> messageContains(each, "Redis Sentinel"))
-        ? sentinelReason(chain)
-        : serverReason(chain);
+        ? describeSentinelFailure(chain)
+        : describeServerFailure(chain);
   }
 
-  private String sentinelReason(List<Throwable> chain) {
-    String reply = errorReply(chain);
+  private String describeSentinelFailure(List<Throwable> chain) {
+    String reply = findErrorReply(chain);
     if (reply == null || !ConnectionPolicy.isUnauthenticated(reply)) {
-      return "no Sentinel was reachable; last error: " + serverReason(chain);
+      return "no Sentinel was reachable; last error: " + describeServerFailure(chain);
     }
     return "authentication with a Sentinel failed (it said: "
         + secrets.redact(reply)
@@ -133,7 +134,7 @@ public final class OpenFailures {
         + " JedisRedis.connectSentinels";
   }
 
-  private @Nullable String errorReply(List<Throwable> chain) {
+  private @Nullable String findErrorReply(List<Throwable> chain) {
     return chain.stream()
         .filter(each -> clientErrors.isErrorReply(each) || each instanceof RedisReplyException)
         .findFirst()
@@ -145,17 +146,17 @@ public final class OpenFailures {
     return thrown.getMessage() != null && thrown.getMessage().contains(words);
   }
 
-  private String serverReason(List<Throwable> chain) {
-    String reply = errorReply(chain);
+  private String describeServerFailure(List<Throwable> chain) {
+    String reply = findErrorReply(chain);
     if (reply != null) {
       return describeErrorReply(reply);
     }
-    SSLException tls = Causes.first(chain, SSLException.class);
+    SSLException tls = Causes.firstOfType(chain, SSLException.class);
     if (tls != null) {
       return describeTlsFailure(tls, secrets);
     }
-    if (Causes.first(chain, UnknownHostException.class) != null
-        || Causes.first(chain, UnresolvedAddressException.class) != null) {
+    if (Causes.firstOfType(chain, UnknownHostException.class) != null
+        || Causes.firstOfType(chain, UnresolvedAddressException.class) != null) {
       return "the host name is not known: check the name and the name server";
     }
     if (chain.stream()
@@ -166,18 +167,18 @@ public final class OpenFailures {
           + (usesTls ? ", that its port speaks TLS, as rediss:// says," : "")
           + " and that no firewall is in between";
     }
-    if (Causes.first(chain, ConnectException.class) != null) {
+    if (Causes.firstOfType(chain, ConnectException.class) != null) {
       return "the connection was refused: check that the server runs, listens on this address and"
           + " port, and that no firewall is in between";
     }
     Throwable root = chain.get(chain.size() - 1);
-    return isClosedEarly(root)
+    return wasClosedBeforeReply(root)
         ? "it closed the connection before it answered: check that it is Redis, and whether its"
             + " port speaks TLS (then switch TLS on, in a URI with rediss://)"
-        : secrets.summary(root);
+        : secrets.redactedSummary(root);
   }
 
-  public static boolean isClosedEarly(Throwable failed) {
+  public static boolean wasClosedBeforeReply(Throwable failed) {
     return Causes.of(failed).stream()
         .anyMatch(
             each ->
@@ -188,17 +189,17 @@ public final class OpenFailures {
   }
 
   /** Describes why a store that is already open could not open another connection. */
-  public static String connectFailure(Throwable failed, Secrets secrets) {
+  public static String describeConnectFailure(Throwable failed, Secrets secrets) {
     List<Throwable> chain = Causes.of(failed);
-    SSLException tls = Causes.first(chain, SSLException.class);
+    SSLException tls = Causes.firstOfType(chain, SSLException.class);
     return tls == null
-        ? secrets.summary(chain.get(chain.size() - 1))
+        ? secrets.redactedSummary(chain.get(chain.size() - 1))
         : describeTlsFailure(tls, secrets);
   }
 
   private static String describeTlsFailure(SSLException failed, Secrets secrets) {
     return "TLS failed ("
-        + secrets.summary(failed)
+        + secrets.redactedSummary(failed)
         + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"
         + " server's certificate, and that the certificate names the host";
   }

@@ -23,16 +23,16 @@ public interface PubSubConnection {
 
   /** Receives the events of one connection. Its methods may be called on any thread. */
   interface Events {
-    void opened(PubSubConnection connection);
+    void onOpened(PubSubConnection connection);
 
-    void message(byte[] channel, byte[] message);
+    void onMessage(byte[] channel, byte[] message);
 
     /** Called when the server has confirmed or ended a subscription. */
-    void confirmed(byte[] channel, boolean subscribed);
+    void onSubscriptionChanged(byte[] channel, boolean subscribed);
 
-    void rejected(byte[] channel, String error);
+    void onCommandRejected(byte[] channel, String error);
 
     /** Called when the connection is lost or could not be opened. Only the first call counts. */
-    void failed(@Nullable Throwable cause);
+    void onConnectionFailed(@Nullable Throwable cause);
   }
 }

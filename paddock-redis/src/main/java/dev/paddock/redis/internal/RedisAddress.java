@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * should have been encoded can move part of a password anywhere in it.
  *
  * @param hosts a server, Sentinels, cluster seed nodes or Redlock servers
- * @param primary the name that Sentinels know the primary by; null without Sentinels
+ * @param primaryName the name that Sentinels know the primary by; null without Sentinels
  * @param parameters decoded values by lower-case name
  */
 public record RedisAddress(
@@ -32,7 +32,7 @@ public record RedisAddress(
     @Nullable String user,
     @Nullable String password,
     int database,
-    @Nullable String primary,
+    @Nullable String primaryName,
     Map<String, String> parameters) {
   public static final String CLUSTER_DATABASE_MESSAGE =
       "a cluster has only database 0, except on Valkey 9 with cluster-databases: give a single node there";
@@ -48,7 +48,7 @@ public record RedisAddress(
   /** A host name or IP address (IPv6 in brackets), and a port. */
   public record Host(String name, int port) {}
 
-  public enum Verification {
+  public enum TlsVerification {
     FULL,
     CA,
     NONE
@@ -61,7 +61,7 @@ public record RedisAddress(
           "it does not begin with redis://, rediss://, redis-sentinel:// or rediss-sentinel://");
     }
     RedisAddress address = parseNormalized(RedisUriText.normalized(text));
-    if (address.primary == null && address.hosts.size() > 1 && address.database != 0) {
+    if (address.primaryName == null && address.hosts.size() > 1 && address.database != 0) {
       throw malformed(CLUSTER_DATABASE_MESSAGE);
     }
     return address;
@@ -101,7 +101,7 @@ public record RedisAddress(
     int at = authority.lastIndexOf('@');
     List<Host> hosts = new ArrayList<>();
     for (String host : authority.substring(at + 1).split(",", -1)) {
-      hosts.add(host(host, sentinels ? 26379 : 6379));
+      hosts.add(parseHost(host, sentinels ? 26379 : 6379));
     }
     String credentials = authority.substring(0, Math.max(0, at));
     int colon = credentials.indexOf(':');
@@ -135,7 +135,7 @@ public record RedisAddress(
     return Map.copyOf(parameters);
   }
 
-  private static Host host(String text, int defaultPort) {
+  private static Host parseHost(String text, int defaultPort) {
     int colon = text.lastIndexOf(':');
     boolean hasPort = colon > text.lastIndexOf(']');
     String name = hasPort ? text.substring(0, colon) : text;
@@ -161,11 +161,11 @@ public record RedisAddress(
     }
   }
 
-  public Verification verification() {
+  public TlsVerification tlsVerification() {
     return switch (parameters.getOrDefault("verifypeer", "full").toLowerCase(Locale.ROOT)) {
-      case "full", "true" -> Verification.FULL;
-      case "ca" -> Verification.CA;
-      case "none", "false" -> Verification.NONE;
+      case "full", "true" -> TlsVerification.FULL;
+      case "ca" -> TlsVerification.CA;
+      case "none", "false" -> TlsVerification.NONE;
       default -> throw malformed("verifyPeer must be FULL, CA or NONE");
     };
   }

@@ -138,7 +138,7 @@ public final class RedisUriText {
     return new IllegalArgumentException("malformed Redis URI: " + what + SYNTAX_HELP);
   }
 
-  public static String address(String host, int port) {
+  public static String formatAddress(String host, int port) {
     boolean bareIpv6 = host.indexOf(':') >= 0 && !host.startsWith("[");
     return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;
   }

@@ -67,7 +67,7 @@ public final class Router<N> {
       return from;
     }
 
-    void refresh();
+    void refreshTopology();
 
     default boolean isCluster() {
       return false;
@@ -79,7 +79,7 @@ public final class Router<N> {
     }
   }
 
-  public enum Mode {
+  public enum SendMode {
     PLAIN,
     /** Preceded by ASKING. */
     ASKING,
@@ -94,7 +94,7 @@ public final class Router<N> {
   /** Sends a command to one server. Called again for each redirect or retry. */
   @FunctionalInterface
   public interface Command<N, T extends @Nullable Object> {
-    CompletionStage<T> send(N server, int slot, Mode mode);
+    CompletionStage<T> send(N server, int slot, SendMode mode);
   }
 
   private final Environment environment;
@@ -110,7 +110,7 @@ public final class Router<N> {
   }
 
   public <T extends @Nullable Object> CompletionStage<T> send(byte[] key, Command<N, T> command) {
-    return start(servers.slotOf(key), command, false);
+    return startAttempt(servers.slotOf(key), command, false);
   }
 
   /**
@@ -129,8 +129,8 @@ public final class Router<N> {
           read.send(server, slot, mode)
               .whenComplete(
                   (value, error) -> {
-                    if (error == null || isMigrating(error)) {
-                      forward(command.send(server, slot, mode), result);
+                    if (error == null || isSlotMigrationError(error)) {
+                      forwardResult(command.send(server, slot, mode), result);
                     } else {
                       result.completeExceptionally(error);
                     }
@@ -139,7 +139,7 @@ public final class Router<N> {
         });
   }
 
-  private <T extends @Nullable Object> CompletionStage<T> start(
+  private <T extends @Nullable Object> CompletionStage<T> startAttempt(
       int slot, Command<N, T> command, boolean splittable) {
     Attempt<T> attempt = new Attempt<>(slot, command, splittable);
     attempt.sendToPrimary();
@@ -161,24 +161,24 @@ public final class Router<N> {
         (slot, indexes) -> {
           List<byte[]> names = indexes.stream().map(keys::get).toList();
           if (names.size() == 1) {
-            forward(transport.get(names.get(0)), results.get(indexes.get(0)));
+            forwardResult(transport.get(names.get(0)), results.get(indexes.get(0)));
             return;
           }
           Iterator<Integer> next = indexes.iterator();
           for (var reply :
-              RedisTransport.each(start(slot, mget.apply(names), true), names.size())) {
+              RedisTransport.each(startAttempt(slot, mget.apply(names), true), names.size())) {
             int index = next.next();
             reply.whenComplete(
                 (value, error) ->
-                    forward(
-                        isMigrating(error) ? transport.get(keys.get(index)) : reply,
+                    forwardResult(
+                        isSlotMigrationError(error) ? transport.get(keys.get(index)) : reply,
                         results.get(index)));
           }
         });
     return List.copyOf(results);
   }
 
-  private static <T extends @Nullable Object> void forward(
+  private static <T extends @Nullable Object> void forwardResult(
       CompletionStage<T> from, CompletableFuture<T> to) {
     from.whenComplete(
         (value, error) -> {
@@ -190,7 +190,7 @@ public final class Router<N> {
         });
   }
 
-  private static boolean isMigrating(@Nullable Throwable error) {
+  private static boolean isSlotMigrationError(@Nullable Throwable error) {
     if (!(error instanceof RedisReplyException reply)) {
       return false;
     }
@@ -198,14 +198,14 @@ public final class Router<N> {
     return kind == ClusterReply.Kind.ASK || kind == ClusterReply.Kind.TRY_AGAIN;
   }
 
-  public int backingOffCount() {
+  public int awaitingRetryCount() {
     return awaitingRetry.size();
   }
 
   /** Fails the commands that are waiting for their next try. */
   public void close() {
     closed = true;
-    awaitingRetry.forEach(Attempt::abort);
+    awaitingRetry.forEach(Attempt::failAsClosed);
   }
 
   /** One command with its redirects and retries, which run one at a time and so need no lock. */
@@ -215,7 +215,7 @@ public final class Router<N> {
     private final Command<N, T> command;
     private final boolean callerRetriesPerKey;
     private @Nullable Long retryDeadlineNanos;
-    private @Nullable StoreException unknownOutcome;
+    private @Nullable StoreException unknownOutcomeError;
     private int redirectCount;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
@@ -229,14 +229,14 @@ public final class Router<N> {
       redirectCount = 0;
       N primary = servers.primary(slot);
       if (primary == null) {
-        servers.refresh();
+        servers.refreshTopology();
         backOff(new StoreException("not sent to Redis: no node has slot " + slot, null, false));
       } else {
-        send(primary, Mode.PLAIN);
+        send(primary, SendMode.PLAIN);
       }
     }
 
-    private void send(N server, Mode mode) {
+    private void send(N server, SendMode mode) {
       command
           .send(server, slot, mode)
           .whenComplete(
@@ -251,29 +251,29 @@ public final class Router<N> {
               });
     }
 
-    private void onErrorReply(N server, Mode mode, RedisReplyException error) {
-      if (callerRetriesPerKey && isMigrating(error)) {
+    private void onErrorReply(N server, SendMode mode, RedisReplyException error) {
+      if (callerRetriesPerKey && isSlotMigrationError(error)) {
         result.completeExceptionally(error);
         return;
       }
       ClusterReply reply = ClusterReply.of(error);
       switch (reply.kind()) {
         case MOVED -> {
-          servers.refresh();
-          followRedirect(server, reply, Mode.PLAIN, error);
+          servers.refreshTopology();
+          followRedirect(server, reply, SendMode.PLAIN, error);
         }
-        case ASK -> followRedirect(server, reply, Mode.ASKING, error);
+        case ASK -> followRedirect(server, reply, SendMode.ASKING, error);
         case TRY_AGAIN -> {
           // After an ASK redirect on Redis 7 or later, resend with only the first key declared.
           // Otherwise back off, because one of the keys may still be on the old primary.
-          if (mode == Mode.ASKING && servers.isAtLeastVersion7()) {
-            send(server, Mode.ASKING_ONE_KEY);
+          if (mode == SendMode.ASKING && servers.isAtLeastVersion7()) {
+            send(server, SendMode.ASKING_ONE_KEY);
           } else {
             backOff(error);
           }
         }
         case FAILOVER -> {
-          servers.refresh();
+          servers.refreshTopology();
           if (servers.isCluster()) {
             backOff(error);
           } else {
@@ -284,14 +284,15 @@ public final class Router<N> {
           // Report NOSCRIPT even if an earlier try had an unknown outcome, so that the caller sends
           // the whole script.
           if (String.valueOf(error.getMessage()).startsWith("NOSCRIPT")) {
-            unknownOutcome = null;
+            unknownOutcomeError = null;
           }
           fail(error);
         }
       }
     }
 
-    private void followRedirect(N from, ClusterReply reply, Mode mode, RedisReplyException error) {
+    private void followRedirect(
+        N from, ClusterReply reply, SendMode mode, RedisReplyException error) {
       if (++redirectCount > MAX_REDIRECTS || reply.port() == 0) {
         backOff(error);
       } else {
@@ -300,9 +301,9 @@ public final class Router<N> {
     }
 
     private void onNoReply(N server, Throwable error) {
-      servers.refresh();
+      servers.refreshTopology();
       if (error instanceof StoreException lost && lost.mayHaveHappened()) {
-        unknownOutcome = lost;
+        unknownOutcomeError = lost;
       }
       if (!closed && (redirectCount > 0 || !server.equals(servers.primary(slot)))) {
         backOff(error);
@@ -319,13 +320,13 @@ public final class Router<N> {
       long delay = backoffNanos / 2 + Math.floorMod(environment.randomLong(), backoffNanos / 2);
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
       if (now + delay - retryDeadlineNanos >= 0
-          || awaitingRetry.size() >= ConnectionPolicy.MAX_PENDING) {
+          || awaitingRetry.size() >= ConnectionPolicy.MAX_PENDING_COMMANDS) {
         fail(error);
         return;
       }
       awaitingRetry.add(this);
       if (closed) {
-        abort();
+        failAsClosed();
         return;
       }
       try {
@@ -337,18 +338,18 @@ public final class Router<N> {
             },
             delay);
       } catch (RejectedExecutionException closing) {
-        abort();
+        failAsClosed();
       }
     }
 
-    void abort() {
+    void failAsClosed() {
       if (awaitingRetry.remove(this)) {
         fail(new StoreException("not sent to Redis: the connection was closed", null, false));
       }
     }
 
     private void fail(Throwable error) {
-      result.completeExceptionally(unknownOutcome == null ? error : unknownOutcome);
+      result.completeExceptionally(unknownOutcomeError == null ? error : unknownOutcomeError);
     }
   }
 }

@@ -25,20 +25,20 @@ public final class ScriptFiles {
       Pattern.compile("local ([A-Z_]+) += \\{offset = +(\\d+), length = +(\\d+)}");
 
   /** Maps each field reference, such as {@code NOTE.first}, to its position as a Lua literal. */
-  private static final Map<String, String> POSITIONS = positions();
+  private static final Map<String, String> FIELD_POSITIONS = parseFieldPositions();
 
   /** Lua functions for both cache and lock scripts. They replace the line "-- commands.lua". */
-  private static final String SHARED_FUNCTIONS = resource("commands.lua");
+  private static final String SHARED_FUNCTIONS = readResource("commands.lua");
 
   private ScriptFiles() {}
 
   /** Returns the text of a file, such as {@code fill.lua}, as the server gets it. */
   public static String read(String file) {
-    return withPositions(resource(file).replace("-- commands.lua\n", SHARED_FUNCTIONS));
+    return inlineFieldPositions(readResource(file).replace("-- commands.lua\n", SHARED_FUNCTIONS));
   }
 
   /** Replaces field names with positions. Unknown names stay, so the script lint reports them. */
-  static String withPositions(String source) {
+  static String inlineFieldPositions(String source) {
     StringBuilder text = new StringBuilder(source.length());
     int copied = 0;
     // Scan by hand, because a regular expression over all scripts would slow down startup.
@@ -51,7 +51,7 @@ public final class ScriptFiles {
       while (isIdentifierChar(source, end)) {
         end++;
       }
-      String literal = POSITIONS.get(source.substring(start, end));
+      String literal = FIELD_POSITIONS.get(source.substring(start, end));
       if (literal != null) {
         text.append(source.substring(copied, start)).append(literal);
         copied = end;
@@ -66,9 +66,9 @@ public final class ScriptFiles {
         && Character.isJavaIdentifierPart(source.charAt(index));
   }
 
-  private static Map<String, String> positions() {
+  private static Map<String, String> parseFieldPositions() {
     Map<String, String> positions = new HashMap<>();
-    Matcher field = FIELD_DEFINITION.matcher(resource("lease_record.lua"));
+    Matcher field = FIELD_DEFINITION.matcher(readResource("lease_record.lua"));
     while (field.find()) {
       String name = field.group(1);
       int offset = Integer.parseInt(field.group(2));
@@ -80,7 +80,7 @@ public final class ScriptFiles {
     return Map.copyOf(positions);
   }
 
-  private static String resource(String file) {
+  private static String readResource(String file) {
     try (InputStream in = ScriptFiles.class.getResourceAsStream("/dev/paddock/redis/" + file)) {
       if (in == null) {
         throw new IllegalStateException("script " + file + " is missing from the jar");

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Passwords that a credentials provider supplies later are not known here.
  */
 public final class Secrets {
-  public static final String HIDDEN = "the reason is not shown, because it contains the password";
+  public static final String REDACTED_MESSAGE =
+      "the reason is not shown, because it contains the password";
 
   private final List<String> passwords;
 
@@ -38,14 +39,16 @@ public final class Secrets {
     return new Secrets(passwords.stream().filter(password -> !password.isEmpty()).toList());
   }
 
-  public @Nullable Throwable unlessItContainsPassword(Throwable thrown) {
+  public @Nullable Throwable nullIfContainsPassword(Throwable thrown) {
     return containsPassword(thrown, Collections.newSetFromMap(new IdentityHashMap<>()))
         ? null
         : thrown;
   }
 
-  /** Describes the exception in one line. A line with a password becomes {@link #HIDDEN}. */
-  public String summary(Throwable thrown) {
+  /**
+   * Describes the exception in one line. A line with a password becomes {@link #REDACTED_MESSAGE}.
+   */
+  public String redactedSummary(Throwable thrown) {
     Throwable failed = Completions.unwrapAll(thrown);
     String message = failed.getMessage();
     if (failed instanceof ConnectException
@@ -60,7 +63,7 @@ public final class Secrets {
   }
 
   public String redact(String text) {
-    return containsPassword(text) ? HIDDEN : text;
+    return containsPassword(text) ? REDACTED_MESSAGE : text;
   }
 
   private boolean containsPassword(@Nullable String text) {

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SentinelWatch {
   private static final System.Logger log = System.getLogger("dev.paddock.redis");
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
    * How long a Sentinel's last answer stays valid after the Sentinel starts failing. This gives the
@@ -54,7 +54,7 @@ public final class SentinelWatch {
      * @return the flattened reply, a {@link RedisReplyException} for an error reply, or another
      *     failure once the client's timeout is over
      */
-    CompletionStage<List<byte[]>> ask(String subcommand, String name);
+    CompletionStage<List<byte[]>> sendCommand(String subcommand, String name);
 
     void close();
   }
@@ -63,7 +63,7 @@ public final class SentinelWatch {
 
   private final Environment environment;
   private final String primaryName;
-  private final OpenFailures failures;
+  private final OpenFailures openFailures;
   private final Secrets secrets;
   private final List<Poller> pollers;
   private final Serial serial =
@@ -72,7 +72,7 @@ public final class SentinelWatch {
   private volatile boolean closed;
 
   // Only tasks that run on `serial` access these fields and those of the pollers.
-  private @Nullable Function<Host, CompletionStage<?>> switchPrimary;
+  private @Nullable Function<Host, CompletionStage<?>> primaryChangeCallback;
   private @Nullable Host currentPrimary;
   private @Nullable Host lastFailedPrimary;
   private boolean switchingPrimary;
@@ -83,11 +83,11 @@ public final class SentinelWatch {
       Environment environment,
       String primaryName,
       List<? extends Sentinel> sentinels,
-      OpenFailures failures,
+      OpenFailures openFailures,
       Secrets secrets) {
     this.environment = environment;
     this.primaryName = primaryName;
-    this.failures = failures;
+    this.openFailures = openFailures;
     this.secrets = secrets;
     this.pollers = sentinels.stream().map(Poller::new).toList();
   }
@@ -105,7 +105,7 @@ public final class SentinelWatch {
    *     unreachable, and the switch is then retried
    */
   public void onPrimaryChange(Function<Host, CompletionStage<?>> move) {
-    serial.execute(() -> this.switchPrimary = move);
+    serial.execute(() -> this.primaryChangeCallback = move);
   }
 
   public void close() {
@@ -117,7 +117,7 @@ public final class SentinelWatch {
   private @Nullable Host reportedPrimary() {
     return pollers.stream()
         .filter(each -> !each.answerExpired)
-        .map(each -> each.answer)
+        .map(each -> each.lastAnswer)
         .filter(Objects::nonNull)
         .max(
             Comparator.comparingLong(Answer::configEpoch).thenComparingLong(Answer::changeSequence))
@@ -125,29 +125,32 @@ public final class SentinelWatch {
         .orElse(null);
   }
 
-  private void completeStart() {
+  private void completeFirstPrimary() {
     if (firstPrimary.isDone()) {
       return;
     }
     currentPrimary = reportedPrimary();
     List<Throwable> errors =
-        pollers.stream().map(each -> each.failure).filter(Objects::nonNull).toList();
+        pollers.stream().map(each -> each.lastPollFailure).filter(Objects::nonNull).toList();
     if (currentPrimary != null) {
       firstPrimary.complete(currentPrimary);
     } else if (errors.size() < pollers.size()) {
-      firstPrimary.completeExceptionally(failures.noPrimary());
+      firstPrimary.completeExceptionally(openFailures.unknownPrimaryName());
     } else {
-      firstPrimary.completeExceptionally(failures.noSentinel(errors));
+      firstPrimary.completeExceptionally(openFailures.noSentinelAnswered(errors));
     }
   }
 
   private void switchPrimaryIfNeeded() {
     Host next = reportedPrimary();
-    if (switchPrimary == null || switchingPrimary || next == null || next.equals(currentPrimary)) {
+    if (primaryChangeCallback == null
+        || switchingPrimary
+        || next == null
+        || next.equals(currentPrimary)) {
       return;
     }
     switchingPrimary = true;
-    switchPrimary
+    primaryChangeCallback
         .apply(next)
         .whenComplete((done, failure) -> runSerially(() -> onSwitchResult(next, failure)));
   }
@@ -155,7 +158,7 @@ public final class SentinelWatch {
   private void onSwitchResult(Host next, @Nullable Throwable failure) {
     String news =
         "The Sentinels name "
-            + RedisUriText.address(next.name(), next.port())
+            + RedisUriText.formatAddress(next.name(), next.port())
             + " as the primary of "
             + primaryName;
     if (failure == null) {
@@ -169,9 +172,9 @@ public final class SentinelWatch {
         next.equals(lastFailedPrimary) ? Level.DEBUG : Level.WARNING,
         news
             + ", but Paddock can't move there yet: "
-            + OpenFailures.connectFailure(failure, secrets));
+            + OpenFailures.describeConnectFailure(failure, secrets));
     lastFailedPrimary = next;
-    runLater(() -> switchingPrimary = false, POLL_NANOS);
+    runLater(() -> switchingPrimary = false, POLL_INTERVAL_NANOS);
   }
 
   private void runSerially(Runnable task) {
@@ -193,20 +196,20 @@ public final class SentinelWatch {
 
   private static @Nullable Host parseAddress(List<byte[]> reply) {
     return reply.size() == 2
-        ? new Host(text(reply.get(0)), Integer.parseInt(text(reply.get(1))))
+        ? new Host(decodeUtf8(reply.get(0)), Integer.parseInt(decodeUtf8(reply.get(1))))
         : null;
   }
 
   private static long parseConfigEpoch(List<byte[]> fields) {
     for (int i = 0; i + 1 < fields.size(); i += 2) {
-      if (text(fields.get(i)).equals("config-epoch")) {
-        return Long.parseLong(text(fields.get(i + 1)));
+      if (decodeUtf8(fields.get(i)).equals("config-epoch")) {
+        return Long.parseLong(decodeUtf8(fields.get(i + 1)));
       }
     }
     return 0;
   }
 
-  private static String text(byte[] bytes) {
+  private static String decodeUtf8(byte[] bytes) {
     return new String(bytes, UTF_8);
   }
 
@@ -214,8 +217,8 @@ public final class SentinelWatch {
   private final class Poller {
     final Sentinel sentinel;
     boolean polledOnce;
-    @Nullable Answer answer;
-    @Nullable Throwable failure;
+    @Nullable Answer lastAnswer;
+    @Nullable Throwable lastPollFailure;
     boolean failing;
     long failingSinceNanos;
     boolean answerExpired;
@@ -227,10 +230,10 @@ public final class SentinelWatch {
     void poll() {
       // Read the config-epoch again after a failure, because the Sentinel may have restarted
       // without its configuration.
-      Answer known = failing ? null : answer;
+      Answer known = failing ? null : lastAnswer;
       sentinel
-          .ask("GET-MASTER-ADDR-BY-NAME", primaryName)
-          .thenCompose(reply -> withEpoch(parseAddress(reply), known))
+          .sendCommand("GET-MASTER-ADDR-BY-NAME", primaryName)
+          .thenCompose(reply -> withConfigEpoch(parseAddress(reply), known))
           .whenComplete((reported, failed) -> runSerially(() -> onPollResult(reported, failed)));
     }
 
@@ -239,13 +242,13 @@ public final class SentinelWatch {
      * {@code known} names the same primary. The address in that command's reply is ignored, because
      * it is stale during a failover.
      */
-    private CompletionStage<@Nullable Answer> withEpoch(
+    private CompletionStage<@Nullable Answer> withConfigEpoch(
         @Nullable Host primary, @Nullable Answer known) {
       if (primary == null || (known != null && known.primary().equals(primary))) {
         return CompletableFuture.completedFuture(primary == null ? null : known);
       }
       return sentinel
-          .ask("MASTER", primaryName)
+          .sendCommand("MASTER", primaryName)
           .exceptionallyCompose(
               failed ->
                   Completions.unwrap(failed) instanceof RedisReplyException
@@ -256,31 +259,31 @@ public final class SentinelWatch {
 
     private void onPollResult(@Nullable Answer reported, @Nullable Throwable failed) {
       polledOnce = true;
-      failure = failed == null ? null : Completions.unwrap(failed);
+      lastPollFailure = failed == null ? null : Completions.unwrap(failed);
       if (reported == null) {
         recordFailure();
       } else {
         recordAnswer(reported);
       }
-      runLater(this::poll, failing ? RETRY_NANOS : POLL_NANOS);
+      runLater(this::poll, failing ? RETRY_DELAY_NANOS : POLL_INTERVAL_NANOS);
       if (firstPrimary.isDone()) {
         switchPrimaryIfNeeded();
       } else if (pollers.stream().allMatch(each -> each.polledOnce)) {
-        completeStart();
+        completeFirstPrimary();
       } else if (reported != null) {
-        runLater(SentinelWatch.this::completeStart, POLL_NANOS);
+        runLater(SentinelWatch.this::completeFirstPrimary, POLL_INTERVAL_NANOS);
       }
     }
 
     private void recordAnswer(Answer reported) {
       long change = 0;
-      if (answer != null) {
+      if (lastAnswer != null) {
         change =
-            answer.primary().equals(reported.primary())
-                ? answer.changeSequence()
+            lastAnswer.primary().equals(reported.primary())
+                ? lastAnswer.changeSequence()
                 : ++answerChangeCount;
       }
-      answer = new Answer(reported.primary(), reported.configEpoch(), change);
+      lastAnswer = new Answer(reported.primary(), reported.configEpoch(), change);
       if (answerExpired) {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }
@@ -302,9 +305,9 @@ public final class SentinelWatch {
                 + " does not name the primary of "
                 + primaryName
                 + ". Paddock follows a failover only while another one does. Cause: "
-                + (failure == null
+                + (lastPollFailure == null
                     ? "it knows no primary of that name"
-                    : OpenFailures.connectFailure(failure, secrets)));
+                    : OpenFailures.describeConnectFailure(lastPollFailure, secrets)));
       }
     }
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param version null if the server does not report one
  */
-public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
+public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
   /**
    * A script that checks, without writing, that scripts may call TIME and write afterwards. {@code
    * set_repl} fails on servers that forbid such writes.

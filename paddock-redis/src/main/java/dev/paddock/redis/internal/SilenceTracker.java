@@ -61,14 +61,14 @@ public final class SilenceTracker {
     reply.whenComplete((values, error) -> expectedMgetBytes.addAndGet(-bytes));
   }
 
-  public int extraTimeouts() {
+  public int extraTimeoutsAllowed() {
     long bytes = expectedMgetBytes.get() + (long) pendingCommands.getAsInt() * lastValueBytes;
     return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_EXTRA_TIMEOUT);
   }
 
   /** Returns how long the server has been silent, minus the time allowed for large replies. */
   public long silentNanos() {
-    long excused = extraTimeouts() * timeoutNanos;
+    long excused = extraTimeoutsAllowed() * timeoutNanos;
     long now = environment.nanoTime();
     return Math.max(0, now - lastProgressNanos - excused);
   }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param <N> the client's handle of a server
  */
 public final class SlotSubscriptions<N> {
-  private static final byte[] MISSED_MESSAGES = {};
+  private static final byte[] MISSED_MESSAGES_NOTICE = {};
   private static final long MIN_BACKOFF_NANOS = 20_000_000;
   private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
@@ -84,7 +84,7 @@ public final class SlotSubscriptions<N> {
     private final ShortLock lock = new ShortLock();
 
     // Guarded by the lock.
-    private long attempts;
+    private long currentAttempt;
     private @Nullable N server;
     private @Nullable HintSubscription serverSubscription;
     private boolean ended;
@@ -112,14 +112,14 @@ public final class SlotSubscriptions<N> {
         if (ended) {
           return;
         }
-        attempt = ++attempts;
+        attempt = ++currentAttempt;
         server = primary;
         serverSubscription = null;
       } finally {
         lock.unlock();
       }
       if (primary == null) {
-        servers.refresh();
+        servers.refreshTopology();
         retryLater(attempt);
         return;
       }
@@ -129,19 +129,19 @@ public final class SlotSubscriptions<N> {
               channel,
               new ChannelListener() {
                 @Override
-                public void message(byte[] message) {
+                public void onMessage(byte[] message) {
                   onMessage.accept(message);
                 }
 
                 @Override
-                public void lost(boolean refused) {
+                public void onSubscriptionLost(boolean refused) {
                   onLost(attempt, refused);
                 }
               });
       boolean late;
       lock.lock();
       try {
-        late = ended || attempt != attempts;
+        late = ended || attempt != currentAttempt;
         if (!late) {
           serverSubscription = started;
         }
@@ -161,7 +161,7 @@ public final class SlotSubscriptions<N> {
       }
       lock.lock();
       try {
-        if (ended || attempt != attempts) {
+        if (ended || attempt != currentAttempt) {
           return;
         }
         backoffNanos = MIN_BACKOFF_NANOS;
@@ -169,14 +169,14 @@ public final class SlotSubscriptions<N> {
         lock.unlock();
       }
       if (!ready.complete(true)) {
-        onMessage.accept(MISSED_MESSAGES);
+        onMessage.accept(MISSED_MESSAGES_NOTICE);
       }
     }
 
     private void onLost(long attempt, boolean refused) {
       lock.lock();
       try {
-        if (ended || attempt != attempts) {
+        if (ended || attempt != currentAttempt) {
           return;
         }
         serverSubscription = null;
@@ -188,7 +188,7 @@ public final class SlotSubscriptions<N> {
         subscriptions.remove(this);
         ready.complete(false);
       } else {
-        servers.refresh();
+        servers.refreshTopology();
         retryLater(attempt);
       }
     }
@@ -219,7 +219,7 @@ public final class SlotSubscriptions<N> {
     private boolean isCurrent(long attempt) {
       lock.lock();
       try {
-        return !ended && attempt == attempts;
+        return !ended && attempt == currentAttempt;
       } finally {
         lock.unlock();
       }
@@ -238,7 +238,7 @@ public final class SlotSubscriptions<N> {
         }
         before = serverSubscription;
         serverSubscription = null;
-        attempts++;
+        currentAttempt++;
       } finally {
         lock.unlock();
       }

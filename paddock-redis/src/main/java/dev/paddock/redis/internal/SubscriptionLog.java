@@ -21,7 +21,7 @@ public final class SubscriptionLog {
   private static final int FAILURES_BEFORE_WARNING = 3;
 
   private final Environment environment;
-  private final String server;
+  private final String serverDescription;
   private final Secrets secrets;
   private final OpenFailures.ClientErrors clientErrors;
   private final Map<String, Long> lastWarningNanos = new ConcurrentHashMap<>();
@@ -29,11 +29,11 @@ public final class SubscriptionLog {
   /** Creates a log whose messages call the server by the given name, as in "Redis at host:6379". */
   public SubscriptionLog(
       Environment environment,
-      String server,
+      String serverDescription,
       Secrets secrets,
       OpenFailures.ClientErrors clientErrors) {
     this.environment = environment;
-    this.server = server;
+    this.serverDescription = serverDescription;
     this.secrets = secrets;
     this.clientErrors = clientErrors;
   }
@@ -46,12 +46,14 @@ public final class SubscriptionLog {
       advice = " It is out of memory: raise maxmemory or set an eviction policy.";
     }
     if (rateLimitedLevel(advice) != Level.WARNING) {
-      log.log(Level.DEBUG, () -> server + " refused a subscription: " + secrets.redact(error));
+      log.log(
+          Level.DEBUG,
+          () -> serverDescription + " refused a subscription: " + secrets.redact(error));
       return;
     }
     log.log(
         Level.WARNING,
-        server
+        serverDescription
             + " refuses subscriptions; waiters poll instead."
             + advice
             + " Redis replied: "
@@ -59,7 +61,7 @@ public final class SubscriptionLog {
   }
 
   /** Logs a failure. {@code inARow} counts the failures since the last confirmed subscription. */
-  void connectionFailed(@Nullable Throwable cause, int inARow) {
+  void logConnectionFailure(@Nullable Throwable cause, int inARow) {
     List<Throwable> chain = cause == null ? List.of() : Causes.of(cause);
     // Do not warn about an outage, which the store already reports.
     boolean warn = inARow >= FAILURES_BEFORE_WARNING && chain.stream().noneMatch(this::isOutage);
@@ -67,12 +69,12 @@ public final class SubscriptionLog {
         warn ? rateLimitedLevel("connection") : Level.DEBUG,
         () ->
             "Cannot keep a pub/sub connection to "
-                + server
+                + serverDescription
                 + "; waiters poll instead. Check maxclients, and that any proxy forwards"
                 + " SUBSCRIBE. Cause: "
                 + (cause == null
                     ? "the server closed the connection"
-                    : OpenFailures.connectFailure(cause, secrets)));
+                    : OpenFailures.describeConnectFailure(cause, secrets)));
   }
 
   private boolean isOutage(Throwable cause) {
@@ -83,7 +85,7 @@ public final class SubscriptionLog {
         || (cause instanceof SocketException && cause.getClass() != SocketException.class);
   }
 
-  void listenerThrew(Throwable thrown) {
+  void logListenerFailure(Throwable thrown) {
     log.log(rateLimitedLevel("listener"), "a pub/sub listener threw an exception", thrown);
   }
 

@@ -34,12 +34,12 @@ public final class Subscriptions {
    * Client calls, listeners and stage completions run outside the lock. The lock is a monitor
    * because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
    */
-  private static final byte[] MISSED_MESSAGES = {};
-  private static final long BACKOFF_MIN_NANOS = 20_000_000;
-  private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
+  private static final byte[] MISSED_MESSAGES_NOTICE = {};
+  private static final long MIN_BACKOFF_NANOS = 20_000_000;
+  private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
   private static final long STABLE_CONNECTION_NANOS = 5_000_000_000L;
 
-  private enum State {
+  private enum TopicState {
     UNSUBSCRIBED,
     SUBSCRIBING,
     SUBSCRIBED,
@@ -57,9 +57,9 @@ public final class Subscriptions {
   private final Map<ByteBuffer, Topic> topics = new ConcurrentHashMap<>(); // written under the lock
 
   // Guarded by the lock.
-  private @Nullable Session session;
+  private @Nullable ConnectionSession session;
   private boolean backingOff;
-  private long backoffNanos = BACKOFF_MIN_NANOS;
+  private long backoffNanos = MIN_BACKOFF_NANOS;
   private boolean lastConnectFailed;
   private int consecutiveFailures;
   private boolean closed;
@@ -84,14 +84,15 @@ public final class Subscriptions {
       subscription =
           new Subscription(closed ? new Topic(channel) : getOrCreateTopic(channel), listener);
       subscription.topic.listeners.add(subscription);
-      hopeless = (backingOff && lastConnectFailed) || subscription.topic.state == State.REFUSED;
+      hopeless =
+          (backingOff && lastConnectFailed) || subscription.topic.state == TopicState.REFUSED;
     }
     if (ended) {
       subscription.notifyEnded(false);
     } else if (hopeless) {
       subscription.ready.complete(false);
     }
-    connect();
+    connectIfNeeded();
     reconcile(subscription.topic);
     if (!subscription.ready.isDone()) {
       Environment.Timer timer =
@@ -110,19 +111,19 @@ public final class Subscriptions {
     return topics.computeIfAbsent(ByteBuffer.wrap(own), key -> new Topic(own));
   }
 
-  private void connect() {
-    Session next;
+  private void connectIfNeeded() {
+    ConnectionSession next;
     synchronized (lock) {
       if (closed || backingOff || session != null || topics.isEmpty()) {
         return;
       }
-      next = new Session();
+      next = new ConnectionSession();
       session = next;
     }
     try {
       connector.connect(next);
     } catch (RuntimeException e) {
-      next.failed(e);
+      next.onConnectionFailed(e);
     }
   }
 
@@ -130,7 +131,7 @@ public final class Subscriptions {
     synchronized (lock) {
       backingOff = false;
     }
-    connect();
+    connectIfNeeded();
   }
 
   private void reconcile(Topic topic) {
@@ -139,16 +140,18 @@ public final class Subscriptions {
     boolean wanted;
     synchronized (lock) {
       wanted = !topic.listeners.isEmpty();
-      if (topic.state == State.SUBSCRIBING || topic.state == State.UNSUBSCRIBING) {
+      if (topic.state == TopicState.SUBSCRIBING || topic.state == TopicState.UNSUBSCRIBING) {
         return;
       }
-      if (wanted && topic.state == State.SUBSCRIBED) {
+      if (wanted && topic.state == TopicState.SUBSCRIBED) {
         confirmed = List.copyOf(topic.listeners);
-      } else if (!wanted && topic.state != State.SUBSCRIBED) {
+      } else if (!wanted && topic.state != TopicState.SUBSCRIBED) {
         topics.remove(ByteBuffer.wrap(topic.channel), topic);
-      } else if (topic.state != State.REFUSED && session != null && session.connection != null) {
+      } else if (topic.state != TopicState.REFUSED
+          && session != null
+          && session.connection != null) {
         connection = session.connection;
-        topic.state = wanted ? State.SUBSCRIBING : State.UNSUBSCRIBING;
+        topic.state = wanted ? TopicState.SUBSCRIBING : TopicState.UNSUBSCRIBING;
       }
     }
     confirmed.forEach(each -> each.ready.complete(true));
@@ -157,20 +160,20 @@ public final class Subscriptions {
     }
   }
 
-  private void retry(Topic topic) {
+  private void retrySubscribe(Topic topic) {
     synchronized (lock) {
-      if (topic.state == State.REFUSED) {
-        topic.state = State.UNSUBSCRIBED;
+      if (topic.state == TopicState.REFUSED) {
+        topic.state = TopicState.UNSUBSCRIBED;
       }
     }
     reconcile(topic);
   }
 
   /** Stops tracking a channel and returns its former listeners. Requires the lock. */
-  private List<Subscription> drop(Topic topic) {
+  private List<Subscription> removeTopic(Topic topic) {
     List<Subscription> listeners = List.copyOf(topic.listeners);
     topic.listeners.clear();
-    topic.state = State.UNSUBSCRIBED;
+    topic.state = TopicState.UNSUBSCRIBED;
     topics.remove(ByteBuffer.wrap(topic.channel), topic);
     return listeners;
   }
@@ -190,7 +193,7 @@ public final class Subscriptions {
 
   /** Reconnects, for example after a failover. A pending connection is replaced once it opens. */
   public void reconnect() {
-    Session current;
+    ConnectionSession current;
     synchronized (lock) {
       current = isConnected() ? session : null;
       if (session != null) {
@@ -198,7 +201,7 @@ public final class Subscriptions {
       }
     }
     if (current != null) {
-      current.failed(null);
+      current.onConnectionFailed(null);
     }
   }
 
@@ -209,7 +212,7 @@ public final class Subscriptions {
   }
 
   /** Counts the channels that have listeners or are still subscribed on the server. */
-  public int size() {
+  public int channelCount() {
     return topics.size();
   }
 
@@ -221,7 +224,7 @@ public final class Subscriptions {
       closed = true;
       connection = session == null ? null : session.connection;
       session = null;
-      topics.values().forEach(topic -> ended.addAll(drop(topic)));
+      topics.values().forEach(topic -> ended.addAll(removeTopic(topic)));
     }
     ended.forEach(each -> each.notifyEnded(false));
     return connection == null ? CompletableFuture.completedFuture(null) : connection.close();
@@ -230,7 +233,7 @@ public final class Subscriptions {
   private static final class Topic {
     final byte[] channel;
     final List<Subscription> listeners = new CopyOnWriteArrayList<>(); // written under the lock
-    State state = State.UNSUBSCRIBED; // guarded by the lock
+    TopicState state = TopicState.UNSUBSCRIBED; // guarded by the lock
     boolean wasConfirmed; // guarded by the lock
 
     Topic(byte[] channel) {
@@ -267,14 +270,14 @@ public final class Subscriptions {
 
     void notifyEnded(boolean refused) {
       ready.complete(false);
-      listener.lost(refused);
+      listener.onSubscriptionLost(refused);
     }
 
     void deliver(byte[] message) {
       try {
-        listener.message(message);
+        listener.onMessage(message);
       } catch (RuntimeException | Error e) {
-        log.listenerThrew(e);
+        log.logListenerFailure(e);
       }
     }
   }
@@ -283,14 +286,14 @@ public final class Subscriptions {
    * Handles the events of one connection. Once it is replaced, its events no longer change any
    * subscription's state.
    */
-  private final class Session implements PubSubConnection.Events {
+  private final class ConnectionSession implements PubSubConnection.Events {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
     long openedNanos;
     boolean reconnectRequested;
 
     @Override
-    public void opened(PubSubConnection opened) {
+    public void onOpened(PubSubConnection opened) {
       boolean current;
       boolean replace;
       synchronized (lock) {
@@ -304,14 +307,14 @@ public final class Subscriptions {
       if (!current) {
         opened.close();
       } else if (replace) {
-        failed(null);
+        onConnectionFailed(null);
       } else {
         topics.values().forEach(Subscriptions.this::reconcile);
       }
     }
 
     @Override
-    public void message(byte[] channel, byte[] message) {
+    public void onMessage(byte[] channel, byte[] message) {
       Topic topic = topics.get(ByteBuffer.wrap(channel));
       if (topic != null) {
         topic.listeners.forEach(each -> each.deliver(message));
@@ -319,7 +322,7 @@ public final class Subscriptions {
     }
 
     @Override
-    public void confirmed(byte[] channel, boolean subscribed) {
+    public void onSubscriptionChanged(byte[] channel, boolean subscribed) {
       Topic topic;
       List<Subscription> late = List.of();
       List<Subscription> moved = List.of();
@@ -329,67 +332,67 @@ public final class Subscriptions {
         }
         topic = getOrCreateTopic(channel);
         if (subscribed) {
-          topic.state = State.SUBSCRIBED;
+          topic.state = TopicState.SUBSCRIBED;
           topic.wasConfirmed = true;
           consecutiveFailures = 0;
           late = topic.listeners.stream().filter(each -> each.ready.isDone()).toList();
-        } else if (topic.state == State.UNSUBSCRIBING) {
-          topic.state = State.UNSUBSCRIBED;
-        } else if (topic.state == State.SUBSCRIBED) {
+        } else if (topic.state == TopicState.UNSUBSCRIBING) {
+          topic.state = TopicState.UNSUBSCRIBED;
+        } else if (topic.state == TopicState.SUBSCRIBED) {
           // Drop the channel. An UNSUBSCRIBE that we did not request means that its slot has moved.
-          moved = drop(topic);
+          moved = removeTopic(topic);
         }
       }
       moved.forEach(each -> each.notifyEnded(false));
-      late.forEach(each -> each.deliver(MISSED_MESSAGES));
+      late.forEach(each -> each.deliver(MISSED_MESSAGES_NOTICE));
       reconcile(topic);
     }
 
     @Override
-    public void rejected(byte[] channel, String error) {
+    public void onCommandRejected(byte[] channel, String error) {
       if (ConnectionPolicy.requiresReconnect(error)) {
-        failed(new IllegalStateException(error));
+        onConnectionFailed(new IllegalStateException(error));
         return;
       }
       boolean elsewhere = error.matches("(?s)(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\\b.*");
       Topic topic;
       List<Subscription> ended = List.of();
-      State state;
+      TopicState state;
       synchronized (lock) {
         topic = topics.get(ByteBuffer.wrap(channel));
         if (topic == null || !equals(session)) {
           return;
         }
         state = topic.state;
-        if (state == State.UNSUBSCRIBING) {
+        if (state == TopicState.UNSUBSCRIBING) {
           // Treat a rejected UNSUBSCRIBE as done. Extra messages and a repeated SUBSCRIBE are
           // harmless.
-          topic.state = State.UNSUBSCRIBED;
-        } else if (state == State.SUBSCRIBING) {
+          topic.state = TopicState.UNSUBSCRIBED;
+        } else if (state == TopicState.SUBSCRIBING) {
           // Drop the channel after a cluster routing error, or if the ACL has never allowed it.
           // Retry after any other error, because the listeners will not resubscribe by themselves.
           if (elsewhere || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
-            ended = drop(topic);
+            ended = removeTopic(topic);
           } else {
-            topic.state = State.REFUSED;
+            topic.state = TopicState.REFUSED;
           }
         }
       }
-      if (state == State.SUBSCRIBING) {
+      if (state == TopicState.SUBSCRIBING) {
         if (!elsewhere) {
           log.logRejection(error);
         }
         ended.forEach(each -> each.notifyEnded(!elsewhere));
         topic.listeners.forEach(each -> each.ready.complete(false));
         if (!topic.listeners.isEmpty()) {
-          schedule(() -> retry(topic), jittered(BACKOFF_MAX_NANOS));
+          schedule(() -> retrySubscribe(topic), jittered(MAX_BACKOFF_NANOS));
         }
       }
       reconcile(topic);
     }
 
     @Override
-    public void failed(@Nullable Throwable cause) {
+    public void onConnectionFailed(@Nullable Throwable cause) {
       PubSubConnection lost;
       List<Subscription> waiting = new ArrayList<>();
       long delay;
@@ -402,19 +405,19 @@ public final class Subscriptions {
         lost = connection;
         lastConnectFailed = lost == null;
         if (lost != null && environment.nanoTime() - openedNanos >= STABLE_CONNECTION_NANOS) {
-          backoffNanos = BACKOFF_MIN_NANOS;
+          backoffNanos = MIN_BACKOFF_NANOS;
         }
         delay = backoffNanos;
-        backoffNanos = Math.min(2 * backoffNanos, BACKOFF_MAX_NANOS);
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
         backingOff = true;
         inARow = ++consecutiveFailures;
         topics.values().removeIf(topic -> topic.listeners.isEmpty());
         for (Topic topic : topics.values()) {
-          topic.state = State.UNSUBSCRIBED;
+          topic.state = TopicState.UNSUBSCRIBED;
           waiting.addAll(topic.listeners);
         }
       }
-      log.connectionFailed(cause, inARow);
+      log.logConnectionFailure(cause, inARow);
       if (lost == null) {
         waiting.forEach(each -> each.ready.complete(false));
       } else {

@@ -17,12 +17,12 @@ import java.util.function.Supplier;
  * requests during either cause one more read. Thread-safe.
  */
 public final class TopologyRefresh {
-  private static final long PAUSE_NANOS = 100_000_000;
+  private static final long MIN_READ_INTERVAL_NANOS = 100_000_000;
 
   private final Environment environment;
   private final Executor executor;
   private final Supplier<CompletionStage<?>> topologyReader;
-  private final AtomicInteger requests = new AtomicInteger();
+  private final AtomicInteger requestCount = new AtomicInteger();
 
   /** The {@code topologyReader} is called on the executor and must report its own failures. */
   public TopologyRefresh(
@@ -32,7 +32,7 @@ public final class TopologyRefresh {
     this.topologyReader = topologyReader;
   }
 
-  public static TopologyRefresh blocking(
+  public static TopologyRefresh withBlockingReader(
       Environment environment, Executor executor, Runnable read) {
     return new TopologyRefresh(
         environment,
@@ -45,36 +45,37 @@ public final class TopologyRefresh {
 
   /** Requests a read. Never blocks. */
   public void request() {
-    if (requests.getAndIncrement() == 0) {
+    if (requestCount.getAndIncrement() == 0) {
       try {
-        executor.execute(this::run);
+        executor.execute(this::readTopology);
       } catch (RejectedExecutionException closing) {
-        requests.set(0);
+        requestCount.set(0);
       }
     }
   }
 
-  private void run() {
-    requests.set(1);
+  private void readTopology() {
+    requestCount.set(1);
     try {
-      topologyReader.get().whenComplete((result, error) -> pause());
+      topologyReader.get().whenComplete((result, error) -> pauseBeforeNextRead());
     } catch (RuntimeException e) {
-      pause();
+      pauseBeforeNextRead();
       throw e;
     }
   }
 
-  private void pause() {
+  private void pauseBeforeNextRead() {
     try {
       environment.schedule(
           () -> {
-            if (requests.getAndSet(0) > 1) {
+            if (requestCount.getAndSet(0) > 1) {
               request();
             }
           },
-          PAUSE_NANOS + Math.floorMod(environment.randomLong(), PAUSE_NANOS));
+          MIN_READ_INTERVAL_NANOS
+              + Math.floorMod(environment.randomLong(), MIN_READ_INTERVAL_NANOS));
     } catch (RejectedExecutionException closing) {
-      requests.set(0);
+      requestCount.set(0);
     }
   }
 }

@@ -64,7 +64,7 @@ final class RedisAddressPropertiesTest {
   }
 
   private String typed(RedisAddress address, String credentials) {
-    String suffix = (address.tls() ? "s" : "") + (address.primary() == null ? "" : "-sentinel");
+    String suffix = (address.tls() ? "s" : "") + (address.primaryName() == null ? "" : "-sentinel");
     String scheme =
         suffix.isEmpty() && random.nextBoolean()
             ? ""
@@ -79,7 +79,7 @@ final class RedisAddressPropertiesTest {
         + (address.parameters().isEmpty()
             ? ""
             : "?clientName=" + encoded(address.parameters().get("clientname")))
-        + (address.primary() == null ? "" : "#" + address.primary())
+        + (address.primaryName() == null ? "" : "#" + address.primaryName())
         + any("", " ", "\r\n");
   }
 
@@ -97,7 +97,7 @@ final class RedisAddressPropertiesTest {
       assertThat(RedisAddress.parse(uri)).as(uri).isEqualTo(address);
       assertThat(RedisUriText.isSeedList(uri))
           .as(uri)
-          .isEqualTo(address.primary() == null && address.hosts().size() > 1);
+          .isEqualTo(address.primaryName() == null && address.hosts().size() > 1);
       assertThat(
               RedisAddress.parse(
                   RedisUriText.withCredentials(

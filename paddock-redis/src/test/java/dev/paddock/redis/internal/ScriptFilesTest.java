@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class ScriptFilesTest {
   @Test
   void withPositions_ofAField_countsFromOneForLuaAndFromZeroForRedis() {
-    assertThat(ScriptFiles.withPositions("NOTE.first, NOTE.last, NOTED_AT.offset"))
+    assertThat(ScriptFiles.inlineFieldPositions("NOTE.first, NOTE.last, NOTED_AT.offset"))
         .isEqualTo("217, 232, '199'");
   }
 
@@ -19,6 +19,6 @@ final class ScriptFilesTest {
   void withPositions_ofOtherNames_changesNothing() {
     String source = ". NO_EPOCH.first .. EPOCH.firsts .. record.last .. NOTE.";
 
-    assertThat(ScriptFiles.withPositions(source)).isEqualTo(source);
+    assertThat(ScriptFiles.inlineFieldPositions(source)).isEqualTo(source);
   }
 }

@@ -31,7 +31,7 @@ final class ServerModeTest {
     "server_mode:cluster, true"
   })
   void mode_ofEitherServer_isRead(String mode, boolean cluster) {
-    assertThat(check("redis_version:7.2.4\r\n" + mode, "OK").cluster()).isEqualTo(cluster);
+    assertThat(check("redis_version:7.2.4\r\n" + mode, "OK").isCluster()).isEqualTo(cluster);
   }
 
   @Test

@@ -47,6 +47,6 @@ public interface CacheAsideFactory {
    * such as {@code opsForValue().get} and {@code set}, so the template may be a mock.
    */
   static CacheAsideFactory passThrough() {
-    return TemplateAsides.plain(new PaddockProperties());
+    return TemplateAsides.unprotected(new PaddockProperties());
   }
 }

@@ -164,13 +164,14 @@ public final class PaddockAutoConfiguration {
             interception,
             () -> {
               Paddock.Builder builder =
-                  builder(properties, listeners.listenersOrRelay(relay), customizing.get());
+                  newPaddockBuilder(
+                      properties, listeners.listenersOrRelay(relay), customizing.get());
               boolean hasPool = LoadLimits.hasDataSource(beans);
               return route -> {
-                String advice = ClientTimeout.advice(route.factory(), beans, environment);
+                String advice = ClientTimeout.adviceIfDefault(route.factory(), beans, environment);
                 AdoptedStore store =
                     new AdoptedStore(route, properties, modes, builder, hasPool, advice);
-                listeners.whenStarted(all -> SpringMeters.monitor(all, store.paddock()));
+                listeners.whenStarted(all -> SpringMeters.registerGauges(all, store.paddock()));
                 return store;
               };
             });
@@ -184,7 +185,7 @@ public final class PaddockAutoConfiguration {
         protection.adoption(),
         properties,
         protection::captureTrace,
-        protection.prepareStartupCalls());
+        protection.tryCreateCustomizers());
   }
 
   @Bean
@@ -211,7 +212,7 @@ public final class PaddockAutoConfiguration {
       ObjectProvider<PaddockListener> listeners,
       ObjectProvider<PaddockCustomizer> customizers) {
     Paddock.Builder builder =
-        builder(
+        newPaddockBuilder(
             properties, listeners.orderedStream().toList(), customizers.orderedStream().toList());
     boolean forManager =
         beans.getBeanNamesForType(CachingConfiguration.class, true, false).length > 0;
@@ -222,12 +223,12 @@ public final class PaddockAutoConfiguration {
         "max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
     CacheOptions.applyIfSet(
         "max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
-    Paddock paddock = new PropertyWording.OfEngine().build(builder::build);
-    SpringMeters.monitor(listeners.orderedStream().toList(), paddock);
+    Paddock paddock = new PropertyWording.OfEngine().buildWithWording(builder::build);
+    SpringMeters.registerGauges(listeners.orderedStream().toList(), paddock);
     return paddock;
   }
 
-  private static Paddock.Builder builder(
+  private static Paddock.Builder newPaddockBuilder(
       PaddockProperties properties,
       List<PaddockListener> listeners,
       List<PaddockCustomizer> customizers) {

@@ -38,7 +38,7 @@ public final class PaddockEndpointAutoConfiguration {
 
   /** Returns the held leases. Skips lazy lock beans that do not exist yet, to avoid connecting. */
   private static List<Lease> leasesHeld(ConfigurableListableBeanFactory beans) {
-    return Beans.existing(beans, LeaseLock.class).stream()
+    return Beans.existingSingletons(beans, LeaseLock.class).stream()
         .flatMap(lock -> lock.held().stream())
         .toList();
   }

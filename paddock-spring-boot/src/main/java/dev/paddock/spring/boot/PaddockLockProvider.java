@@ -48,7 +48,7 @@ import org.apache.commons.logging.LogFactory;
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;
-  private final String prefix;
+  private final String lockNamePrefix;
 
   /**
    * Creates a provider that uses lock names as lease names.
@@ -67,7 +67,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
    */
   public PaddockLockProvider(LeaseLock leases, String prefix) {
     this.leases = requireNonNull(leases, "leases");
-    this.prefix = requireNonNull(prefix, "prefix");
+    this.lockNamePrefix = requireNonNull(prefix, "prefix");
   }
 
   @Override
@@ -90,14 +90,14 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   }
 
   private Optional<SimpleLock> tryLock(LockConfiguration configuration, LockPeriod period) {
-    String name = LockNames.leaseName(prefix + configuration.getName());
-    Optional<SimpleLock> nested = NestedShedLock.join(leases, name, configuration);
+    String name = LockNames.leaseName(lockNamePrefix + configuration.getName());
+    Optional<SimpleLock> nested = NestedShedLock.tryShareCallersLease(leases, name, configuration);
     if (nested.isPresent()) {
       return nested;
     }
     LeaseOptions options =
         LeasedMethod.optionsThatLogLoss()
-            .portableLeaseTime(TimedLease.leaseTime(timeUntil(period.latestEnd())));
+            .portableLeaseTime(TimedLease.leaseTimeFor(timeUntil(period.latestEnd())));
     return leases
         .tryAcquire(name, options)
         .map(lease -> new SharedLease(leases, lease, true))
@@ -112,13 +112,13 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   private static Duration timeUntil(Instant end) {
     Duration left = Duration.between(ClockProvider.now(), end);
-    return left.isNegative() ? Duration.ZERO : TimedLease.capAtMax(left);
+    return left.isNegative() ? Duration.ZERO : TimedLease.capLeaseTime(left);
   }
 
   private record LockPeriod(Instant earliestEnd, Instant latestEnd) {
     static LockPeriod of(LockConfiguration configuration) {
-      Duration atLeast = TimedLease.capAtMax(configuration.getLockAtLeastFor());
-      Duration atMost = TimedLease.capAtMax(configuration.getLockAtMostFor());
+      Duration atLeast = TimedLease.capLeaseTime(configuration.getLockAtLeastFor());
+      Duration atMost = TimedLease.capLeaseTime(configuration.getLockAtMostFor());
       if (!atLeast.equals(configuration.getLockAtLeastFor())) {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
@@ -141,20 +141,23 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   private final class HeldLock extends ExtensibleShedLock {
     private final TimedLease lease;
-    private final Runnable exitScope;
+    private final Runnable exitLeaseScope;
     private final LockPeriod period;
 
     HeldLock(
-        TimedLease lease, Runnable exitScope, LockConfiguration configuration, LockPeriod period) {
+        TimedLease lease,
+        Runnable exitLeaseScope,
+        LockConfiguration configuration,
+        LockPeriod period) {
       super(configuration);
       this.lease = lease;
-      this.exitScope = exitScope;
+      this.exitLeaseScope = exitLeaseScope;
       this.period = period;
     }
 
     @Override
     protected void doUnlock() {
-      exitScope.run();
+      exitLeaseScope.run();
       lease.release(leases, timeUntil(period.earliestEnd()));
     }
 
@@ -163,7 +166,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
       LockPeriod nextPeriod = LockPeriod.of(next);
       return tryExtend(
           () -> lease.extend(timeUntil(nextPeriod.latestEnd())),
-          new HeldLock(lease, exitScope, next, nextPeriod));
+          new HeldLock(lease, exitLeaseScope, next, nextPeriod));
     }
   }
 }

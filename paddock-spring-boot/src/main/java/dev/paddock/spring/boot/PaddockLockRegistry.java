@@ -56,17 +56,17 @@ import org.springframework.util.ClassUtils;
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter before Spring Integration 7
 public final class PaddockLockRegistry
     implements LockRegistry, ExpirableLockRegistry, RenewableLockRegistry {
-  private static final boolean HAS_DISTRIBUTED_LOCK =
+  private static final boolean HAS_DISTRIBUTED_LOCK_API =
       ClassUtils.isPresent(
           "org.springframework.integration.support.locks.DistributedLock",
           PaddockLockRegistry.class.getClassLoader());
 
-  private final String prefix;
+  private final String lockNamePrefix;
   private final RegistrySettings settings;
 
   // A lock strongly references its name, the weak key here, so its entry lasts as long as the lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
-  private volatile boolean renewsTimedLocks;
+  private volatile boolean renewsLocksWithTtl;
 
   /**
    * Creates a registry with a lease time of 30 seconds.
@@ -88,13 +88,13 @@ public final class PaddockLockRegistry
    * @param leaseTime how long a crashed process keeps its locks; capped at 365 days
    */
   public PaddockLockRegistry(LeaseLock leases, String registryKey, Duration leaseTime) {
-    this.prefix = requireNonNull(registryKey, "registryKey") + ":";
+    this.lockNamePrefix = requireNonNull(registryKey, "registryKey") + ":";
     this.settings =
         new RegistrySettings(
             requireNonNull(leases, "leases"),
             LeasedMethod.optionsThatLogLoss()
-                .portableLeaseTime(TimedLease.capAtMax(requireNonNull(leaseTime, "leaseTime"))),
-            () -> renewsTimedLocks);
+                .portableLeaseTime(TimedLease.capLeaseTime(requireNonNull(leaseTime, "leaseTime"))),
+            () -> renewsLocksWithTtl);
   }
 
   @Override
@@ -104,13 +104,14 @@ public final class PaddockLockRegistry
 
   private RegistryLock getOrCreateLock(Object lockKey) {
     String name =
-        LockNames.leaseName(prefix + LeasedKey.formatKey(requireNonNull(lockKey, "lockKey")));
+        LockNames.leaseName(
+            lockNamePrefix + LeasedKey.formatKey(requireNonNull(lockKey, "lockKey")));
     synchronized (locks) {
       WeakReference<RegistryLock> known = locks.get(name);
       RegistryLock lock = known == null ? null : known.get();
       if (lock == null) {
         lock =
-            HAS_DISTRIBUTED_LOCK
+            HAS_DISTRIBUTED_LOCK_API
                 ? DistributedRegistryLock.create(name, settings)
                 : new RegistryLock(name, settings);
         locks.remove(name);
@@ -150,6 +151,6 @@ public final class PaddockLockRegistry
   /** Turns on renewal for locks taken with a TTL from now on. The scheduler itself is not used. */
   @Override
   public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
-    renewsTimedLocks = true;
+    renewsLocksWithTtl = true;
   }
 }

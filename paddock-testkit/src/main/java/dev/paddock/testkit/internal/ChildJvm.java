@@ -42,7 +42,7 @@ public final class ChildJvm {
   private final String name;
   private final Process process;
   private final BufferedWriter input;
-  private final AtomicBoolean expectedToEnd = new AtomicBoolean();
+  private final AtomicBoolean exitRequested = new AtomicBoolean();
   private @Nullable Process pausingShell;
 
   private ChildJvm(String name, Process process) {
@@ -94,11 +94,11 @@ public final class ChildJvm {
         listener.onLine(line);
       }
     } catch (IOException | RuntimeException e) {
-      if (!expectedToEnd.get()) {
+      if (!exitRequested.get()) {
         listener.onReadFailure(String.valueOf(e.getMessage()));
       }
     }
-    if (!expectedToEnd.get()) {
+    if (!exitRequested.get()) {
       listener.onUnexpectedEnd();
     }
   }
@@ -114,7 +114,7 @@ public final class ChildJvm {
         inBurst = reader.ready();
       }
     } catch (IOException e) {
-      if (!expectedToEnd.get()) {
+      if (!exitRequested.get()) {
         target.println("Cannot read the output of " + name + ": " + e.getMessage());
       }
     }
@@ -136,7 +136,7 @@ public final class ChildJvm {
 
   /** Kills the process (SIGKILL) and waits for it to exit. */
   public void kill() throws InterruptedException {
-    expectedToEnd.set(true);
+    exitRequested.set(true);
     process.destroyForcibly().waitFor();
   }
 
@@ -170,7 +170,7 @@ public final class ChildJvm {
 
   /** Asks the process to exit, by sending a last line and closing its input. */
   public void requestExit(String lastLine) {
-    expectedToEnd.set(true);
+    exitRequested.set(true);
     try {
       resume();
       if (process.isAlive()) {
@@ -198,7 +198,7 @@ public final class ChildJvm {
   }
 
   public void killWithoutWaiting() {
-    expectedToEnd.set(true);
+    exitRequested.set(true);
     process.destroyForcibly();
   }
 }

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class DatabaseProcess {
-  private static final long TIMEOUT_SECONDS = 120;
-  private static final String USER = System.getProperty("user.name");
+  private static final long STARTUP_TIMEOUT_SECONDS = 120;
+  private static final String OS_USER_NAME = System.getProperty("user.name");
 
   private final Path folder = Files.createTempDirectory("paddock-database");
   private final int port;
@@ -52,10 +52,10 @@ public final class DatabaseProcess {
     String program = findProgramOrSkipTest("mariadbd", advice);
     DatabaseProcess server = new DatabaseProcess();
     server.runToCompletion(
-        server.baseCommand(
+        server.mySqlCommand(
             installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
     server.startAndAwaitReady(
-        server.serverCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
+        server.mySqlServerCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
     return server;
   }
 
@@ -71,9 +71,9 @@ public final class DatabaseProcess {
     }
     String unsynced = "--innodb-flush-method=nosync";
     DatabaseProcess server = new DatabaseProcess();
-    server.runToCompletion(server.baseCommand(program, "--initialize-insecure", unsynced));
+    server.runToCompletion(server.mySqlCommand(program, "--initialize-insecure", unsynced));
     server.startAndAwaitReady(
-        server.serverCommand(
+        server.mySqlServerCommand(
             program, unsynced, "--mysqlx=OFF", "--skip-log-bin", "--performance-schema=OFF"),
         "jdbc:mysql://127.0.0.1:%d/shop?user=root&createDatabaseIfNotExist=true&sslMode=DISABLED");
     return server;
@@ -107,7 +107,7 @@ public final class DatabaseProcess {
                 .formatted(postgresPort, server.port));
     server.startAndAwaitReady(
         // Switch from root to the user "nobody", because PgBouncer refuses to run as root.
-        USER.equals("root")
+        OS_USER_NAME.equals("root")
             ? List.of(program, "-u", "nobody", settings.toString())
             : List.of(program, settings.toString()),
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres&prepareThreshold=0");
@@ -125,17 +125,20 @@ public final class DatabaseProcess {
         .orElseGet(() -> abort(program + " is not on the PATH: " + advice));
   }
 
-  private List<String> baseCommand(String program, String... options) {
+  private List<String> mySqlCommand(String program, String... options) {
     List<String> command =
         new ArrayList<>(
             List.of(
-                program, "--no-defaults", "--user=" + USER, "--datadir=" + folder.resolve("data")));
+                program,
+                "--no-defaults",
+                "--user=" + OS_USER_NAME,
+                "--datadir=" + folder.resolve("data")));
     command.addAll(List.of(options));
     return command;
   }
 
-  private List<String> serverCommand(String program, String... options) {
-    List<String> command = baseCommand(program, options);
+  private List<String> mySqlServerCommand(String program, String... options) {
+    List<String> command = mySqlCommand(program, options);
     command.addAll(
         List.of(
             "--port=" + port,
@@ -157,7 +160,8 @@ public final class DatabaseProcess {
 
   private void runToCompletion(List<String> command) throws IOException, InterruptedException {
     launch(command);
-    if (!process().waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
+    if (!process().waitFor(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        || process().exitValue() != 0) {
       throw startupFailure(command, null);
     }
   }
@@ -166,7 +170,7 @@ public final class DatabaseProcess {
       throws IOException, InterruptedException {
     url = urlFormat.replace("%d", Integer.toString(port));
     launch(command);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STARTUP_TIMEOUT_SECONDS);
     while (true) {
       try {
         DriverManager.getConnection(url).close();

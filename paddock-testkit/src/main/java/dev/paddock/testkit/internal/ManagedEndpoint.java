@@ -30,7 +30,7 @@ public final class ManagedEndpoint implements AutoCloseable {
   public static final List<String> HANG_UP = List.of("HANG UP");
 
   private final ServerSocket listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
-  private final List<Session> sessions = new CopyOnWriteArrayList<>();
+  private final List<ProxiedConnection> openConnections = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   /** The server port for new connections. Changing it simulates a failover through DNS. */
@@ -44,7 +44,7 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   public ManagedEndpoint(int backendPort) throws IOException {
     this.backendPort = backendPort;
-    threads.execute(this::accept);
+    threads.execute(this::acceptConnections);
   }
 
   public int port() {
@@ -96,46 +96,46 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   /** Silently drops all traffic on the current connections, as a NAT gateway sometimes does. */
   public void blackHoleConnections() {
-    sessions.forEach(session -> session.replacementCommand = List.of());
+    openConnections.forEach(session -> session.replacementCommand = List.of());
   }
 
   /** Answers NOAUTH on the current connections. */
   public void expireCredentials() {
-    sessions.forEach(
+    openConnections.forEach(
         session ->
             session.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
   }
 
-  public void disconnect() {
-    sessions.forEach(Session::close);
+  public void closeConnections() {
+    openConnections.forEach(ProxiedConnection::close);
   }
 
-  private void accept() {
+  private void acceptConnections() {
     try {
       while (true) {
-        Session session = new Session(listener.accept());
-        sessions.add(session);
+        ProxiedConnection session = new ProxiedConnection(listener.accept());
+        openConnections.add(session);
         threads.execute(session::forwardCommands);
         threads.execute(session::forwardReplies);
       }
     } catch (IOException | RejectedExecutionException closed) {
-      disconnect();
+      closeConnections();
     }
   }
 
   @Override
   public void close() throws IOException {
     listener.close();
-    disconnect();
+    closeConnections();
     threads.shutdownNow();
   }
 
-  private final class Session {
+  private final class ProxiedConnection {
     final Socket client;
     final Socket server = new Socket(InetAddress.getLoopbackAddress(), backendPort);
     volatile @Nullable List<String> replacementCommand;
 
-    Session(Socket client) throws IOException {
+    ProxiedConnection(Socket client) throws IOException {
       this.client = client;
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
@@ -186,7 +186,7 @@ public final class ManagedEndpoint implements AutoCloseable {
     void close() {
       try (client;
           server) {
-        sessions.remove(this);
+        openConnections.remove(this);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

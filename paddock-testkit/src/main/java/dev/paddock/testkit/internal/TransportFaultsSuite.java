@@ -4,11 +4,11 @@
  */
 package dev.paddock.testkit.internal;
 
+import static dev.paddock.testkit.internal.Transports.awaitFailure;
 import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.failure;
 import static dev.paddock.testkit.internal.Transports.get;
 import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.until;
+import static dev.paddock.testkit.internal.Transports.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.StoreException;
@@ -44,7 +44,8 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   protected static final byte[] TEST_KEY = bytes("k");
   protected static final byte[][] SCRIPT_KEYS = {TEST_KEY};
   protected static final byte[][] EMPTY_ARRAY = {};
-  protected static final byte[] INCR = bytes("return {tostring(redis.call('INCR', KEYS[1]))}");
+  protected static final byte[] INCR_SCRIPT =
+      bytes("return {tostring(redis.call('INCR', KEYS[1]))}");
 
   protected static RedisServerProcess server;
   protected final RealTimeEnvironment environment = RealTimeEnvironment.create();
@@ -60,12 +61,12 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   protected abstract int pendingCommandCount();
 
   @BeforeAll
-  static void start() {
+  static void startServer() {
     server = RedisServerProcess.start();
   }
 
   @AfterAll
-  static void stop() {
+  static void stopServer() {
     server.close();
   }
 
@@ -74,7 +75,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     server.console().command("FLUSHALL");
     server.console().command("CONFIG", "RESETSTAT");
     proxy = FaultProxy.to(server.port());
-    transport = open(Transports.OPTIONS);
+    transport = open(Transports.LONG_TIMEOUT_OPTIONS);
   }
 
   @AfterEach
@@ -94,8 +95,8 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     return reply instanceof byte[] bytes ? String.valueOf(text(bytes)) : "0";
   }
 
-  protected static boolean failsUnsent(CompletionStage<?> stage) throws Exception {
-    Throwable thrown = failure(stage);
+  protected static boolean failsAsNotExecuted(CompletionStage<?> stage) throws Exception {
+    Throwable thrown = awaitFailure(stage);
     assertThat(thrown).isInstanceOf(StoreException.class);
     return !((StoreException) thrown).mayHaveHappened();
   }
@@ -105,7 +106,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleUp(true);
     CompletableFuture<List<byte[]>> reply =
-        transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
+        transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
     CompletableFuture<byte @Nullable []> read = transport.get(TEST_KEY).toCompletableFuture();
     assertThat(readCounter()).isEqualTo("0");
     proxy.healByReset();
@@ -120,8 +121,8 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
     CompletableFuture<List<byte[]>> reply =
-        transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
-    until(() -> readCounter().equals("1"));
+        transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
+    waitUntil(() -> readCounter().equals("1"));
     assertThat(reply).isNotDone();
     proxy.healByCut();
 
@@ -135,7 +136,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     server.pause();
     CompletableFuture<List<byte[]>> reply;
     try {
-      reply = transport.eval(INCR, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
+      reply = transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
       assertThat(reply).isNotDone();
     } finally {
       server.resume();
@@ -152,15 +153,15 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     List<CompletableFuture<byte @Nullable []>> open = new ArrayList<>();
     List<CompletableFuture<byte @Nullable []>> refused = new ArrayList<>();
     try {
-      for (int i = 0; i < ConnectionPolicy.MAX_PENDING + 1000; i++) {
+      for (int i = 0; i < ConnectionPolicy.MAX_PENDING_COMMANDS + 1000; i++) {
         CompletableFuture<byte @Nullable []> read = transport.get(TEST_KEY).toCompletableFuture();
-        (i < ConnectionPolicy.MAX_PENDING ? open : refused).add(read);
+        (i < ConnectionPolicy.MAX_PENDING_COMMANDS ? open : refused).add(read);
       }
-      assertThat(pendingCommandCount()).isEqualTo(ConnectionPolicy.MAX_PENDING);
+      assertThat(pendingCommandCount()).isEqualTo(ConnectionPolicy.MAX_PENDING_COMMANDS);
       for (CompletableFuture<byte @Nullable []> each : refused) {
         assertThat(each).isCompletedExceptionally();
       }
-      assertThat(failsUnsent(refused.get(0))).isTrue();
+      assertThat(failsAsNotExecuted(refused.get(0))).isTrue();
       assertThat(open).noneMatch(CompletableFuture::isDone);
     } finally {
       server.resume();

@@ -21,7 +21,8 @@ public final class Transports {
   public static final Duration TEST_TIMEOUT = Duration.ofSeconds(30);
 
   /** Timeouts that a slow machine does not reach. */
-  public static final StoreOptions OPTIONS = new StoreOptions(TEST_TIMEOUT, TEST_TIMEOUT);
+  public static final StoreOptions LONG_TIMEOUT_OPTIONS =
+      new StoreOptions(TEST_TIMEOUT, TEST_TIMEOUT);
 
   public static final StoreOptions SHORT_TIMEOUT_OPTIONS =
       new StoreOptions(TEST_TIMEOUT, Duration.ofSeconds(1));
@@ -40,7 +41,7 @@ public final class Transports {
     return stage.toCompletableFuture().get(TEST_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  public static Throwable failure(CompletionStage<?> stage) throws Exception {
+  public static Throwable awaitFailure(CompletionStage<?> stage) throws Exception {
     CompletableFuture<Throwable> failed = new CompletableFuture<>();
     stage.whenComplete(
         (value, thrown) ->
@@ -48,7 +49,7 @@ public final class Transports {
     return get(failed);
   }
 
-  public static void until(Callable<Boolean> condition) {
+  public static void waitUntil(Callable<Boolean> condition) {
     long deadline = System.nanoTime() + TEST_TIMEOUT.toNanos();
     try {
       while (!condition.call()) {

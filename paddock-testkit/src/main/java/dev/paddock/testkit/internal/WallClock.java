@@ -11,14 +11,14 @@ import java.util.concurrent.TimeUnit;
 public final class WallClock {
   private WallClock() {}
 
-  public static long micros() {
+  public static long nowMicros() {
     Instant now = Instant.now();
     return TimeUnit.SECONDS.toMicros(now.getEpochSecond())
         + TimeUnit.NANOSECONDS.toMicros(now.getNano());
   }
 
   public static void sleepUntil(long atMicros) throws InterruptedException {
-    for (long left = atMicros - micros(); left > 0; left = atMicros - micros()) {
+    for (long left = atMicros - nowMicros(); left > 0; left = atMicros - nowMicros()) {
       TimeUnit.MICROSECONDS.sleep(left);
     }
   }

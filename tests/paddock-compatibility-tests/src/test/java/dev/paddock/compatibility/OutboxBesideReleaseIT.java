@@ -53,7 +53,9 @@ final class OutboxBesideReleaseIT {
     String script = Files.readString(release.file("change-log.lua"));
     String hash = RawValues.digest(subject.getBytes(UTF_8)).substring(0, 16);
     String reply =
-        redis.console().text("EVAL", script, "1", ChangeLog.KEY, request + hash + "0".repeat(16));
+        redis
+            .console()
+            .text("EVAL", script, "1", ChangeLog.REDIS_KEY, request + hash + "0".repeat(16));
     return Long.parseLong(reply.substring(16));
   }
 
@@ -68,7 +70,7 @@ final class OutboxBesideReleaseIT {
 
   /** Makes the next script compare the server's identity with the log's. */
   private void expireLastCheck() {
-    redis.console().command("HDEL", ChangeLog.KEY, "checked");
+    redis.console().command("HDEL", ChangeLog.REDIS_KEY, "checked");
   }
 
   @ParameterizedTest
@@ -99,7 +101,7 @@ final class OutboxBesideReleaseIT {
         .until(() -> !redis.console().text("INFO", "server").contains("uptime_in_seconds:0"));
     long before = now();
     released('R', "changed");
-    redis.console().command("DEL", ChangeLog.KEY);
+    redis.console().command("DEL", ChangeLog.REDIS_KEY);
     released('Q', "first use");
 
     assertThat(isUnchanged("changed", before)).isFalse();

@@ -156,7 +156,7 @@ final class ManagedServiceIT extends ClientSuite {
     LeaseLock lock = lock(endpoint.uri());
     assertCaches(cache, "k");
 
-    endpoint.disconnect();
+    endpoint.closeConnections();
 
     assertCaches(cache, "k");
     assertLocks(lock, "job");

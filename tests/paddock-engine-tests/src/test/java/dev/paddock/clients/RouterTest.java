@@ -41,7 +41,7 @@ final class RouterTest implements Router.Servers<String> {
   }
 
   @Override
-  public void refresh() {}
+  public void refreshTopology() {}
 
   @Override
   public boolean isCluster() {

@@ -65,7 +65,7 @@ final class SentinelWatchTest {
     }
 
     @Override
-    public CompletionStage<List<byte[]>> ask(String subcommand, String name) {
+    public CompletionStage<List<byte[]>> sendCommand(String subcommand, String name) {
       questions++;
       if (hangs) {
         return new CompletableFuture<>();

@@ -96,7 +96,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
           refusals.incrementAndGet();
           return ManagedEndpoint.commandFailingWith(OOM);
         });
-    endpoint.disconnect();
+    endpoint.closeConnections();
     until(() -> refusals.get() >= 1 && !isSubscribed());
     endpoint.commandRewriter = words -> words;
 

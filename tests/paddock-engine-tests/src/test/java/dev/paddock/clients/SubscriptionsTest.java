@@ -43,12 +43,12 @@ final class SubscriptionsTest {
         CHANNEL,
         new ChannelListener() {
           @Override
-          public void message(byte[] message) {
+          public void onMessage(byte[] message) {
             heard.add(message.length == 0 ? "missed" : new String(message, UTF_8));
           }
 
           @Override
-          public void lost(boolean refused) {
+          public void onSubscriptionLost(boolean refused) {
             heard.add(refused ? "refused" : "lost");
           }
         });
@@ -60,7 +60,7 @@ final class SubscriptionsTest {
 
   private void accept() {
     server()
-        .opened(
+        .onOpened(
             new PubSubConnection() {
               @Override
               public void send(boolean subscribe, byte[] channel) {
@@ -78,7 +78,7 @@ final class SubscriptionsTest {
   private HintSubscription established() {
     HintSubscription subscription = subscribe();
     accept();
-    server().confirmed(CHANNEL, true);
+    server().onSubscriptionChanged(CHANNEL, true);
     assertThat(subscription.ready()).isCompletedWithValue(true);
     sent.clear();
     return subscription;
@@ -88,10 +88,10 @@ final class SubscriptionsTest {
   private Duration dropAndRestore() {
     int before = attempts.size();
     long start = environment.nanoTime();
-    server().failed(null);
+    server().onConnectionFailed(null);
     environment.runUntil(() -> attempts.size() > before, SECOND);
     accept();
-    server().confirmed(CHANNEL, true);
+    server().onSubscriptionChanged(CHANNEL, true);
     return Duration.ofNanos(environment.nanoTime() - start);
   }
 
@@ -104,7 +104,7 @@ final class SubscriptionsTest {
     assertThat(sent).containsExactly("close");
     environment.runUntil(() -> attempts.size() == 2, SECOND);
     accept();
-    server().confirmed(CHANNEL, true);
+    server().onSubscriptionChanged(CHANNEL, true);
 
     assertThat(subscription.ready()).isCompletedWithValue(true);
   }
@@ -125,7 +125,7 @@ final class SubscriptionsTest {
   @Test
   void backoff_holdsForNewListeners_andEndsWithTheLast() {
     HintSubscription first = subscribe();
-    server().failed(new ConnectException());
+    server().onConnectionFailed(new ConnectException());
     assertThat(first.ready()).isCompletedWithValue(false);
     first.close();
     HintSubscription second = subscribe();
@@ -134,7 +134,7 @@ final class SubscriptionsTest {
     environment.advance(Duration.ofMinutes(5));
 
     assertThat(attempts).hasSize(1);
-    assertThat(subscriptions.size()).isZero();
+    assertThat(subscriptions.channelCount()).isZero();
     assertThat(environment.pendingTimers()).isZero();
   }
 
@@ -142,9 +142,9 @@ final class SubscriptionsTest {
   void subscribe_duringAnUnsubscribe_waitsForItsOwnConfirmation() {
     established().close();
     HintSubscription next = subscribe();
-    server().confirmed(CHANNEL, false);
+    server().onSubscriptionChanged(CHANNEL, false);
     assertThat(next.ready()).isNotDone();
-    server().confirmed(CHANNEL, true);
+    server().onSubscriptionChanged(CHANNEL, true);
 
     assertThat(next.ready()).isCompletedWithValue(true);
     assertThat(sent).containsExactly("UNSUBSCRIBE", "SUBSCRIBE");
@@ -156,8 +156,8 @@ final class SubscriptionsTest {
     established();
     PubSubConnection.Events old = server();
     dropAndRestore();
-    old.confirmed(CHANNEL, false);
-    old.failed(null);
+    old.onSubscriptionChanged(CHANNEL, false);
+    old.onConnectionFailed(null);
 
     assertThat(sent).containsExactly("close", "SUBSCRIBE");
     assertThat(heard).containsExactly("missed");
@@ -166,19 +166,19 @@ final class SubscriptionsTest {
   @Test
   void slotThatLeaves_endsTheSubscriptionWithoutRefusal() {
     established();
-    server().confirmed(CHANNEL, false);
+    server().onSubscriptionChanged(CHANNEL, false);
     subscribe();
-    server().rejected(CHANNEL, "MOVED 1 127.0.0.1:7001");
+    server().onCommandRejected(CHANNEL, "MOVED 1 127.0.0.1:7001");
 
     assertThat(heard).containsExactly("lost", "lost");
-    assertThat(subscriptions.size()).isZero();
+    assertThat(subscriptions.channelCount()).isZero();
   }
 
   @Test
   void missingPermission_endsANewSubscription() {
     subscribe();
     accept();
-    server().rejected(CHANNEL, "NOPERM no access");
+    server().onCommandRejected(CHANNEL, "NOPERM no access");
     environment.advance(Duration.ofMinutes(5));
 
     assertThat(heard).containsExactly("refused");
@@ -188,13 +188,13 @@ final class SubscriptionsTest {
   @Test
   void revokedPermission_isRetriedUntilItReturns() {
     established();
-    server().failed(null);
+    server().onConnectionFailed(null);
     environment.advance(SECOND);
     accept();
-    server().rejected(CHANNEL, "NOPERM no access");
+    server().onCommandRejected(CHANNEL, "NOPERM no access");
     assertThat(sent).containsExactly("close", "SUBSCRIBE");
     environment.advance(SECOND);
-    server().confirmed(CHANNEL, true);
+    server().onSubscriptionChanged(CHANNEL, true);
 
     assertThat(sent).containsExactly("close", "SUBSCRIBE", "SUBSCRIBE");
     assertThat(heard).containsExactly("missed");
@@ -203,10 +203,10 @@ final class SubscriptionsTest {
   @Test
   void refusedUnsubscribe_leavesNothingBehind() {
     established().close();
-    server().rejected(CHANNEL, "NOPERM no access");
+    server().onCommandRejected(CHANNEL, "NOPERM no access");
 
     assertThat(sent).containsExactly("UNSUBSCRIBE");
-    assertThat(subscriptions.size()).isZero();
+    assertThat(subscriptions.channelCount()).isZero();
   }
 
   @Test

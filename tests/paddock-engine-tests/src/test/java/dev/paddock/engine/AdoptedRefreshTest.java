@@ -182,7 +182,7 @@ final class AdoptedRefreshTest {
 
     Claim miss = a.claim("k");
 
-    assertThat(miss.waiting()).isNotDone();
+    assertThat(miss.whenWaitStarts()).isNotDone();
     fleet.advance(Duration.ofSeconds(4));
     assertThat(a.fill(refresh, "read before the delete")).isEqualTo(Fill.REFUSED);
     assertThat(a.fill(a.granted(miss), "new")).isEqualTo(Fill.STORED);

@@ -59,7 +59,7 @@ final class AdoptedWritesTest {
     Function<List<String>, String> refusal = keys -> "";
 
     Connection(boolean cluster) {
-      super(new Server(cluster));
+      super(new ServerState(cluster));
     }
 
     private CompletionStage<?> run(Runnable command) {
@@ -113,13 +113,13 @@ final class AdoptedWritesTest {
     }
 
     @Override
-    public boolean isDirect() {
+    public boolean storesUnderEngineKeys() {
       return direct;
     }
 
     @Override
-    public Scope scopeOf(KeyRange range) {
-      return new Scope(range(ALL), exclusive);
+    public CachePattern cachePatternOf(KeyRange range) {
+      return new CachePattern(range(ALL), exclusive);
     }
   }
 
@@ -451,7 +451,7 @@ final class AdoptedWritesTest {
   void put_revokesOnlyIfALoadMayOutliveIt_andStopsThatLoadEitherWay(Duration ttl, int commands) {
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant load = b.grant(K);
-    boolean revokes = a.writes.putRevokes(ttl, redis, List.of());
+    boolean revokes = a.writes.putMustRevokeLeases(ttl, redis, List.of());
 
     a.writes.put(
         new Writes.Change(range(K), bytes("new"), redis, List.of(), revokes),
@@ -464,9 +464,9 @@ final class AdoptedWritesTest {
 
   @Test
   void putWithoutExpiry_revokesInsideALoader_andOnTheSignalledRoute() {
-    assertThat(a.writes.putRevokes(null, redis, List.of(a.grant(K)))).isTrue();
+    assertThat(a.writes.putMustRevokeLeases(null, redis, List.of(a.grant(K)))).isTrue();
     redis.direct = false;
-    assertThat(a.writes.putRevokes(null, redis, List.of())).isTrue();
+    assertThat(a.writes.putMustRevokeLeases(null, redis, List.of())).isTrue();
   }
 
   @Test

@@ -74,7 +74,7 @@ abstract class ClaimLoopFixture {
           new Claimant(
               "find", arguments, transaction, 0, false, () -> holdsLock, false, holdsPuts, null);
       new ClaimLoop<>(this, () -> caller, null, null)
-          .retrieve(this::load, new CompletableFuture<>())
+          .getAsync(this::load, new CompletableFuture<>())
           .whenComplete(
               (value, failure) -> {
                 Throwable thrown = failure == null ? null : Completions.unwrap(failure);
@@ -100,7 +100,7 @@ abstract class ClaimLoopFixture {
               return;
             }
             if (transaction) {
-              load.defer();
+              load.deferUntilCommit();
             } else if (own instanceof String value && load.isGranted()) {
               load.fill(bytes(value), null, CompletableFuture.completedFuture(true), false);
             }

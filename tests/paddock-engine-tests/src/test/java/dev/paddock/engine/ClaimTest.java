@@ -48,8 +48,8 @@ final class ClaimTest {
     Grant grant = a.grant("k");
     Claim here = a.claim("k");
     Claim there = b.claim("k");
-    assertThat(here.waiting()).isDone();
-    assertThat(there.waiting()).isDone();
+    assertThat(here.whenWaitStarts()).isDone();
+    assertThat(there.whenWaitStarts()).isDone();
 
     assertThat(a.fill(grant, "v")).isEqualTo(Fill.STORED);
 
@@ -201,7 +201,7 @@ final class ClaimTest {
     Grant load = a.grant("k");
     Claim queued = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
     fleet.advance(Duration.ofMillis(500));
-    assertThat(queued.waiting()).isDone();
+    assertThat(queued.whenWaitStarts()).isDone();
     assertThat(queued.answer()).isNotDone();
 
     a.await(load.skip());
@@ -303,7 +303,7 @@ final class ClaimTest {
     fleet.advance(Duration.ofSeconds(5));
 
     assertThat(fleet.redis.command("EXISTS", "k")).isEqualTo(0L);
-    assertThat(node("b").claim("k").waiting()).as("the lease is free").isNotDone();
+    assertThat(node("b").claim("k").whenWaitStarts()).as("the lease is free").isNotDone();
   }
 
   @Test

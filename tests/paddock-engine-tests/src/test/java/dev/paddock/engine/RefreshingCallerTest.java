@@ -68,7 +68,7 @@ final class RefreshingCallerTest {
       AppKey.Hit<String> hit,
       Function<OpenLoad, CompletableFuture<String>> method) {
     return new ClaimLoop<>(key, () -> Claimant.UNKNOWN, parent, hit)
-        .retrieve(
+        .getAsync(
             load ->
                 method
                     .apply(load)

@@ -220,7 +220,7 @@ final class Herds {
       throws InterruptedException {
     String key = "herd-" + KEY_SEQUENCE.incrementAndGet();
     double redisBefore = redisCpuMillis(testbed);
-    long start = WallClock.micros() + START_DELAY_MICROS;
+    long start = WallClock.nowMicros() + START_DELAY_MICROS;
     for (WorkerProcess worker : fleet) {
       worker.send(new Request.Herd(contender, key, callers, start, loadMillis));
     }

@@ -39,7 +39,7 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
   static LockSample takeOnce(
       List<WorkerProcess> fleet, Contender contender, Workload work, long millis)
       throws InterruptedException {
-    long start = WallClock.micros() + START_DELAY_MICROS;
+    long start = WallClock.nowMicros() + START_DELAY_MICROS;
     for (WorkerProcess worker : fleet) {
       worker.send(
           new Request.ContendedLock(

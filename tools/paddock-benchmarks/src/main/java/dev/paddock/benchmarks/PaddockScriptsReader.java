@@ -53,7 +53,7 @@ final class PaddockScriptsReader extends ScriptsReader {
             grant,
             encodeMillis(LuaScript.LEASE_MILLIS),
             LuaScript.bytes(10 * LuaScript.LEASE_MILLIS),
-            encodeMillis(WallClock.micros() / 1000 + LuaScript.LEASE_MILLIS),
+            encodeMillis(WallClock.nowMicros() / 1000 + LuaScript.LEASE_MILLIS),
             LuaScript.bytes("NORMAL"),
             FLAG_OFF,
             EMPTY,

@@ -26,7 +26,7 @@ final class Testbed implements AutoCloseable {
 
   private static final long POLL_MILLIS = 20;
   private static final int IDLE_POLLS = 5;
-  private static final int MAX_POLLS = 500;
+  private static final int MAX_POLLS_UNTIL_IDLE = 500;
 
   private static final List<String> FLEET_JVM_OPTIONS =
       List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:-UseDynamicNumberOfCompilerThreads");
@@ -161,7 +161,7 @@ final class Testbed implements AutoCloseable {
   static long commandsWhenIdle(CommandCounter counter) throws InterruptedException {
     long count = commands(counter);
     int quiet = 0;
-    for (int i = 0; i < MAX_POLLS && quiet < IDLE_POLLS; i++) {
+    for (int i = 0; i < MAX_POLLS_UNTIL_IDLE && quiet < IDLE_POLLS; i++) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       long now = commands(counter);
       quiet = now == count ? quiet + 1 : 0;

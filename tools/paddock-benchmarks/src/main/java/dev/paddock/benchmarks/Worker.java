@@ -325,7 +325,7 @@ final class Worker implements AutoCloseable {
             Thread.currentThread().interrupt();
           }
           byte[] value = value();
-          loadEnds.add(WallClock.micros());
+          loadEnds.add(WallClock.nowMicros());
           return value;
         };
     long[] answers = new long[request.callers()];
@@ -336,7 +336,7 @@ final class Worker implements AutoCloseable {
           () -> {
             WallClock.sleepUntil(request.startAtMicros());
             byte[] value = reader.read(request.key(), source);
-            answers[mine] = WallClock.micros();
+            answers[mine] = WallClock.nowMicros();
             if (value == null || value.length != VALUE_BYTES) {
               throw new IllegalStateException("a read did not return the loaded value");
             }
@@ -425,17 +425,17 @@ final class Worker implements AutoCloseable {
           () -> {
             WallClock.sleepUntil(request.startAtMicros());
             do {
-              long asked = WallClock.micros();
+              long asked = WallClock.nowMicros();
               Locker.HeldLock held = locker.acquire(request.name());
-              long began = WallClock.micros();
+              long began = WallClock.nowMicros();
               park(request.holdMicros());
-              holds.add(new Hold(asked, began, WallClock.micros(), held.token()));
+              holds.add(new Hold(asked, began, WallClock.nowMicros(), held.token()));
               held.release();
               park(request.pauseMicros());
               if (request.randomPauseMicros() > 0) {
                 park(ThreadLocalRandom.current().nextLong(request.randomPauseMicros()));
               }
-            } while (WallClock.micros() < endMicros);
+            } while (WallClock.nowMicros() < endMicros);
             return null;
           });
     }

@@ -69,22 +69,24 @@ public final class SimulatedOutboxTable implements OutboxStore {
    * server's run, and the seed does not determine that ID.
    */
   @Override
-  public List<OutboxRow> heads() throws SQLException {
+  public List<OutboxRow> findFirstDuePerState() throws SQLException {
     Set<Long> states = new HashSet<>();
     return select(row -> states.add(row.state())).stream()
-        .sorted(Comparator.comparingLong(row -> Math.min(row.state(), OutboxRow.FINISHED + 1)))
+        .sorted(
+            Comparator.comparingLong(row -> Math.min(row.state(), OutboxRow.REPEATS_FINISHED + 1)))
         .toList();
   }
 
   @Override
-  public @Nullable OutboxRow head(long state, long dueFrom) throws SQLException {
+  public @Nullable OutboxRow findFirstDue(long state, long dueFrom) throws SQLException {
     return select(row -> row.state() == state && row.dueAt() >= dueFrom).stream()
         .findFirst()
         .orElse(null);
   }
 
   @Override
-  public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
+  public List<OutboxRow> findDueBatch(OutboxRow head, long dueBy, boolean latestFirst)
+      throws SQLException {
     return select(row -> row.state() == head.state()).stream()
         .filter(row -> row.dueAt() >= head.dueAt() && row.dueAt() <= dueBy)
         .sorted(latestFirst ? BY_DUE_TIME.reversed() : BY_DUE_TIME)
@@ -93,7 +95,8 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   @Override
-  public int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException {
+  public int claimForDelivery(List<byte[]> ids, long state, long dueBy, long until)
+      throws SQLException {
     List<OutboxRow> claimed =
         select(row -> isIn(row, ids) && row.state() == state && row.dueAt() <= dueBy);
     claimed.forEach(row -> update(row, OutboxRow.CLAIMED, until));
@@ -101,7 +104,7 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   @Override
-  public void mark(List<byte[]> ids, long state, long dueAt) throws SQLException {
+  public void updateState(List<byte[]> ids, long state, long dueAt) throws SQLException {
     select(row -> isIn(row, ids)).forEach(row -> update(row, state, dueAt));
   }
 

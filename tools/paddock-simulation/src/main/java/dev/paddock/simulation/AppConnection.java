@@ -59,7 +59,7 @@ final class AppConnection extends RedisDeleter {
   private final RedisTransport connection;
 
   AppConnection(ClaimWorld world, Pod pod) {
-    super(new Server(false));
+    super(new ServerState(false));
     this.world = world;
     this.machine = pod.machine;
     this.connection = new ProcessConnection(machine, pod.connection());
@@ -116,9 +116,9 @@ final class AppConnection extends RedisDeleter {
   }
 
   @Override
-  public @Nullable Scope scopeOf(KeyRange range) {
+  public @Nullable CachePattern cachePatternOf(KeyRange range) {
     KeyRange whole = range.widenedTo(world.knownPrefix);
-    return whole == null ? null : new Scope(whole, world.exclusivePrefix);
+    return whole == null ? null : new CachePattern(whole, world.exclusivePrefix);
   }
 
   /** Simulates a SCAN in small batches, by checking which of the run's keys exist. */

@@ -55,7 +55,8 @@ final class ChangeLogWorld extends OutboxWorld {
     if (writerCutOff && processOf(request.client()) == 0) {
       return RequestFate.LOST_REQUEST;
     }
-    boolean forLog = request.keys().stream().map(RedisText::text).anyMatch(ChangeLog.KEY::equals);
+    boolean forLog =
+        request.keys().stream().map(RedisText::text).anyMatch(ChangeLog.REDIS_KEY::equals);
     if (forLog && scheduler.now() < logDownUntilNanos) {
       return random.nextBoolean() ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
     }
@@ -191,7 +192,7 @@ final class ChangeLogWorld extends OutboxWorld {
   private void checkDeletedLog(SourceRow row) {
     Snapshot old = snapshot(pods.get(1), row);
     write(row);
-    server().command("DEL", ChangeLog.KEY);
+    server().command("DEL", ChangeLog.REDIS_KEY);
     if (loadAndCheckStored(old)) {
       reportViolation(
           Invariant.I30, old.value + " was stored after the change log had been deleted");

@@ -132,7 +132,7 @@ final class ClaimApp {
             null,
             () -> {});
     return new ClaimLoop<>(missed, () -> claimant, null, hit)
-        .retrieve(
+        .getAsync(
             open ->
                 load(open, key, reach, hit != null, cancelled).thenApply(ended -> "its own value"),
             cancelled)
@@ -208,7 +208,7 @@ final class ClaimApp {
         yield failedFuture(new CancellationException());
       }
       case 3, 4, 5, 6 -> {
-        load.open.defer();
+        load.open.deferUntilCommit();
         yield pauseUpTo(random.nextInt(4) == 0 ? 4_000 : 400)
             .thenCompose(
                 ended -> random.nextInt(4) == 0 ? ignoreResult(load.open.skip()) : fill(load));
@@ -313,7 +313,7 @@ final class ClaimApp {
 
   private Writes.Change newChange(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
     List<Grant> grants = own == null ? List.of() : List.of(own.open.grant());
-    boolean revokes = value == null || writes.putRevokes(world.ttl, redis, grants);
+    boolean revokes = value == null || writes.putMustRevokeLeases(world.ttl, redis, grants);
     return new Writes.Change(range, value, redis, grants, revokes);
   }
 

@@ -49,7 +49,7 @@ final class ClaimMutations {
             "callers share a load without Redis that began before their own process's write",
             REVOCATIONS_FILE,
             "valueAndSignalKeys(changed)\n"
-                + "          .forEach(key -> flights.inProcessKeys().remove(unconfirmed.toStoreKey(key)));",
+                + "          .forEach(key -> flights.inProcessFlightKeys().remove(unconfirmedWrites.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
@@ -81,23 +81,22 @@ final class ClaimMutations {
             "put-overtakes-delete",
             "a caller's put does not wait for a delete in progress",
             ORDERED_WRITES_FILE,
-            "unconfirmed.runningCommands(write.key)",
-            "DONE"),
+            "unconfirmedWrites.whenRunningCommandsEnd(write.key)",
+            "COMPLETED_FUTURE"),
         of(
             "clear-misses-earlier-put",
             "a background put lands after a later clear has passed its key",
             ORDERED_WRITES_FILE,
-            "new LinkedHashSet<>(unconfirmed.putsWithin(clear))",
+            "new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear))",
             "new LinkedHashSet<>()"),
         of(
             "delete-before-revoke",
             "an eviction deletes the value first and the lease afterwards",
             ORDERED_WRITES_FILE,
             "revoked = revocations.revoke(change);",
-            "revoked = change.value() == null ? DONE : revocations.revoke(change);",
-            "write.deleter.delete(write.key.bytes(), write.digest)",
-            "write.deleter.delete(write.key.bytes(), write.digest).thenCompose(deleted ->"
-                + " revocations.revoke(new Change(write.key, null, write.deleter, own)))"),
+            "revoked = change.value() == null ? COMPLETED_FUTURE : revocations.revoke(change);",
+            "write.deleter.delete(write.key.bytes(), write.failedPutDigest)",
+            "write.deleter.delete(write.key.bytes(), write.failedPutDigest).thenCompose(deleted -> revocations.revoke(new Change(write.key, null, write.deleter, own)))"),
         of(
             "own-eviction-spares-any",
             "a load's own eviction leaves the lease of another load",
@@ -114,13 +113,13 @@ final class ClaimMutations {
             "read-before-repair",
             "a process reads a key whose clear is unconfirmed",
             ORDERED_WRITES_FILE,
-            "KeyWrite repair = unconfirmed.evictIfCleared(key);",
+            "KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);",
             "KeyWrite repair = null;"),
         of(
             "slow-put-revives-evicted",
             "a reader that outwaits a put trusts the value that was evicted before it",
             ORDERED_WRITES_FILE,
-            "write.guard != ReadGuard.DISTRUST",
+            "write.readGuard != ReadGuard.MISS_UNLESS_CONFIRMED",
             "write.isPut && !write.failed"),
         of(
             "commit-not-fenced",

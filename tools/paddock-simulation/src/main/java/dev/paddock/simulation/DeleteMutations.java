@@ -27,7 +27,7 @@ final class DeleteMutations {
             "no-confirmation",
             "the load after a plain delete is shared like any other",
             RECEIPTS_FILE,
-            "load.reason == Reason.UNSEEN_DELETE",
+            "load.loadReason == Reason.UNSEEN_DELETE",
             "false"),
         of(
             "no-receipt",

@@ -80,7 +80,7 @@ final class FleetMutations {
             "delivered rows are not repeated after Redis has lost writes",
             JDBC + "OutboxRelay.java",
             WorldType.OUTBOX,
-            "OutboxRow.stateOf(generation) == head.state()",
+            "OutboxRow.deliveredStateFor(generation) == head.state()",
             "true"),
         Mutation.of(
             "outbox-without-retention",
@@ -129,7 +129,7 @@ final class FleetMutations {
             "the change log does not learn that it has missed changes",
             ENGINE + "entry/BatchedChangeLog.java",
             WorldType.CHANGES,
-            "gap != reportedLossCount",
+            "gap != reportedRecordingGaps",
             "false"),
         Mutation.of(
             "outage-never-probed",

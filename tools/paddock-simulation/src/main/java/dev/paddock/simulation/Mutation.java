@@ -310,7 +310,8 @@ record Mutation(
             "a caller shares a GET that was sent before its call",
             ENGINE + "cache/ReadCoalescer.java",
             WorldType.REPLAY,
-            "          Call<K, V> more =\n" + "              error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;",
+            "          Call<K, V> more =\n"
+                + "              error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;",
             "          Call<K, V> more = slot.takeAll();"),
         of(
             "late-callers-served",
@@ -339,7 +340,7 @@ record Mutation(
             "maxWait is ignored",
             ENGINE + "load/Callers.java",
             WorldType.CACHE,
-            "() -> expire(call), left);",
+            "() -> timeOutWait(call), left);",
             "() -> {}, left);"),
         of(
             "judged-by-the-end",
@@ -382,15 +383,15 @@ record Mutation(
             "a load that Redis could not store is kept locally despite an invalidation",
             ENGINE + "entry/LocalState.java",
             WorldType.MIXED,
-            "if (stamp == stamp(key))",
+            "if (stamp == invalidationCount(key))",
             "if (true)"),
         of(
             "refresh-drops-call-ttl",
             "a background refresh ignores the TTL of the call that started it",
             ENGINE + "load/LoadAttempt.java",
             WorldType.MIXED,
-            "if (own == null && run().value() != null)",
-            "if (own == null && run().value() != null && (leader != null || cache.loadsOnExecutor()))"),
+            "if (own == null && currentRun().value() != null)",
+            "if (own == null && currentRun().value() != null && (leader != null || cache.loadsOnExecutor()))"),
         of(
             "refresh-drops-tags",
             "a refresh stores the value without the tags that it had",
@@ -424,7 +425,7 @@ record Mutation(
             "the near cache keeps a value after its key has changed",
             ENGINE + "entry/NearCache.java",
             WorldType.TAGS,
-            "if (near.stamp != stamp(near.stripe)) {",
+            "if (near.invalidationCount != invalidationCount(near.stripe)) {",
             "if (false) {"));
   }
 }

@@ -25,19 +25,19 @@ final class PermitMutations {
             "permit-wait-never-ends",
             "a call waits for a permit although it would have timed out long ago",
             WAIT_POLICY_FILE,
-            "timeoutBalance.hasOutlasted(call.firstStartNanos(), 1)",
+            "timeoutBalance.hasOutlastedTimeouts(call.firstStartNanos(), 1)",
             "false"),
         of(
             "queued-callers-stay",
             "the callers of a process's own queued load never give up",
             ENGINE + "load/LoadPermits.java",
-            "parts.responder().endFutileWaits();",
+            "parts.responder().refuseFutilePermitWaits();",
             ""),
         of(
             "remote-callers-stay",
             "callers that wait for another process's queued load never give up",
             ENGINE + "load/Acquisition.java",
-            "responder.endFutileWaits();",
+            "responder.refuseFutilePermitWaits();",
             ""),
         of(
             "one-timeout-ends-wait",
@@ -55,8 +55,8 @@ final class PermitMutations {
             "shared-wait-too-short",
             "other caches' timeouts end a wait as soon as the cache's own",
             WAIT_POLICY_FILE,
-            "SHARED_LIMIT_TIMEOUTS = 3;",
-            "SHARED_LIMIT_TIMEOUTS = 1;"),
+            "SHARED_LIMIT_WAIT_FACTOR = 3;",
+            "SHARED_LIMIT_WAIT_FACTOR = 1;"),
         of(
             "results-do-not-count",
             "rare timeouts add up, however many loads succeed between them",
@@ -73,7 +73,7 @@ final class PermitMutations {
             "old-timeouts-add-up",
             "one timeout revives an outage that has long ended",
             TIMEOUT_BALANCE_FILE,
-            "isRecent() ? netTimeouts : 0",
+            "isLastTimeoutRecent() ? netTimeouts : 0",
             "netTimeouts"),
         of(
             "healthy-keys-leave",
@@ -91,7 +91,7 @@ final class PermitMutations {
             "permit-wait-too-short",
             "a healthy key does not wait for a permit while others time out",
             TIMEOUT_BALANCE_FILE,
-            "env.nanoTime() - startNanos >= timeouts * timeoutNanos",
+            "env.nanoTime() - startNanos >= timeouts * lastTimeoutDurationNanos",
             "true"),
         of(
             "slow-keys-queue",
@@ -104,12 +104,12 @@ final class PermitMutations {
             "a key that has timed out still queues for callers with other arguments",
             WAIT_POLICY_FILE,
             "&& recentUnstored.isTimingOut(call.storeKey)",
-            "&& recentUnstored.failureFor(call) != null && recentUnstored.failureFor(call).isFor(call.claimant())"),
+            "&& recentUnstored.sharableFailureFor(call) != null && recentUnstored.sharableFailureFor(call).isFor(call.claimant())"),
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
             ENGINE + "load/Fallbacks.java",
-            "timeout.orElse(refusal)",
+            "timeout.withExceptionForOthers(refusal)",
             "new Claim.Failure(timeout.thrown(), null, null)"),
         of(
             "bypass-takes-no-permit",

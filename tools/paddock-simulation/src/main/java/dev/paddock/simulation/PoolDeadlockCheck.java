@@ -96,7 +96,7 @@ final class PoolDeadlockCheck {
     UnsharedKey<String> key =
         new UnsharedKey<>(BlockingCallers.of(pod.caches.get(LimitWorld.PLAIN_CACHE)), "a row");
     return new ClaimLoop<>(key, () -> caller, null, null)
-        .retrieve(load -> method.get().thenApply(queried -> "a row"), new CompletableFuture<>());
+        .getAsync(load -> method.get().thenApply(queried -> "a row"), new CompletableFuture<>());
   }
 
   private CompletableFuture<?> query(Pod pod) {

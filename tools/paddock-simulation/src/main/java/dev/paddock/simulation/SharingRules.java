@@ -53,7 +53,7 @@ final class SharingRules {
 
   private void checkAnswer(TrafficCall call) {
     if (call.ranLoad()) {
-      if (!Objects.equals(call.answer, call.outcome)) {
+      if (!Objects.equals(call.answer, call.ownLoadOutcome)) {
         world.reportViolation(
             Invariant.I25, call + " got " + call.answer + ", not its own outcome");
       }
@@ -65,7 +65,7 @@ final class SharingRules {
     }
     TrafficCall from =
         key.loads().stream()
-            .filter(load -> call.answer != null && call.answer.equals(load.outcome))
+            .filter(load -> call.answer != null && call.answer.equals(load.ownLoadOutcome))
             .findAny()
             .orElse(null);
     if (from != null && from.loadStatus == LoadStatus.TIMED_OUT) {
@@ -106,7 +106,7 @@ final class SharingRules {
         && here.get(0).transaction == null
         && !mayHaveAskedBeforeEnd(call, here.get(0))) {
       world.reportViolation(
-          Invariant.I25, call + " loaded instead of sharing " + here.get(0).outcome);
+          Invariant.I25, call + " loaded instead of sharing " + here.get(0).ownLoadOutcome);
     }
   }
 

@@ -237,7 +237,7 @@ final class TrafficApp {
               .thenCompose(
                   fenced ->
                       new ClaimLoop<>(key, () -> claimant, null, null)
-                          .retrieve(this::load, cancelled));
+                          .getAsync(this::load, cancelled));
     }
 
     private boolean hasDeferredPut() {
@@ -340,7 +340,7 @@ final class TrafficApp {
       }
       call.loadEnd = now();
       call.releasedAt = now();
-      call.outcome = failure == null ? value : failure;
+      call.ownLoadOutcome = failure == null ? value : failure;
       pod.trace(() -> "the load of " + arrival.name() + " ENDS: " + call.loadStatus);
       if (failure != null) {
         throw new CompletionException(failure);
@@ -366,7 +366,7 @@ final class TrafficApp {
       }
       transaction.deferredKeys.add(redisKey);
       if (load != null && load.isGranted()) {
-        load.defer();
+        load.deferUntilCommit();
         transaction.deferredGrants.add(load.grant());
       }
       transaction.committed.thenAccept(

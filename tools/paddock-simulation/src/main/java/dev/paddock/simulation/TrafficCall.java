@@ -74,7 +74,7 @@ final class TrafficCall {
   int rowVersion;
 
   /** The result or exception of this call's own load, if it ran one. */
-  @Nullable Object outcome;
+  @Nullable Object ownLoadOutcome;
 
   /** The result or exception that the caller received. */
   @Nullable Object answer;

@@ -38,7 +38,7 @@ final class TrafficConnection extends RedisDeleter {
 
   TrafficConnection(TrafficWorld world, Pod pod) {
     // Delete keys as on a Redis Cluster, because InMemoryRedis rejects cross-slot scripts.
-    super(new Server(true));
+    super(new ServerState(true));
     this.world = world;
     this.connection = new ProcessConnection(pod.machine, pod.connection());
   }
@@ -72,7 +72,7 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   @Override
-  public @Nullable Scope scopeOf(KeyRange range) {
+  public @Nullable CachePattern cachePatternOf(KeyRange range) {
     return null;
   }
 

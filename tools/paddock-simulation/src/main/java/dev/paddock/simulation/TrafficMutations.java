@@ -25,8 +25,8 @@ final class TrafficMutations {
             "failure-shared",
             "waiters get the exception of another caller",
             ENGINE + "load/LoadCompletion.java",
-            "(table.waitPolicy.sharesUncached(call)\n"
-                + "              && table.waitPolicy.sharesUncached(loadingCall))",
+            "(table.waitPolicy.acceptsUncachedResults(call)\n"
+                + "              && table.waitPolicy.acceptsUncachedResults(loadingCall))",
             "true"),
         of(
             "method-runs-twice",
@@ -44,19 +44,19 @@ final class TrafficMutations {
             "failures-run-in-turn",
             "waiters retry one at a time, however many loads fail",
             WAIT_POLICY_FILE,
-            "|| again\n                || (isAdaptive() && state == State.BYPASSED)",
+            "|| again\n                || (isAdaptive() && state == KeyStatus.BYPASSED)",
             ""),
         of(
             "first-failure-frees-all",
             "all waiters load after a single failure",
             WAIT_POLICY_FILE,
-            "alone ? NextStep.ALONE : NextStep.RETRY",
-            "NextStep.ALONE"),
+            "alone ? WaiterAction.LOAD_ALONE : WaiterAction.RETRY",
+            "WaiterAction.LOAD_ALONE"),
         of(
             "release-hides-ending",
             "other processes do not learn how a load has ended",
             ENGINE + "load/FillWriter.java",
-            "ending.weight",
+            "ending.counterIncrement",
             "0"),
         of(
             "commits-wait-in-turn",
@@ -68,8 +68,8 @@ final class TrafficMutations {
             "no-bypass",
             "new callers wait although the key's loads are vetoed",
             RECENT_UNSTORED_FILE,
-            "? State.BYPASSED : State.NORMAL",
-            "? State.NORMAL : State.NORMAL"),
+            "? KeyStatus.BYPASSED : KeyStatus.NORMAL",
+            "? KeyStatus.NORMAL : KeyStatus.NORMAL"),
         of(
             "bypass-never-ends",
             "a bypass lasts until a value is stored",
@@ -80,7 +80,7 @@ final class TrafficMutations {
             "bypass-not-stored",
             "the value of a load beside the lease holder's is not stored",
             ENGINE + "load/Acquisition.java",
-            "parts.lease().take(requests.borrow(held));",
+            "parts.lease().set(requests.borrowLease(held));",
             ""),
         of(
             "overload-unnoticed",
@@ -122,7 +122,7 @@ final class TrafficMutations {
             "hedge-stays-in-process",
             "a load that began in an outage is hedged without asking Redis",
             ENGINE + "load/NextAttempt.java",
-            "inProcess = inProcess && !storeIsBack.getAsBoolean();",
+            "inProcess = inProcess && !storeRecovered.getAsBoolean();",
             "",
             "storeFailed = inProcess;",
             ""));

@@ -177,7 +177,9 @@ final class TrafficReport {
     TrafficHistory.KeyHistory plain = without.history.forKey(call.arrival.key());
     if (!controlCall.ranLoad()
         && plain.loads().stream()
-            .filter(load -> controlCall.answer != null && controlCall.answer.equals(load.outcome))
+            .filter(
+                load ->
+                    controlCall.answer != null && controlCall.answer.equals(load.ownLoadOutcome))
             .anyMatch(load -> plain.isWritten(load.loadStart, controlCall.start))) {
       return Cause.OUTDATED;
     }

@@ -10,7 +10,7 @@ import reactor.blockhound.integration.BlockHoundIntegration;
 
 /** Allows the calls that BlockHound reports as blocking although they wait for no I/O. */
 public final class BlockHoundRules implements BlockHoundIntegration {
-  private static final String ENVIRONMENT = "dev.paddock.internal.SystemEnvironment";
+  private static final String SYSTEM_ENVIRONMENT_CLASS = "dev.paddock.internal.SystemEnvironment";
 
   /** Called by BlockHound's service loader. */
   public BlockHoundRules() {}
@@ -20,10 +20,10 @@ public final class BlockHoundRules implements BlockHoundIntegration {
     builder
         .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
         // Allow randomLong to read /dev/urandom, which never blocks.
-        .allowBlockingCallsInside(ENVIRONMENT, "randomLong")
+        .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "randomLong")
         // Allow the brief locks that JDK executors take on their queues and worker sets.
-        .allowBlockingCallsInside(ENVIRONMENT, "schedule")
-        .allowBlockingCallsInside(ENVIRONMENT, "cancel")
+        .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "schedule")
+        .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "cancel")
         .allowBlockingCallsInside("dev.paddock.internal.WorkerPool", "start");
   }
 }

@@ -6,12 +6,13 @@ package dev.paddock.spring.boot.internal;
 
 /** Detects by their marker files which of Paddock's Spring artifacts the application depends on. */
 public final class Artifacts {
-  public static final String ADOPT_MARKER = "META-INF/paddock/adopt";
-  public static final String MANAGER_MARKER = "META-INF/paddock/manager";
+  public static final String ADOPT_MARKER_FILE = "META-INF/paddock/adopt";
+  public static final String MANAGER_MARKER_FILE = "META-INF/paddock/manager";
 
   private Artifacts() {}
 
-  public static boolean adoptsOnly(ClassLoader loader) {
-    return loader.getResource(ADOPT_MARKER) != null && loader.getResource(MANAGER_MARKER) == null;
+  public static boolean hasOnlyAdoptArtifact(ClassLoader loader) {
+    return loader.getResource(ADOPT_MARKER_FILE) != null
+        && loader.getResource(MANAGER_MARKER_FILE) == null;
   }
 }

@@ -20,7 +20,8 @@ public final class Beans {
   private Beans() {}
 
   /** Returns the singletons of a type without creating lazy ones. */
-  public static <T> List<T> existing(ConfigurableListableBeanFactory beans, Class<T> type) {
+  public static <T> List<T> existingSingletons(
+      ConfigurableListableBeanFactory beans, Class<T> type) {
     return Arrays.stream(beans.getBeanNamesForType(type, false, false))
         .filter(beans::containsSingleton)
         .map(name -> beans.getBean(name, type))

@@ -37,10 +37,12 @@ public final class Capabilities {
           .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
 
   /** Whether transaction managers accept the listener that the outbox needs (Spring Boot 3.2+). */
-  public static final boolean HAS_TRANSACTION_LISTENERS = isPresent(TRANSACTION_LISTENER_CLASS);
+  public static final boolean HAS_TRANSACTION_LISTENERS =
+      isClassPresent(TRANSACTION_LISTENER_CLASS);
 
   /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
-  public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS = isPresent(RECENT_LETTUCE_CLASS);
+  public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS =
+      isClassPresent(RECENT_LETTUCE_CLASS);
 
   public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
       describeMissingMethod(
@@ -97,7 +99,7 @@ public final class Capabilities {
         .anyMatch(each -> each.getName().equals(method));
   }
 
-  private static boolean isPresent(String type) {
+  private static boolean isClassPresent(String type) {
     return ClassUtils.isPresent(type, Capabilities.class.getClassLoader());
   }
 }

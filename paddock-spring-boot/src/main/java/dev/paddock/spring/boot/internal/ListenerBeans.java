@@ -21,12 +21,12 @@ import org.springframework.beans.factory.ObjectProvider;
  * is starting.
  */
 public final class ListenerBeans<L> {
-  private static final int MAX_EARLY_EVENTS = 10_000;
+  private static final int MAX_BUFFERED_EVENTS = 10_000;
 
   private final ObjectProvider<L> provider;
   private final boolean hasListenerBeans;
   private final Queue<Consumer<List<L>>> pendingActions = new ArrayDeque<>();
-  private final AtomicInteger earlyEventCount = new AtomicInteger();
+  private final AtomicInteger eventsBeforeStart = new AtomicInteger();
   private final AtomicBoolean failureLogged = new AtomicBoolean();
   private volatile @Nullable List<L> listeners;
 
@@ -53,7 +53,7 @@ public final class ListenerBeans<L> {
     List<L> known = listeners;
     if (known != null) {
       deliver(event, known);
-    } else if (earlyEventCount.incrementAndGet() <= MAX_EARLY_EVENTS) {
+    } else if (eventsBeforeStart.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
       whenStarted(all -> deliver(event, all));
     }
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Names loggers after the public package, so that their names stay the same if a class moves. */
 public final class Logs {
-  public static final String PREFIX = "dev.paddock.spring.boot.";
+  public static final String LOGGER_NAME_PREFIX = "dev.paddock.spring.boot.";
 
   private Logs() {}
 
@@ -25,6 +25,6 @@ public final class Logs {
   }
 
   public static Log named(String name) {
-    return LogFactory.getLog(PREFIX + name);
+    return LogFactory.getLog(LOGGER_NAME_PREFIX + name);
   }
 }

@@ -36,10 +36,10 @@ import org.springframework.util.ReflectionUtils;
  * member is missing, it logs one warning that names the consequence.
  */
 public final class SpringInternals {
-  public static final String DEFAULT_WRITER =
+  public static final String DEFAULT_WRITER_CLASS =
       "org.springframework.data.redis.cache.DefaultRedisCacheWriter";
 
-  public static final String JPA_FACTORY =
+  public static final String JPA_FACTORY_CLASS =
       "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean";
 
   private static final Log log = Logs.of(SpringInternals.class);
@@ -105,7 +105,7 @@ public final class SpringInternals {
         .toList();
   }
 
-  public static List<? extends Member> fields(Class<?> type) {
+  public static List<? extends Member> accessibleFields(Class<?> type) {
     return ACCESSIBLE_FIELDS.get(type);
   }
 
@@ -123,7 +123,7 @@ public final class SpringInternals {
   }
 
   public static boolean isDefaultWriter(RedisCacheWriter writer) {
-    return writer.getClass().getName().equals(DEFAULT_WRITER);
+    return writer.getClass().getName().equals(DEFAULT_WRITER_CLASS);
   }
 
   public static boolean writesInBackground(RedisCacheWriter writer) {
@@ -137,7 +137,7 @@ public final class SpringInternals {
                 "background writes are neither ordered nor replayed"));
   }
 
-  public static boolean mayLock(RedisCacheWriter writer) {
+  public static boolean mayLockDuringLoad(RedisCacheWriter writer) {
     return !Duration.ZERO.equals(
         readField(
             writer,
@@ -208,7 +208,7 @@ public final class SpringInternals {
   }
 
   /** Returns the settings that a Lettuce factory was created with, or null if it has none. */
-  public static @Nullable RedisConfiguration configuration(RedisConnectionFactory lettuce) {
+  public static @Nullable RedisConfiguration lettuceConfiguration(RedisConnectionFactory lettuce) {
     return readField(
         lettuce,
         "configuration",
@@ -226,9 +226,9 @@ public final class SpringInternals {
 
   /** Registers a listener for each new EntityManager, if the bean is a Spring JPA factory. */
   @SuppressWarnings("unchecked") // The factory only ever passes an EntityManager.
-  public static void onEntityManager(Object bean, Consumer<Object> listener) {
+  public static void addEntityManagerListener(Object bean, Consumer<Object> listener) {
     for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
-      if (type.getName().equals(JPA_FACTORY)) {
+      if (type.getName().equals(JPA_FACTORY_CLASS)) {
         Field field =
             findFieldOrWarn(
                 bean,

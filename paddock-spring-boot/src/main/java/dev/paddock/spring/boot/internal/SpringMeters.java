@@ -18,13 +18,13 @@ public final class SpringMeters {
 
   private SpringMeters() {}
 
-  public static void monitor(List<PaddockListener> listeners, Paddock paddock) {
+  public static void registerGauges(List<PaddockListener> listeners, Paddock paddock) {
     for (PaddockListener listener : metricsListeners(listeners)) {
       ((PaddockMetrics) listener).monitor(paddock);
     }
   }
 
-  public static void monitor(
+  public static void registerGauges(
       List<PaddockListener> listeners, String name, Supplier<OutboxState> state) {
     for (PaddockListener listener : metricsListeners(listeners)) {
       OutboxMetrics.monitor((PaddockMetrics) listener, name, state);

@@ -55,7 +55,7 @@ public final class Workers {
     }
   }
 
-  public static CompletableFuture<@Nullable Object> startCatching(
+  public static CompletableFuture<@Nullable Object> callOrFailedFuture(
       Supplier<CompletableFuture<@Nullable Object>> task) {
     try {
       return task.get();

@@ -305,8 +305,8 @@ final class AdoptedLifecycleIT {
             new Class<?>[] {RedisConnectionFactory.class},
             (proxy, method, args) -> null);
 
-    assertThat(SpringInternals.configuration((RedisConnectionFactory) stranger)).isNull();
-    assertThat(SpringInternals.configuration((RedisConnectionFactory) stranger)).isNull();
+    assertThat(SpringInternals.lettuceConfiguration((RedisConnectionFactory) stranger)).isNull();
+    assertThat(SpringInternals.lettuceConfiguration((RedisConnectionFactory) stranger)).isNull();
 
     assertThat(log.getAll()).containsOnlyOnce("so a static list of replicas is mistaken");
   }
@@ -328,7 +328,7 @@ final class AdoptedLifecycleIT {
         .isEqualTo(7);
     assertThat(SpringInternals.writerOf(RedisCacheManager.builder(keys))).isSameAs(keys);
     assertThat(
-            SpringInternals.configuration(
+            SpringInternals.lettuceConfiguration(
                 new LettuceConnectionFactory(new RedisStandaloneConfiguration())))
         .isNotNull();
     assertThat(SpringInternals.parameters(new SimpleKey(1, 2))).containsExactly(1, 2);

@@ -280,7 +280,7 @@ final class MessagesIT {
   /** Reports a failed read by hand, because a real one would take a minute. */
   private static String afterAFailedRead(ConfigurableApplicationContext context) {
     var store = Protection.adoptedStores(context.getBeanFactory()).findAny().orElseThrow();
-    var cache = requireNonNull(store.cache("books"));
+    var cache = requireNonNull(store.getOrOpenAdopted("books"));
     cache.coordinator().circuit(new byte[0], 0).recordFailure(new IllegalStateException());
     return store.paddock().problems().stream()
         .filter(problem -> problem.kind() == CacheProblem.Kind.STORE_UNAVAILABLE)

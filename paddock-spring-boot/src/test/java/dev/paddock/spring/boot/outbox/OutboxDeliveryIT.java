@@ -216,7 +216,7 @@ final class OutboxDeliveryIT {
   @Test
   void shardOfTheLogHangs_otherShardsAreCachedAndDelivered() {
     RedisClusterProcess cluster = startOnCluster("--cluster-node-timeout", "600000");
-    RedisServerProcess hung = cluster.masterOf(ChangeLog.KEY.getBytes(UTF_8));
+    RedisServerProcess hung = cluster.masterOf(ChangeLog.REDIS_KEY.getBytes(UTF_8));
     Predicate<String> healthy = key -> cluster.masterOf(key.getBytes(UTF_8)) != hung;
     Map<Boolean, List<String>> byOtherLease =
         IntStream.range(0, 100)

@@ -409,7 +409,7 @@ final class OutboxLateValuesIT {
                 prices.change("other");
                 proxy.commandRewriter =
                     words -> {
-                      if (words.contains(ChangeLog.KEY)) {
+                      if (words.contains(ChangeLog.REDIS_KEY)) {
                         rolledBack.join();
                       }
                       return words;

@@ -99,7 +99,7 @@ final class NamedPropertiesTest {
         find("\\.(?:reword|remedy)\\(([^;]*?\")\\s*\\)", code("paddock-core")).stream()
             .flatMap(argument -> find(LITERAL, argument).stream())
             .toList();
-    String all = String.join("\n", texts) + "\nconnectTimeout readFrom " + Wording.PERMITS;
+    String all = String.join("\n", texts) + "\nconnectTimeout readFrom " + Wording.PERMITS_TERM;
 
     String forCache = new PropertyWording(() -> "posts", properties).reword(all);
     String reworded =

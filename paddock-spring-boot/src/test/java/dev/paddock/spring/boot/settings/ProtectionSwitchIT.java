@@ -90,7 +90,7 @@ final class ProtectionSwitchIT {
     return Protection.adoptedStores(app.context.getBeanFactory())
         .findAny()
         .orElseThrow()
-        .cache(cache)
+        .getOrOpenAdopted(cache)
         .coordinator()
         .observation()
         .counts();

@@ -90,7 +90,10 @@ final class TypedPropertiesIT {
   }
 
   private static AdoptedCache cache(ConfigurableApplicationContext context, String name) {
-    return Protection.adoptedStores(context.getBeanFactory()).findAny().orElseThrow().cache(name);
+    return Protection.adoptedStores(context.getBeanFactory())
+        .findAny()
+        .orElseThrow()
+        .getOrOpenAdopted(name);
   }
 
   private static CacheConfiguration<?, ?> of(ConfigurableApplicationContext context, String name) {

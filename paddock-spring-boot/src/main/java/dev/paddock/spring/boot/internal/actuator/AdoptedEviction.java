@@ -29,9 +29,9 @@ import org.springframework.data.redis.cache.RedisCache;
  * Serves the endpoint's eviction of one key from an adopted cache. It goes through the
  * application's cache manager, so key prefixes and decorators apply.
  */
-record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
+record AdoptedEviction(ConfigurableListableBeanFactory beans, String cacheName) {
   WebEndpointResponse<Map<String, Object>> evict(String key) {
-    if (beans.getBean(ProtectionSwitch.class).renames().appearsInRename(name)) {
+    if (beans.getBean(ProtectionSwitch.class).renames().appearsInRename(cacheName)) {
       return badRequest("its manager renames this cache, and the endpoint cannot choose a tenant");
     }
     if (!hasAdoptedWriter()) {
@@ -63,24 +63,25 @@ record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
   private boolean hasAdoptedWriter() {
     return Protection.adoptedStores(beans)
         .flatMap(
-            store -> store.caches().filter(each -> each.name().equals(name)).map(store::usagesOf))
+            store ->
+                store.caches().filter(each -> each.name().equals(cacheName)).map(store::usagesOf))
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 
   private List<Cache> findOrCreateCaches() {
     List<CacheManager> onRedis =
-        Beans.existing(beans, CacheManager.class).stream()
+        Beans.existingSingletons(beans, CacheManager.class).stream()
             .filter(manager -> !new CacheGraph(manager).writerFields().isEmpty())
             .toList();
     List<CacheManager> owners = onRedis.stream().filter(this::hasCache).toList();
     return (owners.isEmpty() ? onRedis : owners)
-        .stream().map(manager -> manager.getCache(name)).filter(Objects::nonNull).toList();
+        .stream().map(manager -> manager.getCache(cacheName)).filter(Objects::nonNull).toList();
   }
 
   private boolean hasCache(CacheManager manager) {
     return new CacheGraph(manager)
-        .all(RedisCache.class)
-        .anyMatch(cache -> cache.getName().equals(name));
+        .nodesOfType(RedisCache.class)
+        .anyMatch(cache -> cache.getName().equals(cacheName));
   }
 
   private static boolean hasValue(Cache cache, String key) {

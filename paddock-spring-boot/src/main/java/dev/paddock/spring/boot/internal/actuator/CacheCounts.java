@@ -18,17 +18,17 @@ import java.util.concurrent.atomic.LongAdder;
  * advice. If it overlaps another load of its key, its meter has {@code cause=bypassed}.
  */
 final class CacheCounts implements PaddockListener {
-  private final Map<String, Counters> caches = new ConcurrentHashMap<>();
-  final Reloads reloads = new Reloads(System::nanoTime);
+  private final Map<String, Counters> countersByCache = new ConcurrentHashMap<>();
+  final ReloadTracker reloadTracker = new ReloadTracker(System::nanoTime);
 
   @Override
   public void onEvent(CacheEvent event) {
     counters(event.cache()).count(event);
-    reloads.onEvent(event);
+    reloadTracker.onEvent(event);
   }
 
-  boolean wasOverloaded(String cache) {
-    return counters(cache).overloaded;
+  boolean wasSourceOverloaded(String cache) {
+    return counters(cache).sourceOverloaded;
   }
 
   ReportStats statsOf(String cache) {
@@ -36,8 +36,8 @@ final class CacheCounts implements PaddockListener {
   }
 
   private Counters counters(String cache) {
-    Counters known = caches.get(cache);
-    return known != null ? known : caches.computeIfAbsent(cache, first -> new Counters());
+    Counters known = countersByCache.get(cache);
+    return known != null ? known : countersByCache.computeIfAbsent(cache, first -> new Counters());
   }
 
   private static final class Counters {
@@ -54,8 +54,8 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder refreshes = new LongAdder();
     private final LongAdder confirmingLoads = new LongAdder();
     private final AtomicInteger runningLoads = new AtomicInteger();
-    private final AtomicInteger peakLoads = new AtomicInteger();
-    private volatile boolean overloaded;
+    private final AtomicInteger peakConcurrentLoads = new AtomicInteger();
+    private volatile boolean sourceOverloaded;
 
     void count(CacheEvent event) {
       if (event instanceof CacheEvent.Hit
@@ -66,7 +66,7 @@ final class CacheCounts implements PaddockListener {
       } else if (event instanceof CacheEvent.Miss) {
         misses.increment();
       } else if (event instanceof CacheEvent.LoadStarted) {
-        peakLoads.accumulateAndGet(runningLoads.incrementAndGet(), Math::max);
+        peakConcurrentLoads.accumulateAndGet(runningLoads.incrementAndGet(), Math::max);
       } else if (event instanceof CacheEvent.LoadEnded ended) {
         runningLoads.decrementAndGet();
         if (ended.end() != CacheEvent.LoadEnd.AVOIDED) {
@@ -81,7 +81,7 @@ final class CacheCounts implements PaddockListener {
         servedOrCancelledWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
         waitNanos.add(wait.duration().toNanos());
       } else if (event instanceof CacheEvent.SourceOverloaded) {
-        overloaded = true;
+        sourceOverloaded = true;
       } else if (event instanceof CacheEvent.Refreshed) {
         refreshes.increment();
       } else if (event instanceof CacheEvent.ExtraLoad extra
@@ -107,7 +107,7 @@ final class CacheCounts implements PaddockListener {
           waitNanos.sum(),
           refreshes.sum(),
           confirmingLoads.sum(),
-          peakLoads.get());
+          peakConcurrentLoads.get());
     }
   }
 }

@@ -19,25 +19,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * One cache's row of the report.
  *
- * @param parts one for each connection factory, and for each name that a manager gives the cache
+ * @param instances one for each connection factory, and for each name that a manager gives the
+ *     cache
  * @param adopted false for one of Paddock's own caches
  */
 record CacheReport(
-    List<Part> parts,
+    List<CacheInstance> instances,
     boolean adopted,
     ProtectionMode protection,
     Map<String, Object> settings,
     ReportStats stats,
     @Nullable Advice advice) {
 
-  record Part(Paddock paddock, Cache<?, ?> engine) {}
+  record CacheInstance(Paddock paddock, Cache<?, ?> engine) {}
 
   String protectionName() {
     return protection.name().toLowerCase(Locale.ROOT);
   }
 
   private long unprotectedLoads() {
-    return parts.stream()
+    return instances.stream()
         .mapToLong(part -> Coordinator.of(part.engine).unprotectedLoads().count())
         .sum();
   }
@@ -45,9 +46,9 @@ record CacheReport(
   Map<String, String> notes() {
     Map<String, String> notes = new LinkedHashMap<>();
     if (unprotectedLoads() > 0) {
-      notes.put("note", unprotectedNote());
+      notes.put("note", unprotectedLoadsNote());
     }
-    parts.stream()
+    instances.stream()
         .map(part -> Coordinator.of(part.engine).unseenDeleteMessage())
         .filter(Objects::nonNull)
         .findFirst()
@@ -55,7 +56,7 @@ record CacheReport(
     return notes;
   }
 
-  private static String unprotectedNote() {
+  private static String unprotectedLoadsNote() {
     return "misses of code that calls get and then put are not protected; replace both calls with "
         + (Capabilities.WRITER_ACCEPTS_LOADER
             ? "cache.get(key, () -> load(key))"

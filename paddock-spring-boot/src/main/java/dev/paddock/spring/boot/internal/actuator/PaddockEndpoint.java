@@ -64,21 +64,21 @@ import org.springframework.lang.Nullable;
 @SuppressWarnings("deprecation") // Spring Boot 3.5 needs Spring's @Nullable on optional parameters.
 public final class PaddockEndpoint {
   private static final int MAX_HOT_KEYS = 10;
-  private static final int FORBIDDEN = 403;
-  private static final String MASK = "******";
+  private static final int STATUS_FORBIDDEN = 403;
+  private static final String MASKED_VALUE = "******";
 
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
-  private final Supplier<List<Lease>> leases;
-  private final boolean allowsSwitch;
+  private final Supplier<List<Lease>> heldLeases;
+  private final boolean allowsProtectionSwitch;
   private final boolean showsKeys;
 
   public PaddockEndpoint(
-      ConfigurableListableBeanFactory beans, HotKeys hotKeys, Supplier<List<Lease>> leases) {
+      ConfigurableListableBeanFactory beans, HotKeys hotKeys, Supplier<List<Lease>> heldLeases) {
     this.beans = beans;
     this.hotKeys = hotKeys;
-    this.leases = leases;
-    this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
+    this.heldLeases = heldLeases;
+    this.allowsProtectionSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
     // Show keys only if the exposure property lists "paddock". Otherwise an application that
     // exposes "*" would publish its keys just by adding the dependency.
     this.showsKeys =
@@ -99,9 +99,9 @@ public final class PaddockEndpoint {
       store.put("clockOffset", state.clockOffset().toString());
     }
     List<Map<String, Object>> held = new ArrayList<>();
-    for (Lease lease : leases.get()) {
+    for (Lease lease : heldLeases.get()) {
       Map<String, Object> one = new LinkedHashMap<>();
-      one.put("name", showsKeys ? lease.name() : MASK);
+      one.put("name", showsKeys ? lease.name() : MASKED_VALUE);
       one.put("holder", lease.holder());
       one.put("fencingToken", lease.fencingToken());
       one.put("remaining", lease.remaining().toString());
@@ -113,14 +113,14 @@ public final class PaddockEndpoint {
     all.put("store", store);
     all.put("leases", held);
     all.put("caches", caches);
-    all.put("outbox", PaddockHealth.describe(Outboxes.states(beans)));
+    all.put("outbox", PaddockHealth.describeOutboxes(Outboxes.states(beans)));
     all.put(
         "loadLimits",
         Protection.engines(beans).stream()
             .flatMap(engine -> engine.loadLimits().stream())
             .map(PaddockEndpoint::describe)
             .toList());
-    Beans.existing(beans, Protection.class)
+    Beans.existingSingletons(beans, Protection.class)
         .forEach(protection -> all.put("protection", protection.summary().describe()));
     return all;
   }
@@ -134,10 +134,10 @@ public final class PaddockEndpoint {
 
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchAll(String protection) {
-    if (!allowsSwitch) {
+    if (!allowsProtectionSwitch) {
       return forbidden();
     }
-    beans.getBean(PaddockSwitch.class).setAll(mode(protection));
+    beans.getBean(PaddockSwitch.class).setAll(parseMode(protection));
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
@@ -145,10 +145,10 @@ public final class PaddockEndpoint {
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchOne(
       @Selector String cache, String protection) {
-    if (!allowsSwitch) {
+    if (!allowsProtectionSwitch) {
       return forbidden();
     }
-    ProtectionMode mode = mode(protection);
+    ProtectionMode mode = parseMode(protection);
     CacheReport known = Reports.of(beans, cache);
     if (known == null) {
       known = Reports.of(beans, CacheOptions.engineName(cache));
@@ -178,10 +178,10 @@ public final class PaddockEndpoint {
   private static WebEndpointResponse<Map<String, Object>> forbidden() {
     return new WebEndpointResponse<>(
         Map.of("error", "set paddock.allow-endpoint-switch=true to switch protection here"),
-        FORBIDDEN);
+        STATUS_FORBIDDEN);
   }
 
-  private static ProtectionMode mode(String protection) {
+  private static ProtectionMode parseMode(String protection) {
     try {
       return ProtectionMode.valueOf(protection.toUpperCase(Locale.ROOT));
     } catch (IllegalArgumentException e) {
@@ -212,7 +212,7 @@ public final class PaddockEndpoint {
           "the cache is adopted",
           "evict one key with key=..., or all with DELETE /actuator/caches/{cache}");
     }
-    Cache<?, ?> found = known.parts().get(0).engine();
+    Cache<?, ?> found = known.instances().get(0).engine();
     try {
       if (key != null) {
         invalidate(found, key);
@@ -257,17 +257,17 @@ public final class PaddockEndpoint {
 
   private Map<String, Object> describe(CacheReport known) {
     Map<String, Cache<?, ?>> engines = new HashMap<>();
-    known.parts().forEach(part -> engines.put(part.engine().name(), part.engine()));
+    known.instances().forEach(part -> engines.put(part.engine().name(), part.engine()));
     PaddockState state =
         PaddockHealth.mergeStates(
-            known.parts().stream()
+            known.instances().stream()
                 .map(part -> part.paddock().state(part.engine().name()))
                 .toList());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
     now.put(
         "queuedInvalidations",
-        known.parts().stream().mapToInt(part -> part.engine().queuedInvalidations()).sum());
+        known.instances().stream().mapToInt(part -> part.engine().queuedInvalidations()).sum());
     now.put("leasesHeld", state.leasesHeld());
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
@@ -306,7 +306,7 @@ public final class PaddockEndpoint {
     String prefix = cache.configuration().keyPrefix() + cache.name() + ":";
     Map<String, Object> one = new LinkedHashMap<>();
     String key = hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key();
-    one.put("key", showsKeys ? key : MASK);
+    one.put("key", showsKeys ? key : MASKED_VALUE);
     one.put("loads", hot.loads());
     one.put("loadTime", hot.loadTime().toString());
     one.put("waits", hot.waits());

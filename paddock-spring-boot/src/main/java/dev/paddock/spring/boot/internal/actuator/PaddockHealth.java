@@ -35,7 +35,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
   static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
 
   /** How long a failure degrades health, even if commands to other shards succeed meanwhile. */
-  private static final Duration FAILURE_WINDOW = Duration.ofSeconds(10);
+  private static final Duration RECENT_FAILURE_WINDOW = Duration.ofSeconds(10);
 
   private static final Duration MAX_OUTBOX_LAG = Duration.ofSeconds(30);
 
@@ -54,11 +54,11 @@ public record PaddockHealth(String status, Map<String, Object> details) {
                 state ->
                     !state.databaseAvailable() || state.oldestAge().compareTo(MAX_OUTBOX_LAG) > 0);
     Map<String, Object> all = new LinkedHashMap<>(details);
-    all.put("outbox", describe(outboxes));
+    all.put("outbox", describeOutboxes(outboxes));
     return new PaddockHealth(lagging && status.equals(UP) ? DEGRADED : status, all);
   }
 
-  static Map<String, Object> describe(Map<String, OutboxState> outboxes) {
+  static Map<String, Object> describeOutboxes(Map<String, OutboxState> outboxes) {
     Map<String, Object> all = new LinkedHashMap<>();
     outboxes.forEach(
         (name, state) ->
@@ -131,7 +131,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
       reasons.add("store does not answer: loads are not shared in the fleet");
     } else if (state.connected()
         && sinceFailure != null
-        && sinceFailure.compareTo(FAILURE_WINDOW) < 0) {
+        && sinceFailure.compareTo(RECENT_FAILURE_WINDOW) < 0) {
       reasons.add("store fails commands: loads may not be shared in the fleet");
     }
     if (state.overdueLoads() > 0) {

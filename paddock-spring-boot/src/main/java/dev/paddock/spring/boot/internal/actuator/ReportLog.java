@@ -75,7 +75,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     try {
       Map<String, CacheReport> all = reports.get();
       if (!all.isEmpty()) {
-        log.info("Caches of this instance since its start:" + table(new TreeMap<>(all)));
+        log.info("Caches of this instance since its start:" + formatTable(new TreeMap<>(all)));
       }
     } catch (RuntimeException e) {
       // Only log the exception, because throwing it would cancel all later reports.
@@ -83,7 +83,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     }
   }
 
-  private static String table(Map<String, CacheReport> reports) {
+  private static String formatTable(Map<String, CacheReport> reports) {
     List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
     StringBuilder advice = new StringBuilder();
     reports.forEach(

@@ -10,7 +10,7 @@ import dev.paddock.Paddock;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.NativeCaching;
-import dev.paddock.spring.boot.internal.actuator.CacheReport.Part;
+import dev.paddock.spring.boot.internal.actuator.CacheReport.CacheInstance;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -37,13 +37,15 @@ final class Reports {
   private final List<CacheManager> managers;
   private final ProtectionSwitch protectionSwitch;
 
-  private record AdoptedPart(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
+  private record AdoptedInstance(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
 
   private Reports(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
     this.counts =
-        Beans.existing(beans, CacheCounts.class).stream().findAny().orElseGet(CacheCounts::new);
-    this.managers = Beans.existing(beans, CacheManager.class);
+        Beans.existingSingletons(beans, CacheCounts.class).stream()
+            .findAny()
+            .orElseGet(CacheCounts::new);
+    this.managers = Beans.existingSingletons(beans, CacheManager.class);
     this.protectionSwitch = beans.getBean(ProtectionSwitch.class);
   }
 
@@ -68,11 +70,13 @@ final class Reports {
   private Map<String, CacheReport> buildReports(UnaryOperator<String> rows) {
     Map<String, String> managed = new HashMap<>();
     managers.stream()
-        .filter(manager -> new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent())
+        .filter(
+            manager ->
+                new CacheGraph(manager).nodesOfType(NativeCaching.class).findAny().isPresent())
         .flatMap(manager -> manager.getCacheNames().stream())
         .forEach(name -> managed.put(CacheOptions.engineName(name), name));
     Map<String, CacheReport> all = new LinkedHashMap<>();
-    for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
+    for (Paddock paddock : Beans.existingSingletons(beans, Paddock.class)) {
       for (Cache<?, ?> cache : paddock.caches()) {
         all.putIfAbsent(cache.name(), nativeReport(paddock, cache, managed.get(cache.name())));
       }
@@ -84,7 +88,9 @@ final class Reports {
             store ->
                 store
                     .caches()
-                    .map(cache -> new AdoptedPart(store.paddock(), cache, store.usagesOf(cache))))
+                    .map(
+                        cache ->
+                            new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rows.apply(each.cache.name())))
         .forEach(
             (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
@@ -94,22 +100,23 @@ final class Reports {
   /** Reports on one of Paddock's own caches. {@code name} is null for a cache built in code. */
   private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
-    List<Part> parts = List.of(new Part(paddock, cache));
+    List<CacheInstance> parts = List.of(new CacheInstance(paddock, cache));
     ReportStats stats = counts.statsOf(cache.name());
     Advice advice =
         name == null
             ? null
             : Advice.of(
-                profile(name, false, parts, ProtectionMode.ON, config.timeToLive(), true), stats);
+                profileForAdvice(name, false, parts, ProtectionMode.ON, config.timeToLive(), true),
+                stats);
     return new CacheReport(
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
   /** Reports on an adopted or coordinated cache or a cache-aside, adding up all its instances. */
   private CacheReport adoptedReport(
-      String name, List<AdoptedPart> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
-    List<Part> parts =
-        same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
+      String name, List<AdoptedInstance> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
+    List<CacheInstance> parts =
+        same.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
     ReportStats whileOn =
         parts.stream()
             .map(part -> part.engine().name())
@@ -122,7 +129,7 @@ final class Reports {
             .map(each -> ReportStats.of(each.cache.coordinator().observation().counts()))
             .reduce(whileOn, ReportStats::plus);
     AdoptedCache cache = same.get(0).cache;
-    Map<String, Object> settings = settings(same.get(0));
+    Map<String, Object> settings = effectiveSettings(same.get(0));
     Duration ttl = cache.options().timeToLive();
     if (ttl == null && expiry != null && expiry.timeToLive() != null) {
       ttl = expiry.timeToLive();
@@ -135,7 +142,7 @@ final class Reports {
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
     Advice.CacheProfile profile =
-        profile(
+        profileForAdvice(
             protectionSwitch.renames().reportedName(name),
             true,
             parts,
@@ -145,7 +152,7 @@ final class Reports {
     return new CacheReport(parts, true, mode, settings, stats, Advice.of(profile, basis));
   }
 
-  private Map<String, Object> settings(AdoptedPart adopted) {
+  private Map<String, Object> effectiveSettings(AdoptedInstance adopted) {
     AdoptedCache cache = adopted.cache;
     boolean mayRefresh =
         cache.options().refreshesEarly()
@@ -159,10 +166,10 @@ final class Reports {
             mayRefresh);
   }
 
-  private Advice.CacheProfile profile(
+  private Advice.CacheProfile profileForAdvice(
       String name,
       boolean adopted,
-      List<Part> parts,
+      List<CacheInstance> parts,
       ProtectionMode mode,
       @Nullable Duration timeToLive,
       boolean mayRefresh) {
@@ -174,7 +181,7 @@ final class Reports {
         mayRefresh
             && timeToLive != null
             && parts.stream().anyMatch(part -> hasWaitsAtExpiry(part.engine(), timeToLive)),
-        parts.stream().anyMatch(part -> counts.wasOverloaded(part.engine().name())),
+        parts.stream().anyMatch(part -> counts.wasSourceOverloaded(part.engine().name())),
         parts.get(0).engine().configuration().loadLimit() != null);
   }
 
@@ -183,6 +190,6 @@ final class Reports {
     Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
     return config.earlyRefresh() == 0
         && config.earlyRefreshAt() >= 1
-        && counts.reloads.hasWaitsAtExpiry(engine.name(), shortest);
+        && counts.reloadTracker.hasWaitsAtExpiry(engine.name(), shortest);
   }
 }

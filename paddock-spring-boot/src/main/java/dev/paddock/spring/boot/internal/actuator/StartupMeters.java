@@ -38,8 +38,8 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
     }
     ConfigurableListableBeanFactory beans = context.getBeanFactory();
     try {
-      for (PaddockMetrics metrics : Beans.existing(beans, PaddockMetrics.class)) {
-        metrics.registerCaches(applicationCaches(beans));
+      for (PaddockMetrics metrics : Beans.existingSingletons(beans, PaddockMetrics.class)) {
+        metrics.registerCaches(protectedApplicationCaches(beans));
       }
     } catch (RuntimeException | LinkageError e) {
       Logs.of(StartupMeters.class).warn("Cannot register the meters of the caches at startup", e);
@@ -47,7 +47,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
   }
 
   /** Returns the names of the adopted and coordinated caches whose protection is on. */
-  private static List<String> applicationCaches(ConfigurableListableBeanFactory beans) {
+  private static List<String> protectedApplicationCaches(ConfigurableListableBeanFactory beans) {
     ProtectionSwitch protection = beans.getBean(ProtectionSwitch.class);
     if (!(beans.getBean(Protection.class).summary().describe().get("caches")
         instanceof Map<?, ?> modes)) {

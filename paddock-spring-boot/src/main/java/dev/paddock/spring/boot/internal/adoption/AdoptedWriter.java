@@ -26,15 +26,15 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;
-  private volatile Supplier<@Nullable WriterCalls> rebinder = () -> null;
-  private volatile @Nullable WriterCalls binding;
+  private volatile Supplier<@Nullable WriterCalls> writerCallsFactory = () -> null;
+  private volatile @Nullable WriterCalls writerCalls;
 
   private AdoptedWriter(RedisCacheWriter target) {
     this.target = target;
   }
 
-  public static RedisCacheWriter around(RedisCacheWriter target) {
-    if (of(target) != null) {
+  public static RedisCacheWriter proxyFor(RedisCacheWriter target) {
+    if (interceptorOf(target) != null) {
       return target;
     }
     ProxyFactory factory = new ProxyFactory(target);
@@ -52,7 +52,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     return (RedisCacheWriter) factory.getProxy(type.getClassLoader());
   }
 
-  static @Nullable AdoptedWriter of(@Nullable Object writer) {
+  static @Nullable AdoptedWriter interceptorOf(@Nullable Object writer) {
     if (writer instanceof RedisCacheWriter && writer instanceof Advised proxy) {
       var advisors = proxy.getAdvisors();
       return advisors.length == 1 && advisors[0].getAdvice() instanceof AdoptedWriter own
@@ -63,8 +63,8 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   public static boolean isAdopted(@Nullable Object writer) {
-    AdoptedWriter own = of(writer);
-    return own != null && own.binding != null;
+    AdoptedWriter own = interceptorOf(writer);
+    return own != null && own.writerCalls != null;
   }
 
   /**
@@ -72,33 +72,33 @@ public final class AdoptedWriter implements MethodInterceptor {
    * switched off. Returns false for a cache that could not be opened, as with invalid settings.
    */
   public static boolean handlesCache(RedisCacheWriter writer, String cache) {
-    AdoptedWriter own = of(writer);
-    WriterCalls known = own == null ? null : own.binding;
+    AdoptedWriter own = interceptorOf(writer);
+    WriterCalls known = own == null ? null : own.writerCalls;
     return known != null && known.cache(cache) != null;
   }
 
   /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
   public static boolean bypassesProtection(@Nullable Object writer, String cache) {
-    AdoptedWriter own = of(writer);
-    WriterCalls known = own == null ? null : own.binding;
+    AdoptedWriter own = interceptorOf(writer);
+    WriterCalls known = own == null ? null : own.writerCalls;
     AdoptedCache adopted = known == null ? null : known.cache(cache);
     return adopted != null && adopted.bypass() != null;
   }
 
   public static boolean hasOutbox(RedisCacheWriter writer) {
-    AdoptedWriter own = of(writer);
-    WriterCalls known = own == null ? null : own.binding;
+    AdoptedWriter own = interceptorOf(writer);
+    WriterCalls known = own == null ? null : own.writerCalls;
     return known != null && known.hasOutbox();
   }
 
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
-    return isDirect(writer) && writer.supportsAsyncRetrieve();
+    return allowsDirectAccess(writer) && writer.supportsAsyncRetrieve();
   }
 
-  static boolean isDirect(RedisCacheWriter writer) {
-    AdoptedWriter own = of(writer);
-    WriterCalls known = own == null ? null : own.binding;
-    return known != null && known.writer().isDirect();
+  static boolean allowsDirectAccess(RedisCacheWriter writer) {
+    AdoptedWriter own = interceptorOf(writer);
+    WriterCalls known = own == null ? null : own.writerCalls;
+    return known != null && known.writer().allowsDirectAccess();
   }
 
   RedisCacheWriter target() {
@@ -107,18 +107,18 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
   void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
-    rebinder = again;
-    binding = first;
+    writerCallsFactory = again;
+    writerCalls = first;
   }
 
   private @Nullable WriterCalls rebindIfClosed() {
-    WriterCalls known = binding;
+    WriterCalls known = writerCalls;
     WriterCalls renewed =
-        known != null && known.writer().store().isClosed() ? rebinder.get() : null;
+        known != null && known.writer().store().isClosed() ? writerCallsFactory.get() : null;
     if (renewed != null) {
-      binding = renewed;
+      writerCalls = renewed;
     }
-    return binding;
+    return writerCalls;
   }
 
   @Override
@@ -126,7 +126,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     @Nullable Object[] args = call.getArguments();
     if (args.length < 2 || !(args[0] instanceof String name) || !(args[1] instanceof byte[] key)) {
       return call.getMethod().getName().equals("withStatisticsCollector")
-          ? around((RedisCacheWriter) requireNonNull(call.proceed()))
+          ? proxyFor((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
     WriterCalls calls = rebindIfClosed();

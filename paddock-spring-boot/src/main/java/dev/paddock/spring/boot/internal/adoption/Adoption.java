@@ -46,7 +46,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  */
 public final class Adoption implements AutoCloseable {
   private static final Log log = Logs.of(Adoption.class);
-  private static final int MAX_FACTORIES = 64;
+  private static final int MAX_CONNECTION_FACTORIES = 64;
   private static final long MIN_REOPEN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final String INTERCEPTION_WARNING =
       "only blocking methods are protected, a miss reads twice, and there is no early refresh, no"
@@ -64,7 +64,7 @@ public final class Adoption implements AutoCloseable {
   private final CacheNames names;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
-  private final Map<RedisCacheWriter, RedisCacheWriter> proxies = new WeakIdentityMap<>();
+  private final Map<RedisCacheWriter, RedisCacheWriter> proxyByWriter = new WeakIdentityMap<>();
   private final Map<Cache, Boolean> inspectedCaches = new WeakIdentityMap<>();
   private final Map<Class<?>, String> refusalReasons = new ConcurrentHashMap<>();
   private final AtomicBoolean signalKeysInUse = new AtomicBoolean();
@@ -102,22 +102,22 @@ public final class Adoption implements AutoCloseable {
 
   /** Adopts the Redis cache writers that are reachable from a cache manager, resolver or cache. */
   public void adopt(@Nullable Object root) {
-    if (!AdoptedOptions.adoptsAny(properties)) {
+    if (!AdoptedOptions.adoptsAnyCache(properties)) {
       return;
     }
     for (CacheGraph.WriterField found : new CacheGraph(root).writerFields()) {
       if (!AdoptedWriter.isAdopted(found.writer()) && whyNotAdopted(found.writer()) == null) {
-        attach(found);
+        adoptWriter(found);
       }
     }
   }
 
-  private void attach(CacheGraph.WriterField found) {
+  private void adoptWriter(CacheGraph.WriterField found) {
     RedisCacheWriter writer = unwrapped(found.writer());
     try {
-      AdoptedStore store = storeFor(writer);
+      AdoptedStore store = storeForWriter(writer);
       if (store != null) {
-        attach(found, writer, store);
+        adoptWriter(found, writer, store);
       }
     } catch (InvalidPropertyException | StoreException e) {
       // Rethrow to fail startup. A StoreException occurs here only if paddock.require-redis is set.
@@ -130,17 +130,18 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  private void attach(CacheGraph.WriterField found, RedisCacheWriter writer, AdoptedStore store)
+  private void adoptWriter(
+      CacheGraph.WriterField found, RedisCacheWriter writer, AdoptedStore store)
       throws IllegalAccessException {
     Object owner = found.field().owner();
     lock.lock();
     try {
-      boolean wrapped = AdoptedWriter.of(found.writer()) != null;
+      boolean wrapped = AdoptedWriter.interceptorOf(found.writer()) != null;
       RedisCacheWriter proxy =
-          wrapped ? found.writer() : proxies.computeIfAbsent(writer, AdoptedWriter::around);
+          wrapped ? found.writer() : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::proxyFor);
       if (!AdoptedWriter.isAdopted(proxy)) {
-        requireNonNull(AdoptedWriter.of(proxy))
-            .attach(bind(writer, owner, store), () -> bindAgain(writer, owner));
+        requireNonNull(AdoptedWriter.interceptorOf(proxy))
+            .attach(newWriterCalls(writer, owner, store), () -> recreateWriterCalls(writer, owner));
       }
       if (!wrapped) {
         found.field().set(proxy);
@@ -159,12 +160,12 @@ public final class Adoption implements AutoCloseable {
   }
 
   private static RedisCacheWriter unwrapped(RedisCacheWriter writer) {
-    AdoptedWriter proxy = AdoptedWriter.of(writer);
+    AdoptedWriter proxy = AdoptedWriter.interceptorOf(writer);
     return proxy == null ? writer : proxy.target();
   }
 
   /** Returns the store for a writer's connection factory, or null after {@link #close}. */
-  private @Nullable AdoptedStore storeFor(RedisCacheWriter writer) {
+  private @Nullable AdoptedStore storeForWriter(RedisCacheWriter writer) {
     if (Capabilities.WRITER_UNSUPPORTED_REASON != null) {
       throw new IllegalStateException(Capabilities.WRITER_UNSUPPORTED_REASON);
     }
@@ -172,12 +173,12 @@ public final class Adoption implements AutoCloseable {
         getOrOpenStore(factoryOf(writer), SpringInternals.writesInBackground(writer));
     if (store == null && !closed) {
       throw new IllegalStateException(
-          "more than " + MAX_FACTORIES + " connection factories are in use");
+          "more than " + MAX_CONNECTION_FACTORIES + " connection factories are in use");
     }
     return store;
   }
 
-  private WriterCalls bind(RedisCacheWriter writer, Object owner, AdoptedStore store) {
+  private WriterCalls newWriterCalls(RedisCacheWriter writer, Object owner, AdoptedStore store) {
     return new WriterCalls(writer, store, name -> keyPrefix(owner, name));
   }
 
@@ -189,7 +190,7 @@ public final class Adoption implements AutoCloseable {
   private static @Nullable String keyPrefix(Object owner, String name) {
     try {
       return new CacheGraph(owner instanceof CacheManager manager ? manager.getCache(name) : owner)
-          .all(RedisCache.class)
+          .nodesOfType(RedisCache.class)
           .map(RedisCache::getCacheConfiguration)
           .filter(RedisCacheConfiguration::usePrefix)
           .findAny()
@@ -202,15 +203,15 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Binds a writer whose store has closed to a new store. Returns null if none can be opened. */
-  private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
+  private @Nullable WriterCalls recreateWriterCalls(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
       return null;
     }
     try {
-      AdoptedStore store = storeFor(writer);
-      return store == null ? null : bind(writer, owner, store);
+      AdoptedStore store = storeForWriter(writer);
+      return store == null ? null : newWriterCalls(writer, owner, store);
     } catch (RuntimeException e) {
       log.debug("Cannot adopt a restarted connection factory", e);
       return null;
@@ -219,7 +220,7 @@ public final class Adoption implements AutoCloseable {
 
   private RedisConnectionFactory factoryOf(RedisCacheWriter writer) {
     return new CacheGraph(writer)
-        .all(RedisConnectionFactory.class)
+        .nodesOfType(RedisConnectionFactory.class)
         .findAny()
         .map(interception::unwrap)
         .orElseThrow(
@@ -273,10 +274,10 @@ public final class Adoption implements AutoCloseable {
         return store;
       }
       closeStoppedStores();
-      if (stores.size() >= MAX_FACTORIES) {
+      if (stores.size() >= MAX_CONNECTION_FACTORIES) {
         return null;
       }
-      store = tryOpen(factory, background);
+      store = tryOpenStore(factory, background);
       if (store != null) {
         return store;
       }
@@ -288,7 +289,7 @@ public final class Adoption implements AutoCloseable {
    * Opens a store. Returns null if another thread has meanwhile opened it, or has called {@link
    * #close} or {@link #forEveryStore}.
    */
-  private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
+  private @Nullable AdoptedStore tryOpenStore(RedisConnectionFactory factory, boolean background) {
     var observer = onStoreOpened;
     Consumer<AdoptedStore> opened = observer.apply(factory);
     Function<FactoryRoute, AdoptedStore> open = storeOpener.get();

@@ -39,12 +39,12 @@ public final class BootManagers implements ImportSelector {
         name + ".RedisCacheManagerBuilderCustomizer", BootManagers.class.getClassLoader());
   }
 
-  static void customize(RedisCacheManagerBuilder builder, PaddockProperties properties) {
+  static void wrapDefaultWriter(RedisCacheManagerBuilder builder, PaddockProperties properties) {
     RedisCacheWriter writer = SpringInternals.writerOf(builder);
     if (writer != null
         && SpringInternals.isDefaultWriter(writer)
-        && AdoptedOptions.adoptsAny(properties)) {
-      builder.cacheWriter(AdoptedWriter.around(writer));
+        && AdoptedOptions.adoptsAnyCache(properties)) {
+      builder.cacheWriter(AdoptedWriter.proxyFor(writer));
     }
   }
 }

@@ -33,14 +33,15 @@ public final class CacheExpiry {
   private CacheExpiry() {}
 
   /** Returns the TTL that a value would get now, or null if it is unknown or time-to-idle is on. */
-  public static @Nullable Duration of(
+  public static @Nullable Duration timeToLiveOf(
       WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = redisCacheBehind(cache, read.cache().name());
     if (redis == null || hasTimeToIdle(redis.getCacheConfiguration())) {
       return null;
     }
     try {
-      return read.cache().timeToLive(read.key(), of(redis.getCacheConfiguration(), key, value));
+      return read.cache()
+          .timeToLive(read.key(), timeToLiveOf(redis.getCacheConfiguration(), key, value));
     } catch (RuntimeException e) {
       // Ignore the failure. The TTL function may expect a key or value that a cache decorator has
       // transformed, but it was called with the originals.
@@ -52,13 +53,13 @@ public final class CacheExpiry {
     return cache instanceof RedisCache plain
         ? plain
         : new CacheGraph(cache)
-            .all(RedisCache.class)
+            .nodesOfType(RedisCache.class)
             .filter(each -> each.getName().equals(name))
             .findAny()
             .orElse(null);
   }
 
-  private static @Nullable Duration of(
+  private static @Nullable Duration timeToLiveOf(
       RedisCacheConfiguration configuration, Object key, @Nullable Object value) {
     return TTL_FUNCTION_GETTER == null
         ? (Duration)
@@ -86,7 +87,8 @@ public final class CacheExpiry {
 
   private static @Nullable String whyNoEarlyRefresh(
       CacheGraph graph, String name, AdoptedOptions options) {
-    if (graph.writerFields().stream().noneMatch(f -> AdoptedWriter.isDirect(f.writer()))) {
+    if (graph.writerFields().stream()
+        .noneMatch(f -> AdoptedWriter.allowsDirectAccess(f.writer()))) {
       return "its values pass through a custom cache writer or connection factory";
     }
     RedisCacheConfiguration configuration = configuration(graph, name);
@@ -97,14 +99,14 @@ public final class CacheExpiry {
       return "the cache has time-to-idle, so a value that is read does not expire";
     }
     return options.timeToLive() == null && Duration.ZERO.equals(fixedTtl(configuration))
-        ? "the cache has no TTL; set " + CacheOptions.property(name, "time-to-live")
+        ? "the cache has no TTL; set " + CacheOptions.propertyName(name, "time-to-live")
         : null;
   }
 
   private static @Nullable RedisCacheConfiguration configuration(CacheGraph graph, String name) {
-    List<RedisCacheManager> managers = graph.all(RedisCacheManager.class).toList();
+    List<RedisCacheManager> managers = graph.nodesOfType(RedisCacheManager.class).toList();
     return graph
-        .all(RedisCache.class)
+        .nodesOfType(RedisCache.class)
         .filter(cache -> cache.getName().equals(name))
         .map(RedisCache::getCacheConfiguration)
         .findAny()
@@ -129,7 +131,7 @@ public final class CacheExpiry {
       List<?> managers, UnaryOperator<String> names) {
     Map<String, ConfiguredExpiry> all = new HashMap<>();
     managers.stream()
-        .flatMap(manager -> new CacheGraph(manager).all(RedisCache.class))
+        .flatMap(manager -> new CacheGraph(manager).nodesOfType(RedisCache.class))
         .forEach(
             cache -> {
               RedisCacheConfiguration config = cache.getCacheConfiguration();
@@ -137,7 +139,8 @@ public final class CacheExpiry {
                   names.apply(cache.getName()),
                   new ConfiguredExpiry(
                       fixedTtl(config),
-                      !hasTimeToIdle(config) && AdoptedWriter.isDirect(cache.getNativeCache())),
+                      !hasTimeToIdle(config)
+                          && AdoptedWriter.allowsDirectAccess(cache.getNativeCache())),
                   (one, other) -> one.equals(other) ? one : new ConfiguredExpiry(null, false));
             });
     return all;
@@ -156,7 +159,7 @@ public final class CacheExpiry {
             .equals(RedisCacheWriter.class.getPackageName())) {
       return null;
     }
-    Duration ttl = of(configuration, "", null);
+    Duration ttl = timeToLiveOf(configuration, "", null);
     return ttl == null || ttl.isNegative() ? Duration.ZERO : ttl;
   }
 }

@@ -47,7 +47,7 @@ public final class CacheGraph {
     return writerFields;
   }
 
-  public <T> Stream<T> all(Class<T> type) {
+  public <T> Stream<T> nodesOfType(Class<T> type) {
     return nodes.stream().filter(type::isInstance).map(type::cast);
   }
 
@@ -65,7 +65,7 @@ public final class CacheGraph {
     if (node == null
         || !nodes.add(node)
         || node instanceof NativeCaching
-        || AdoptedWriter.of(node) != null) {
+        || AdoptedWriter.interceptorOf(node) != null) {
       return;
     }
     if (AopUtils.isAopProxy(node)) {
@@ -79,7 +79,7 @@ public final class CacheGraph {
     for (SpringInternals.FieldReference field : SpringInternals.fieldReferences(node)) {
       Object value = field.get();
       if (value instanceof RedisCacheWriter writer
-          && (AdoptedWriter.of(writer) != null
+          && (AdoptedWriter.interceptorOf(writer) != null
               || (isMutable(node) && !wrapsAnotherWriter(writer)))) {
         writerFields.add(new WriterField(field, writer));
       }
@@ -90,7 +90,7 @@ public final class CacheGraph {
       } else if (value instanceof RedisAccessor template) {
         nodes.add(template.getConnectionFactory());
       } else if (value != null) {
-        elements(value).forEach(this::visit);
+        cacheComponentsIn(value).forEach(this::visit);
       }
     }
   }
@@ -120,7 +120,7 @@ public final class CacheGraph {
    * Other collections may be remote, and are skipped. It stops at the first unrelated element, so
    * that it never iterates over cached data.
    */
-  private static List<?> elements(Object container) {
+  private static List<?> cacheComponentsIn(Object container) {
     Collection<?> elements = List.of();
     if (container instanceof Object[] array) {
       elements = Arrays.asList(array);

@@ -42,7 +42,7 @@ public final class CacheNames {
     for (String name : names) {
       Cache cache = resolved.next();
       boolean needed =
-          CacheOptions.isConfigured(name, properties) || protectionSwitch.isSwitched(name);
+          CacheOptions.isConfigured(name, properties) || protectionSwitch.hasModeOverride(name);
       // Unwrap only if needed: unwrapping takes reflection, and each call may get a new decorator.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
@@ -66,7 +66,8 @@ public final class CacheNames {
 
   /** Returns the wrapped Redis cache's name if there is exactly one, or else the decorator's. */
   private static String nameBehindDecorator(Cache decorator) {
-    var names = new CacheGraph(decorator).all(RedisCache.class).map(Cache::getName).toList();
+    var names =
+        new CacheGraph(decorator).nodesOfType(RedisCache.class).map(Cache::getName).toList();
     return names.size() == 1 ? names.get(0) : decorator.getName();
   }
 }

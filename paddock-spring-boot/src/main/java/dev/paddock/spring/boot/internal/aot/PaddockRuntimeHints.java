@@ -65,7 +65,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     hints
         .reflection()
         .registerTypeIfPresent(
-            loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
+            loader, FactoryStores.LETTUCE_FACTORY_CLASS, type -> type.withField("configuration"));
     registerAdoptionHints(hints, loader);
     for (Class<?> store : List.of(FillStore.class, MarkerStore.class)) {
       hints.proxies().registerJdkProxy(store);
@@ -92,7 +92,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         .reflection()
         .registerTypeIfPresent(
             loader,
-            SpringInternals.JPA_FACTORY,
+            SpringInternals.JPA_FACTORY_CLASS,
             type -> type.withField("entityManagerInitializer"));
     for (String name : List.of("EntityManagerHolder", "EntityManagerProxy")) {
       hints
@@ -107,8 +107,8 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
       RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .resources()
-        .registerPattern(Artifacts.ADOPT_MARKER)
-        .registerPattern(Artifacts.MANAGER_MARKER);
+        .registerPattern(Artifacts.ADOPT_MARKER_FILE)
+        .registerPattern(Artifacts.MANAGER_MARKER_FILE);
     for (Class<?> type :
         List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
       hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
@@ -133,7 +133,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
             TransactionAwareCacheManagerProxy.class,
             CompositeCacheManager.class,
             AbstractCacheResolver.class,
-            ClassUtils.resolveClassName(SpringInternals.DEFAULT_WRITER, loader))) {
+            ClassUtils.resolveClassName(SpringInternals.DEFAULT_WRITER_CLASS, loader))) {
       ReflectionUtils.doWithFields(type, hints.reflection()::registerField);
     }
     for (Class<?> callback : TransactionAwareCacheDecorator.class.getNestMembers()) {

@@ -45,17 +45,17 @@ public final class LockConfiguration {
     RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
     return new DefaultLock(
         new ListenerBeans<>(beans, LeaseListener.class),
-        listeners -> leaseLock(interception, properties, factory, listeners));
+        listeners -> buildLeaseLock(interception, properties, factory, listeners));
   }
 
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   @Lazy
   LeaseLock paddockLeaseLock(DefaultLock lock) {
-    return lock.asBean();
+    return lock.startListenersAndGet();
   }
 
-  private static LeaseLock leaseLock(
+  private static LeaseLock buildLeaseLock(
       Interception interception,
       PaddockProperties properties,
       @Nullable RedisConnectionFactory factory,
@@ -78,7 +78,7 @@ public final class LockConfiguration {
       } else {
         setUri(builder, uri, wording);
       }
-      return wording.build(builder::build);
+      return wording.buildWithWording(builder::build);
     } catch (LinkageError e) {
       throw new IllegalStateException(
           "The lock store's client library is missing or too old. A Redis URI in"

@@ -32,7 +32,7 @@ public final class MetricsConfiguration {
   PaddockMetrics paddockMetrics(MeterRegistry registry, ConfigurableBeanFactory beans) {
     // Omit cache.gets if Paddock only adopts caches, because Spring Boot already reports it.
     return PaddockMetrics.newBuilder(registry)
-        .springNames(!OwnManagerConfiguration.adoptsOnly(beans.getBeanClassLoader()))
+        .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader()))
         .build();
   }
 }

@@ -66,7 +66,7 @@ public final class OwnManagerConfiguration {
   static SmartInitializingSingleton paddockReplacedManager(
       ListableBeanFactory beans, Environment environment) {
     return () ->
-        ReplacedManager.warn(
+        ReplacedManager.warnIfConfigured(
             beans,
             environment,
             beans.getBeanNamesForType(EnablingConfiguration.class, true, false).length > 0);
@@ -82,15 +82,15 @@ public final class OwnManagerConfiguration {
     EnablingConfiguration() {}
   }
 
-  static boolean adoptsOnly(@Nullable ClassLoader loader) {
-    return Artifacts.adoptsOnly(
+  static boolean hasOnlyAdoptArtifact(@Nullable ClassLoader loader) {
+    return Artifacts.hasOnlyAdoptArtifact(
         Objects.requireNonNullElse(loader, Artifacts.class.getClassLoader()));
   }
 
   /** Returns false if the application sets a cache type, or depends only on the adopt artifact. */
   static boolean wantsOwnManager(ConditionContext context) {
     return !context.getEnvironment().containsProperty("spring.cache.type")
-        && !adoptsOnly(context.getClassLoader());
+        && !hasOnlyAdoptArtifact(context.getClassLoader());
   }
 
   public static final class Enabled implements Condition {

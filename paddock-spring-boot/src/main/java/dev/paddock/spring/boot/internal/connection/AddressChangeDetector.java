@@ -16,7 +16,7 @@ final class AddressChangeDetector {
   private final AtomicBoolean changeSeen = new AtomicBoolean();
 
   AddressChangeDetector(RedisConnectionFactory factory) {
-    this.address = FactoryStores.address(factory, true);
+    this.address = FactoryStores.addressSupplier(factory, true);
     this.initialAddress = address.get();
   }
 

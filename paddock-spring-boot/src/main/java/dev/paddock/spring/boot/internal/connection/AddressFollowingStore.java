@@ -27,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
 final class AddressFollowingStore {
   private final FillStore originalStore;
   private final AddressChangeDetector addressChangeDetector;
-  private final Supplier<CompletionStage<? extends FillStore>> opener;
+  private final Supplier<CompletionStage<? extends FillStore>> factoryStoreOpener;
   private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
   private final FillStore adoptedStoreProxy = newProxy(FillStore.class, FillStore::adopted);
@@ -38,10 +38,10 @@ final class AddressFollowingStore {
   private AddressFollowingStore(
       FillStore originalStore,
       AddressChangeDetector addressChangeDetector,
-      Supplier<CompletionStage<? extends FillStore>> opener) {
+      Supplier<CompletionStage<? extends FillStore>> factoryStoreOpener) {
     this.originalStore = originalStore;
     this.addressChangeDetector = addressChangeDetector;
-    this.opener = opener;
+    this.factoryStoreOpener = factoryStoreOpener;
   }
 
   static FillStore of(
@@ -83,7 +83,7 @@ final class AddressFollowingStore {
   private @Nullable Object invokeOnFactoryStore(
       Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
     if (method.getReturnType() == CompletionStage.class) {
-      return open()
+      return getOrOpenStore()
           .thenCompose(
               store ->
                   (CompletionStage<?>)
@@ -105,12 +105,12 @@ final class AddressFollowingStore {
   }
 
   /** Opens the store on the factory's connections, unless it is already open or opening. */
-  private CompletableFuture<FillStore> open() {
+  private CompletableFuture<FillStore> getOrOpenStore() {
     CompletableFuture<FillStore> last = latestOpenAttempt();
     if (last.isCompletedExceptionally()) {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (factoryStore.compareAndSet(
-          last, chosen.thenCompose(go -> opener.get().thenApply(store -> store)))) {
+          last, chosen.thenCompose(go -> factoryStoreOpener.get().thenApply(store -> store)))) {
         // Check `closed` after publishing the attempt, so that a concurrent close() cannot miss it.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }

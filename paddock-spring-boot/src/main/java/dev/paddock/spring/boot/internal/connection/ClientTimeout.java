@@ -14,7 +14,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 
 /** Suggests shortening Lettuce's one-minute default timeout. Jedis's default is short enough. */
 public final class ClientTimeout {
-  public static final String PROPERTY_PREFIX =
+  public static final String REDIS_PROPERTY_PREFIX =
       String.valueOf(SpringBootVersion.getVersion()).startsWith("2.")
           ? "spring.redis"
           : "spring.data.redis";
@@ -28,7 +28,7 @@ public final class ClientTimeout {
    * Returns advice to set a timeout, for appending to an outage warning. The text is empty unless
    * the factory uses Lettuce's default timeout of one minute. Creates no bean.
    */
-  public static String advice(
+  public static String adviceIfDefault(
       RedisConnectionFactory factory,
       ConfigurableListableBeanFactory beans,
       Environment environment) {
@@ -42,7 +42,7 @@ public final class ClientTimeout {
     if (!isMadeByBoot(target, beans)) {
       return wait + "commandTimeout in the factory's LettuceClientConfiguration.";
     }
-    String property = PROPERTY_PREFIX + ".timeout";
+    String property = REDIS_PROPERTY_PREFIX + ".timeout";
     return environment.containsProperty(property) ? "" : wait + property + "=2s, for example.";
   }
 

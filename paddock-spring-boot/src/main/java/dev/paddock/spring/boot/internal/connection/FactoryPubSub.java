@@ -37,14 +37,14 @@ import org.springframework.data.redis.connection.SubscriptionListener;
 // Failures are reported as events, and each ByteBuffer wraps a whole array.
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
 final class FactoryPubSub implements PubSubConnection, MessageListener, SubscriptionListener {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration LINGER_TIME = Duration.ofSeconds(5);
+  private static final Duration SUBSCRIPTION_CHANGE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LAST_CHANNEL_LINGER = Duration.ofSeconds(5);
 
   private final RedisConnectionFactory factory;
   private final Events events;
   private final Executor controlExecutor;
-  private final Executor readers;
-  private volatile CompletableFuture<Boolean> firstSubscribed = new CompletableFuture<>();
+  private final Executor readerExecutor;
+  private volatile CompletableFuture<Boolean> firstChannelSubscribed = new CompletableFuture<>();
   private volatile boolean closed;
 
   // Confined to the control thread.
@@ -55,7 +55,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
    * The task that calls {@code subscribe}. With Jedis, it blocks until the last channel is
    * unsubscribed. Other clients return once subscribed.
    */
-  private CompletableFuture<?> reader = CompletableFuture.completedFuture(true);
+  private CompletableFuture<?> readerTask = CompletableFuture.completedFuture(true);
 
   /**
    * The last channel, kept subscribed for a while after its last use. Otherwise Lettuce would open
@@ -66,11 +66,14 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   private long lingeringSinceNanos;
 
   FactoryPubSub(
-      RedisConnectionFactory factory, Events events, Executor controlExecutor, Executor readers) {
+      RedisConnectionFactory factory,
+      Events events,
+      Executor controlExecutor,
+      Executor readerExecutor) {
     this.factory = factory;
     this.events = events;
     this.controlExecutor = controlExecutor;
-    this.readers = readers;
+    this.readerExecutor = readerExecutor;
   }
 
   @Override
@@ -79,19 +82,20 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
         () -> {
           try {
             if (!subscribe) {
-              remove(ByteBuffer.wrap(channel));
-              events.confirmed(channel, false);
+              unsubscribeOrLinger(ByteBuffer.wrap(channel));
+              events.onSubscriptionChanged(channel, false);
             } else if (!closed) {
-              add(ByteBuffer.wrap(channel));
+              subscribeChannel(ByteBuffer.wrap(channel));
             }
           } catch (RuntimeException e) {
             if (channels.isEmpty()) {
               releaseConnection();
             }
-            if (FactoryTransport.translate(e, true) instanceof RedisReplyException refusal) {
-              events.rejected(channel, String.valueOf(refusal.getMessage()));
+            if (FactoryTransport.translateException(e, true)
+                instanceof RedisReplyException refusal) {
+              events.onCommandRejected(channel, String.valueOf(refusal.getMessage()));
             } else {
-              fail(e);
+              reportFailure(e);
             }
           }
         });
@@ -101,18 +105,18 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
    * Reports a failure without the client's message, which may contain data. An outage is reported
    * as a {@link ConnectException}, for which no warning is logged.
    */
-  private void fail(Throwable failure) {
-    events.failed(
+  private void reportFailure(Throwable failure) {
+    events.onConnectionFailed(
         FactoryRoute.isOutage(failure)
             ? new ConnectException()
-            : FactoryTransport.translate(failure, true));
+            : FactoryTransport.translateException(failure, true));
   }
 
   private Subscription subscription() {
     return requireNonNull(requireNonNull(connection).getSubscription());
   }
 
-  private void add(ByteBuffer channel) {
+  private void subscribeChannel(ByteBuffer channel) {
     if (connection == null) {
       connectAndSubscribe(channel.array());
     } else {
@@ -122,11 +126,11 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     ByteBuffer unwanted = lingeringChannel;
     lingeringChannel = null;
     if (unwanted != null && !unwanted.equals(channel)) {
-      remove(unwanted);
+      unsubscribeOrLinger(unwanted);
     }
   }
 
-  private void remove(ByteBuffer channel) {
+  private void unsubscribeOrLinger(ByteBuffer channel) {
     if (!channels.equals(Set.of(channel))) {
       if (channels.remove(channel)) {
         subscription().unsubscribe(channel.array());
@@ -143,38 +147,40 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     RedisConnection borrowed = factory.getConnection();
     connection = borrowed;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
-    firstSubscribed = confirmed;
-    reader = CompletableFuture.runAsync(() -> borrowed.subscribe(this, first), readers);
-    CompletableFuture.anyOf(reader, confirmed).orTimeout(TIMEOUT.toSeconds(), SECONDS).join();
+    firstChannelSubscribed = confirmed;
+    readerTask = CompletableFuture.runAsync(() -> borrowed.subscribe(this, first), readerExecutor);
+    CompletableFuture.anyOf(readerTask, confirmed)
+        .orTimeout(SUBSCRIPTION_CHANGE_TIMEOUT.toSeconds(), SECONDS)
+        .join();
     if (borrowed.getSubscription() == null) {
-      Workers.awaitQuietly(reader, TIMEOUT);
+      Workers.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
     }
-    reader.whenComplete(
+    readerTask.whenComplete(
         (ended, failure) -> {
           if (failure != null) {
-            fail(failure);
+            reportFailure(failure);
           }
         });
-    checkLater(borrowed);
+    scheduleConnectionCheck(borrowed);
   }
 
   /**
    * Checks every second whether the unused last channel should be unsubscribed, or the factory has
    * stopped. Stopping a Jedis factory does not close this connection.
    */
-  private void checkLater(RedisConnection borrowed) {
+  private void scheduleConnectionCheck(RedisConnection borrowed) {
     Runnable check =
         () -> {
           if (!borrowed.equals(connection)) {
             return;
           }
           if (FactoryStores.isStopped(factory)) {
-            events.failed(null);
+            events.onConnectionFailed(null);
           } else if (lingeringChannel != null
-              && System.nanoTime() - lingeringSinceNanos >= LINGER_TIME.toNanos()) {
+              && System.nanoTime() - lingeringSinceNanos >= LAST_CHANNEL_LINGER.toNanos()) {
             releaseConnection();
           } else {
-            checkLater(borrowed);
+            scheduleConnectionCheck(borrowed);
           }
         };
     CompletableFuture.delayedExecutor(1, SECONDS, controlExecutor).execute(check);
@@ -193,8 +199,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     channels.clear();
     connection = null;
     lingeringChannel = null;
-    Workers.awaitQuietly(reader, TIMEOUT);
-    reader.whenComplete((ended, failure) -> borrowed.close());
+    Workers.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
+    readerTask.whenComplete((ended, failure) -> borrowed.close());
   }
 
   @Override
@@ -205,12 +211,12 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   @Override
   public void onChannelSubscribed(byte[] channel, long count) {
-    firstSubscribed.complete(true);
-    events.confirmed(channel, true);
+    firstChannelSubscribed.complete(true);
+    events.onSubscriptionChanged(channel, true);
   }
 
   @Override
   public void onMessage(Message message, byte @Nullable [] pattern) {
-    events.message(message.getChannel(), message.getBody());
+    events.onMessage(message.getChannel(), message.getBody());
   }
 }

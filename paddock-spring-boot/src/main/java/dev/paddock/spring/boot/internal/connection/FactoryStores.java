@@ -24,12 +24,13 @@ import org.springframework.util.ClassUtils;
 
 /** Inspects connection factories, and chooses how Paddock's caches and locks reach their Redis. */
 public final class FactoryStores {
-  public static final String LETTUCE =
+  public static final String LETTUCE_FACTORY_CLASS =
       "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory";
-  static final String JEDIS =
+  static final String JEDIS_FACTORY_CLASS =
       "org.springframework.data.redis.connection.jedis.JedisConnectionFactory";
 
-  static final String REDISSON = "org.redisson.spring.data.connection.RedissonConnectionFactory";
+  static final String REDISSON_FACTORY_CLASS =
+      "org.redisson.spring.data.connection.RedissonConnectionFactory";
 
   private static final String ONE_DATABASE_WARNING =
       "the Paddock bean and locks bypass it, and use one database for all callers";
@@ -57,18 +58,18 @@ public final class FactoryStores {
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
     if (target == null) {
-      return PaddockConnections.store(null);
+      return PaddockConnections.cacheStoreFactory(null);
     }
     StoreFactory lent =
         (environment, options) ->
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
     boolean lends = usesFactoryConnections(target, interception);
-    StoreFactory usual = lends ? lent : PaddockConnections.store(target);
+    StoreFactory usual = lends ? lent : PaddockConnections.cacheStoreFactory(target);
     if (!forManager || interception.areOwnCachesDisabled()) {
       return usual;
     }
     AddressChangeDetector repointing = new AddressChangeDetector(target);
-    interception.ownCachesOff = repointing::hasAddressChanged;
+    interception.ownCachesDisabled = repointing::hasAddressChanged;
     // Check the address on every attempt to open the store, because the address may change before
     // any attempt has succeeded.
     return (environment, options) ->
@@ -89,7 +90,7 @@ public final class FactoryStores {
     return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
-        : PaddockConnections.leases(target);
+        : PaddockConnections.leaseStoreFactory(target);
   }
 
   private static @Nullable RedisConnectionFactory unwrapAndCheckInterception(
@@ -101,11 +102,11 @@ public final class FactoryStores {
     String obstacle = interception.interceptingClassName(unwrapped);
     if (obstacle != null && (isLettuce(unwrapped) || isJedisOrRedisson(unwrapped))) {
       if (forManager) {
-        interception.ownCachesOff = () -> true;
+        interception.ownCachesDisabled = () -> true;
       }
       Logs.of(FactoryStores.class)
           .warn(
-              Interception.explain(
+              Interception.warningMessage(
                   unwrapped, obstacle, forManager ? NO_CACHING_WARNING : ONE_DATABASE_WARNING));
     }
     return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
@@ -121,7 +122,7 @@ public final class FactoryStores {
    * Returns whether the application could have sent SELECT on a thread-bound connection of this
    * factory. Since version 4, Jedis refuses SELECT inside MULTI.
    */
-  public static boolean allowsSelect(RedisConnectionFactory factory, boolean insideMulti) {
+  public static boolean allowsDatabaseSelect(RedisConnectionFactory factory, boolean insideMulti) {
     return !mayBeCluster(factory)
         && (isLettuce(factory)
             ? !((LettuceConnectionFactory) factory).getShareNativeConnection()
@@ -129,8 +130,8 @@ public final class FactoryStores {
   }
 
   /** Returns false if a subscription would starve a small Jedis pool. Waiters then poll. */
-  static boolean canSpareConnection(RedisConnectionFactory factory) {
-    if (!isInstanceOf(JEDIS, factory)) {
+  static boolean hasRoomForSubscription(RedisConnectionFactory factory) {
+    if (!isInstanceOf(JEDIS_FACTORY_CLASS, factory)) {
       return true;
     }
     var jedis = (JedisConnectionFactory) SpringInternals.unproxied(factory);
@@ -148,7 +149,7 @@ public final class FactoryStores {
         : Duration.ZERO;
   }
 
-  /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryScript}. */
+  /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryCommand}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
     return !Capabilities.SUPPORTS_OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
@@ -159,7 +160,7 @@ public final class FactoryStores {
   }
 
   static boolean isLettuce(RedisConnectionFactory factory) {
-    return isInstanceOf(LETTUCE, factory);
+    return isInstanceOf(LETTUCE_FACTORY_CLASS, factory);
   }
 
   public static @Nullable RedisStandaloneConfiguration standaloneConfiguration(
@@ -168,7 +169,7 @@ public final class FactoryStores {
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).getStandaloneConfiguration();
     }
-    return isInstanceOf(JEDIS, factory)
+    return isInstanceOf(JEDIS_FACTORY_CLASS, factory)
         ? ((JedisConnectionFactory) target).getStandaloneConfiguration()
         : null;
   }
@@ -176,7 +177,7 @@ public final class FactoryStores {
   private record Address(String host, int port, int database) {}
 
   /** Returns a supplier of a factory's current server and database, or of a constant if unknown. */
-  static Supplier<Object> address(RedisConnectionFactory factory, boolean plain) {
+  static Supplier<Object> addressSupplier(RedisConnectionFactory factory, boolean plain) {
     Object target = SpringInternals.unproxied(factory);
     if (!plain && Interception.interceptingClassName(target.getClass(), Set.of()) != null) {
       return () -> "";
@@ -187,7 +188,7 @@ public final class FactoryStores {
         return new Address(lettuce.getHostName(), lettuce.getPort(), lettuce.getDatabase());
       };
     }
-    if (isInstanceOf(JEDIS, factory)) {
+    if (isInstanceOf(JEDIS_FACTORY_CLASS, factory)) {
       return () -> {
         var jedis = (JedisConnectionFactory) target;
         return new Address(jedis.getHostName(), jedis.getPort(), jedis.getDatabase());
@@ -202,11 +203,13 @@ public final class FactoryStores {
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).isClusterAware();
     }
-    return !isInstanceOf(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
+    return !isInstanceOf(JEDIS_FACTORY_CLASS, factory)
+        || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
   static boolean isKnownCluster(RedisConnectionFactory factory) {
-    return (isLettuce(factory) || isInstanceOf(JEDIS, factory)) && mayBeCluster(factory);
+    return (isLettuce(factory) || isInstanceOf(JEDIS_FACTORY_CLASS, factory))
+        && mayBeCluster(factory);
   }
 
   public static boolean isStopped(RedisConnectionFactory factory) {
@@ -223,6 +226,7 @@ public final class FactoryStores {
   }
 
   public static boolean isJedisOrRedisson(RedisConnectionFactory factory) {
-    return isInstanceOf(JEDIS, factory) || isInstanceOf(REDISSON, factory);
+    return isInstanceOf(JEDIS_FACTORY_CLASS, factory)
+        || isInstanceOf(REDISSON_FACTORY_CLASS, factory);
   }
 }

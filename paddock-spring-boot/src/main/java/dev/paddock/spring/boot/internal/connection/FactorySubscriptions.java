@@ -18,30 +18,33 @@ import java.util.function.Consumer;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 final class FactorySubscriptions {
-  private static final Duration READY_WAIT = Duration.ofSeconds(10);
-  private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);
+  private static final Duration SUBSCRIBE_CONFIRM_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CONNECTION_RELEASE_TIMEOUT = Duration.ofSeconds(1);
 
   /** Sends the subscribe and unsubscribe commands. At most one command per channel is queued. */
   private final ThreadPoolExecutor controlExecutor =
       Workers.newDaemonPool("paddock-subscribe-", 1, 500_000);
 
-  private final ThreadPoolExecutor readers = Workers.newDaemonPool("paddock-messages-", 2, 1);
+  private final ThreadPoolExecutor readerExecutor =
+      Workers.newDaemonPool("paddock-messages-", 2, 1);
   private final Subscriptions subscriptions;
   private volatile boolean paused;
 
   FactorySubscriptions(RedisConnectionFactory factory, Environment environment) {
     controlExecutor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
-    boolean usable = FactoryStores.canSpareConnection(factory);
+    boolean usable = FactoryStores.hasRoomForSubscription(factory);
     this.subscriptions =
         new Subscriptions(
             environment,
-            READY_WAIT.toNanos(),
+            SUBSCRIBE_CONFIRM_TIMEOUT.toNanos(),
             new SubscriptionLog(environment, "Redis", Secrets.unknown(), error -> false),
             events -> {
               if (!usable || paused || FactoryStores.isStopped(factory)) {
-                events.failed(new ConnectException("the factory has no connection to spare"));
+                events.onConnectionFailed(
+                    new ConnectException("the factory has no connection to spare"));
               } else {
-                events.opened(new FactoryPubSub(factory, events, controlExecutor, readers));
+                events.onOpened(
+                    new FactoryPubSub(factory, events, controlExecutor, readerExecutor));
               }
             });
   }
@@ -56,14 +59,15 @@ final class FactorySubscriptions {
     if (on && subscriptions.isConnected()) {
       subscriptions.reconnect();
       // Wait for the unsubscribe, which would never complete if the client shut down first.
-      Workers.awaitQuietly(CompletableFuture.runAsync(() -> {}, controlExecutor), RELEASE_WAIT);
+      Workers.awaitQuietly(
+          CompletableFuture.runAsync(() -> {}, controlExecutor), CONNECTION_RELEASE_TIMEOUT);
     }
   }
 
   void close() {
-    Workers.awaitQuietly(subscriptions.close().toCompletableFuture(), RELEASE_WAIT);
+    Workers.awaitQuietly(subscriptions.close().toCompletableFuture(), CONNECTION_RELEASE_TIMEOUT);
     controlExecutor.shutdown();
     // Interrupt the readers, or one that is still subscribing would wait forever for its reply.
-    readers.shutdownNow();
+    readerExecutor.shutdownNow();
   }
 }

@@ -48,7 +48,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       Pattern.compile(
           "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
 
-  private static final Pattern DENIED_KEY = Pattern.compile("NOPERM.* to access");
+  private static final Pattern KEY_DENIED_ERROR = Pattern.compile("NOPERM.* to access");
 
   private final FactoryRoute route;
   private final boolean ownsRoute;
@@ -59,8 +59,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
    */
   private final ReturnType blockingReturnType;
 
-  private final boolean avoidsReplicas;
-  private final AnyShardReader anyShard;
+  private final boolean forcesScriptsToPrimary;
+  private final AnyShardReader anyShardReader;
   private volatile boolean probeKeysDenied;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
@@ -71,8 +71,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
     this.route = route;
     this.ownsRoute = ownsRoute;
-    this.avoidsReplicas = FactoryStores.maySendScriptsToReplicas(route.factory());
-    this.anyShard =
+    this.forcesScriptsToPrimary = FactoryStores.maySendScriptsToReplicas(route.factory());
+    this.anyShardReader =
         new AnyShardReader(
             FactoryStores.mayBeCluster(route.factory())
                 ? AnyShardReader.ROUTING_KEYS
@@ -103,11 +103,12 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         keys,
         args,
         redis ->
-            avoidsReplicas
-                ? PrimaryScript.EVALSHA.run(
+            forcesScriptsToPrimary
+                ? PrimaryCommand.EVALSHA.runScript(
                     route.factory(), redis, sha1.getBytes(UTF_8), keys, args)
                 : redis.scriptingCommands().evalSha(sha1, blockingReturnType, keys.length, all),
-        () -> commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
+        () ->
+            commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, toByteBuffers(all)));
   }
 
   @Override
@@ -117,12 +118,13 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         keys,
         args,
         redis ->
-            avoidsReplicas
-                ? PrimaryScript.EVAL.run(route.factory(), redis, script, keys, args)
+            forcesScriptsToPrimary
+                ? PrimaryCommand.EVAL.runScript(route.factory(), redis, script, keys, args)
                 : redis.scriptingCommands().eval(script, blockingReturnType, keys.length, all),
         () ->
             commands ->
-                commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
+                commands.eval(
+                    ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, toByteBuffers(all)));
   }
 
   private CompletionStage<List<byte[]>> sendScript(
@@ -156,7 +158,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         redis ->
             flattenReply(
                 FactoryStores.isLettuce(factory)
-                    ? PrimaryScript.scan(factory, redis, args)
+                    ? PrimaryCommand.scan(factory, redis, args)
                     : redis.execute("SCAN", args)),
         () -> {
           throw new IllegalStateException("SCAN uses the blocking connection");
@@ -166,7 +168,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the clock of any shard, because this transport treats all servers as one node. */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return anyShard.send(probe -> probeKeysDenied ? readTimeByCommand() : readTimeByScript(probe));
+    return anyShardReader.send(
+        probe -> probeKeysDenied ? readTimeByCommand() : readTimeByScript(probe));
   }
 
   private CompletionStage<Long> readTimeByScript(byte[] probe) {
@@ -174,7 +177,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
         .exceptionallyCompose(
             failure -> {
-              if (!DENIED_KEY.matcher(String.valueOf(failure.getMessage())).find()) {
+              if (!KEY_DENIED_ERROR.matcher(String.valueOf(failure.getMessage())).find()) {
                 return CompletableFuture.failedFuture(failure);
               }
               probeKeysDenied = true;
@@ -244,7 +247,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                   if (failure == null) {
                     result.complete(value);
                   } else {
-                    result.completeExceptionally(translate(failure, connected.get()));
+                    result.completeExceptionally(translateException(failure, connected.get()));
                   }
                 });
     return result;
@@ -254,7 +257,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
    * Converts a client's exception to Paddock's. It drops the message except for Redis's error
    * reply, because Redisson appends the command's arguments.
    */
-  static RuntimeException translate(Throwable failure, boolean sent) {
+  static RuntimeException translateException(Throwable failure, boolean sent) {
     if (failure instanceof StoreException own) {
       return own;
     }
@@ -272,7 +275,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         : List.of((byte[]) requireNonNull(reply));
   }
 
-  public static ByteBuffer[] wrap(byte[][] all) {
+  public static ByteBuffer[] toByteBuffers(byte[][] all) {
     return Arrays.stream(all).map(ByteBuffer::wrap).toArray(ByteBuffer[]::new);
   }
 

@@ -41,11 +41,11 @@ import org.springframework.util.ReflectionUtils;
  * Only then may Paddock read and write values itself.
  */
 public final class Interception {
-  private static final Set<String> STANDARD_CLASSES =
+  private static final Set<String> PLAIN_CLASS_NAMES =
       Set.of(
-          FactoryStores.LETTUCE,
-          FactoryStores.JEDIS,
-          FactoryStores.REDISSON,
+          FactoryStores.LETTUCE_FACTORY_CLASS,
+          FactoryStores.JEDIS_FACTORY_CLASS,
+          FactoryStores.REDISSON_FACTORY_CLASS,
           RedisTemplate.class.getName(),
           StringRedisTemplate.class.getName());
 
@@ -67,7 +67,7 @@ public final class Interception {
   private final ListableBeanFactory beans;
   private final Set<String> trustedClassNames;
   private final Set<String> loggedWarnings = ConcurrentHashMap.newKeySet();
-  volatile BooleanSupplier ownCachesOff = () -> false;
+  volatile BooleanSupplier ownCachesDisabled = () -> false;
 
   public Interception(ListableBeanFactory beans, Collection<String> trustedClassNames) {
     this.beans = beans;
@@ -79,7 +79,7 @@ public final class Interception {
    * intercepted or has changed its server or database.
    */
   public boolean areOwnCachesDisabled() {
-    return ownCachesOff.getAsBoolean();
+    return ownCachesDisabled.getAsBoolean();
   }
 
   private static boolean hasMethod(Class<?> type, Method method) {
@@ -180,7 +180,7 @@ public final class Interception {
    */
   static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
     for (Class<?> each = type;
-        !STANDARD_CLASSES.contains(each.getName());
+        !PLAIN_CLASS_NAMES.contains(each.getName());
         each = each.getSuperclass()) {
       if (each.getSuperclass() == null) {
         return type.getName();
@@ -203,12 +203,12 @@ public final class Interception {
         && !loggedWarnings.contains(obstacle + consequence)
         && firstUntrustedAdvice(proxy).isPresent()
         && loggedWarnings.add(obstacle + consequence)) {
-      Logs.of(Interception.class).warn(explain(object, obstacle, consequence));
+      Logs.of(Interception.class).warn(warningMessage(object, obstacle, consequence));
     }
     return obstacle == null;
   }
 
-  static String explain(Object object, String obstacle, String consequence) {
+  static String warningMessage(Object object, String obstacle, String consequence) {
     return "%s intercepts a %s and may route it by tenant, so %s. If it changes no server, database, key or value, add it to paddock.trusted-advice."
         .formatted(
             obstacle,

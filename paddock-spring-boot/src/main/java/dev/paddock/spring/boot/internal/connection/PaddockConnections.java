@@ -36,35 +36,35 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 final class PaddockConnections {
   private PaddockConnections() {}
 
-  static StoreFactory store(@Nullable RedisConnectionFactory found) {
+  static StoreFactory cacheStoreFactory(@Nullable RedisConnectionFactory found) {
     LettuceConnectionFactory factory = requireSupportedLettuce(found);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
-        ? clients(configuration).connect(nodes(factory, configuration))
+        ? clients(configuration).connect(clusterNodeUris(factory, configuration))
         : clients(configuration)
             .connect(
-                address(factory, configuration),
+                standaloneOrSentinelUri(factory, configuration),
                 configuration.getReadFrom().orElse(ReadFrom.UPSTREAM));
   }
 
-  static LeaseStoreFactory leases(@Nullable RedisConnectionFactory found) {
+  static LeaseStoreFactory leaseStoreFactory(@Nullable RedisConnectionFactory found) {
     LettuceConnectionFactory factory = requireSupportedLettuce(found);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
-        ? clients(configuration).leases(nodes(factory, configuration))
-        : clients(configuration).leases(address(factory, configuration));
+        ? clients(configuration).leases(clusterNodeUris(factory, configuration))
+        : clients(configuration).leases(standaloneOrSentinelUri(factory, configuration));
   }
 
   private static LettuceConnectionFactory requireSupportedLettuce(
       @Nullable RedisConnectionFactory found) {
     if (found instanceof LettuceConnectionFactory lettuce) {
-      refuseUnsupported(lettuce);
+      rejectUnsupportedTopology(lettuce);
       return lettuce;
     }
     throw new IllegalStateException(
         found == null
             ? "Paddock found no RedisConnectionFactory, or several: set "
-                + ClientTimeout.PROPERTY_PREFIX
+                + ClientTimeout.REDIS_PROPERTY_PREFIX
                 + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
             : "Paddock cannot derive its own connections from a "
                 + found.getClass().getName()
@@ -78,7 +78,7 @@ final class PaddockConnections {
         configuration.getClientOptions().orElseGet(ClientOptions::create));
   }
 
-  private static List<RedisURI> nodes(
+  private static List<RedisURI> clusterNodeUris(
       LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
     RedisClusterConfiguration clusterConfiguration =
         Objects.requireNonNull(factory.getClusterConfiguration());
@@ -101,7 +101,7 @@ final class PaddockConnections {
     return nodes;
   }
 
-  private static RedisURI address(
+  private static RedisURI standaloneOrSentinelUri(
       LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
     RedisSentinelConfiguration sentinels = factory.getSentinelConfiguration();
     if (sentinels != null && factory.isRedisSentinelAware()) {
@@ -168,7 +168,7 @@ final class PaddockConnections {
     }
   }
 
-  private static void refuseUnsupported(LettuceConnectionFactory factory) {
+  private static void rejectUnsupportedTopology(LettuceConnectionFactory factory) {
     if (factory.getSocketConfiguration() != null) {
       throw new IllegalStateException(
           "Paddock does not connect through a Unix socket: define a bean of type"
@@ -176,7 +176,7 @@ final class PaddockConnections {
     }
     // Detect a static primary/replica list by reflection. The factory has no getter for the list,
     // and its other getters would report localhost.
-    if (SpringInternals.configuration(factory)
+    if (SpringInternals.lettuceConfiguration(factory)
         instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
       throw new IllegalStateException(
           "Paddock does not know which node of a static list is the primary: set it in"

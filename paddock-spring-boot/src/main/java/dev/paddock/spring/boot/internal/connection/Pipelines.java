@@ -22,7 +22,7 @@ public final class Pipelines {
 
   public static boolean areSupported(RedisConnectionFactory factory) {
     return FactoryStores.isLettuce(factory)
-        || FactoryStores.isInstanceOf(FactoryStores.JEDIS, factory);
+        || FactoryStores.isInstanceOf(FactoryStores.JEDIS_FACTORY_CLASS, factory);
   }
 
   /** Queues a DEL. The connection must be pipelined, and outside MULTI. */

@@ -25,13 +25,13 @@ final class RefreshConnectionSelector {
   }
 
   /** The length of the owner ID that starts the first argument of every lease script. */
-  private static final int OWNER_BYTES = 32;
+  private static final int OWNER_ID_BYTES = 32;
 
   /**
    * The maximum number of lease owners whose connection is remembered. They are not removed when
    * their refresh ends, because a release may be retried much later.
    */
-  private static final int MAX_OWNERS = 1_024;
+  private static final int MAX_TRACKED_LEASE_OWNERS = 1_024;
 
   private static final ThreadLocal<@Nullable ConnectionKind> KIND_FOR_NEW_LEASE =
       new ThreadLocal<>();
@@ -53,16 +53,16 @@ final class RefreshConnectionSelector {
   }
 
   ConnectionKind kindForScript(byte[][] args) {
-    if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_BYTES) {
+    if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_ID_BYTES) {
       return ConnectionKind.USUAL;
     }
-    ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_BYTES);
+    ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_ID_BYTES);
     ConnectionKind chosen = KIND_FOR_NEW_LEASE.get();
     lock.lock();
     try {
       if (chosen != null
           && kindByLeaseOwner.put(owner, chosen) == null
-          && kindByLeaseOwner.size() > MAX_OWNERS) {
+          && kindByLeaseOwner.size() > MAX_TRACKED_LEASE_OWNERS) {
         kindByLeaseOwner.remove(kindByLeaseOwner.keySet().iterator().next());
       }
       return kindByLeaseOwner.getOrDefault(owner, ConnectionKind.USUAL);

@@ -17,6 +17,6 @@ public final class ReplicaReads {
             .getClientConfiguration()
             .getReadFrom()
             .isPresent()
-        : !FactoryStores.isInstanceOf(FactoryStores.JEDIS, factory);
+        : !FactoryStores.isInstanceOf(FactoryStores.JEDIS_FACTORY_CLASS, factory);
   }
 }

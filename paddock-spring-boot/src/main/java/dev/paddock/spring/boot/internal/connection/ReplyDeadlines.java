@@ -55,11 +55,11 @@ final class ReplyDeadlines {
                         : failure);
               }
             });
-    checkLater();
+    scheduleOverdueCheck();
     return result;
   }
 
-  private void checkLater() {
+  private void scheduleOverdueCheck() {
     if (!checkScheduled.get()
         && !deadlineByPendingReply.isEmpty()
         && checkScheduled.compareAndSet(false, true)) {
@@ -76,6 +76,6 @@ final class ReplyDeadlines {
           }
         });
     checkScheduled.set(false);
-    checkLater();
+    scheduleOverdueCheck();
   }
 }

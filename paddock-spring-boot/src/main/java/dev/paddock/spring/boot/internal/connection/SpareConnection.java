@@ -26,7 +26,7 @@ final class SpareConnection implements RedisConnectionFactory {
 
   private final LettuceConnectionFactory factory;
   private final ReentrantLock connectLock = new ReentrantLock();
-  private volatile @Nullable StatefulRedisConnection<byte[], byte[]> shared;
+  private volatile @Nullable StatefulRedisConnection<byte[], byte[]> sharedConnection;
   private volatile boolean closed;
 
   SpareConnection(Object lettuceFactory) {
@@ -37,7 +37,7 @@ final class SpareConnection implements RedisConnectionFactory {
   static boolean reachesPrimary(Object lettuceFactory) {
     LettuceConnectionFactory factory = (LettuceConnectionFactory) lettuceFactory;
     return !factory.isClusterAware()
-        && !(SpringInternals.configuration(factory)
+        && !(SpringInternals.lettuceConfiguration(factory)
             instanceof RedisConfiguration.StaticMasterReplicaConfiguration)
         && (factory.isRedisSentinelAware()
             || factory.getClientConfiguration().getReadFrom().isEmpty());
@@ -48,15 +48,15 @@ final class SpareConnection implements RedisConnectionFactory {
     RedisClient client = (RedisClient) factory.getRequiredNativeClient();
     connectLock.lock();
     try {
-      if (shared == null && !closed) {
-        shared = client.connect(ByteArrayCodec.INSTANCE);
+      if (sharedConnection == null && !closed) {
+        sharedConnection = client.connect(ByteArrayCodec.INSTANCE);
       }
     } catch (RedisException e) {
       throw new RedisConnectionFailureException("Unable to connect to Redis", e);
     } finally {
       connectLock.unlock();
     }
-    StatefulRedisConnection<byte[], byte[]> open = shared;
+    StatefulRedisConnection<byte[], byte[]> open = sharedConnection;
     if (closed || open == null) {
       close();
       throw new RedisConnectionFailureException("The spare connection is closed");
@@ -67,8 +67,8 @@ final class SpareConnection implements RedisConnectionFactory {
   /** Closes the connection in the background, even if it is still being opened. */
   void close() {
     closed = true;
-    StatefulRedisConnection<byte[], byte[]> open = shared;
-    shared = null;
+    StatefulRedisConnection<byte[], byte[]> open = sharedConnection;
+    sharedConnection = null;
     if (open != null) {
       var unused = open.closeAsync();
     }

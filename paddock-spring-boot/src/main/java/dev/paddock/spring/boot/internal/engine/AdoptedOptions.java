@@ -51,7 +51,7 @@ public final class AdoptedOptions {
   public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
 
-  private static final Map<String, Object> NO_REFRESH =
+  private static final Map<String, Object> REFRESH_OFF_SETTINGS =
       Map.of("early-refresh", 0.0, "early-refresh-at", 1.0);
 
   /** The fixed settings of a coordinated cache, whatever its properties say. */
@@ -68,21 +68,21 @@ public final class AdoptedOptions {
   public AdoptedOptions(String name, PaddockProperties properties) {
     this.name = name;
     this.properties = properties;
-    this.hasMaxWait = get(CacheSettings::getMaxWait).isPresent();
+    this.hasMaxWait = perCacheOrDefault(CacheSettings::getMaxWait).isPresent();
     this.timeToLive = perCacheSetting(CacheSettings::getTimeToLive);
   }
 
-  public static boolean adoptsAny(PaddockProperties properties) {
+  public static boolean adoptsAnyCache(PaddockProperties properties) {
     return CacheOptions.cacheNames(properties).stream()
         .anyMatch(name -> CacheOptions.get(name, properties, CacheSettings::getAdopt).orElse(true));
   }
 
   public boolean isAdopted() {
-    return get(CacheSettings::getAdopt).orElse(true) && isEnabled();
+    return perCacheOrDefault(CacheSettings::getAdopt).orElse(true) && isEnabled();
   }
 
   boolean isEnabled() {
-    return get(CacheSettings::getEnabled).orElse(true);
+    return perCacheOrDefault(CacheSettings::getEnabled).orElse(true);
   }
 
   public boolean hasMaxWait() {
@@ -90,7 +90,7 @@ public final class AdoptedOptions {
   }
 
   public ConfirmLoads confirmLoads() {
-    return get(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
+    return perCacheOrDefault(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
   }
 
   public @Nullable Duration timeToLive() {
@@ -98,24 +98,25 @@ public final class AdoptedOptions {
   }
 
   public boolean refreshesEarly() {
-    return hasEarlyRefresh() || hasEarlyRefreshAt();
+    return hasEarlyRefreshBeta() || hasEarlyRefreshFraction();
   }
 
-  private boolean hasEarlyRefresh() {
+  private boolean hasEarlyRefreshBeta() {
     Double beta = perCacheSetting(CacheSettings::getEarlyRefresh);
     return beta != null && beta > 0;
   }
 
-  private boolean hasEarlyRefreshAt() {
+  private boolean hasEarlyRefreshFraction() {
     Double part = perCacheSetting(CacheSettings::getEarlyRefreshAt);
     return part != null && part < 1;
   }
 
-  public List<String> conflicts() {
-    List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflicts());
-    if (hasEarlyRefresh() && hasEarlyRefreshAt()) {
+  public List<String> conflictWarnings() {
+    List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflictWarnings());
+    if (hasEarlyRefreshBeta() && hasEarlyRefreshFraction()) {
       conflicts.add(
-          CacheOptions.source(name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
+          CacheOptions.sourcePropertyName(
+                  name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
               + " has no effect: early-refresh-at is set too. Remove one of them");
     }
     return conflicts;
@@ -147,7 +148,7 @@ public final class AdoptedOptions {
       settings.replace("confirm-loads", "auto", "never");
     }
     if (coordinated || !mayRefresh) {
-      settings.putAll(NO_REFRESH);
+      settings.putAll(REFRESH_OFF_SETTINGS);
     }
     if (coordinated || timeToLive() == null) {
       settings.remove("time-to-live");
@@ -156,37 +157,38 @@ public final class AdoptedOptions {
   }
 
   private <T> @Nullable T perCacheSetting(Function<CacheSettings, @Nullable T> setting) {
-    return CacheOptions.getPerCache(name, properties, setting).orElse(null);
+    return CacheOptions.getIgnoringDefaults(name, properties, setting).orElse(null);
   }
 
-  void apply(CacheBuilder<Object, Object> builder) {
+  void applyTo(CacheBuilder<Object, Object> builder) {
     Set<String> common = new HashSet<>(INHERITED_PROPERTIES);
     LeaseBounds lease = LeaseBounds.of(name, properties);
-    if (!lease.conflicts().isEmpty()) {
-      common.removeAll(LeaseBounds.NAMES);
-      lease.apply(builder);
+    if (!lease.conflictWarnings().isEmpty()) {
+      common.removeAll(LeaseBounds.PROPERTY_NAMES);
+      lease.applyTo(builder);
     }
-    CacheOptions.apply(name, properties, builder, common);
+    CacheOptions.applyToBuilder(name, properties, builder, common);
     Set<String> own = new HashSet<>(PER_CACHE_PROPERTIES);
-    if (hasEarlyRefresh() && hasEarlyRefreshAt()) {
+    if (hasEarlyRefreshBeta() && hasEarlyRefreshFraction()) {
       own.remove("early-refresh");
     }
-    CacheOptions.applyPerCache(name, properties, builder, own);
+    CacheOptions.applyIgnoringDefaults(name, properties, builder, own);
     if (perCacheSetting(CacheSettings::getJitter) == null) {
       builder.jitter(0);
     }
-    if (get(CacheSettings::getMaxWait).isEmpty()) {
-      builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(DEFAULT_MAX_LOAD_TIME));
+    if (perCacheOrDefault(CacheSettings::getMaxWait).isEmpty()) {
+      builder.maxWait(
+          perCacheOrDefault(CacheSettings::getMaxLoadTime).orElse(DEFAULT_MAX_LOAD_TIME));
     }
-    if (get(CacheSettings::getAdaptiveWaiting).isEmpty()) {
+    if (perCacheOrDefault(CacheSettings::getAdaptiveWaiting).isEmpty()) {
       builder.adaptiveWaiting(true);
     }
-    if (get(CacheSettings::getCoolDown).isEmpty()) {
+    if (perCacheOrDefault(CacheSettings::getCoolDown).isEmpty()) {
       builder.coolDown(Duration.ZERO);
     }
   }
 
-  private <T> Optional<T> get(Function<CacheSettings, @Nullable T> setting) {
+  private <T> Optional<T> perCacheOrDefault(Function<CacheSettings, @Nullable T> setting) {
     return CacheOptions.get(name, properties, setting);
   }
 }

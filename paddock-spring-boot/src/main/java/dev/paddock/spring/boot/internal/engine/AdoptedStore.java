@@ -43,43 +43,43 @@ public final class AdoptedStore {
    * the engine and meters of the name that their annotation declares, or else of {@link
    * #OVERFLOW_CACHE_NAME}.
    */
-  private static final int MAX_NAMES = 256;
+  private static final int MAX_CACHE_NAMES = 256;
 
   private static final String OVERFLOW_CACHE_NAME = "(other)";
-  private static final Duration STARTUP_WAIT = Duration.ofSeconds(1);
+  private static final Duration DEFAULT_CONNECT_WAIT = Duration.ofSeconds(1);
   private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
   private final FactoryRoute route;
   private final PaddockProperties properties;
-  private final ProtectionSwitch protection;
+  private final ProtectionSwitch protectionSwitch;
   private final Map<String, Optional<AdoptedCache>> adoptedCaches = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> coordinatedCaches = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> cacheAsides = new ConcurrentHashMap<>();
-  private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> allCachesByName = new ConcurrentHashMap<>();
   private final Map<String, Set<CacheUsage>> usages = new ConcurrentHashMap<>();
-  private final BackgroundStoreFactory store;
+  private final BackgroundStoreFactory storeFactory;
   private final Paddock paddock;
   private final boolean mayBeCluster;
-  private final boolean hasPool;
+  private final boolean hasDataSource;
   private final String timeoutAdvice;
   private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
-  private volatile CompletableFuture<?> connecting = CompletableFuture.completedFuture(true);
+  private volatile CompletableFuture<?> connectAttempt = CompletableFuture.completedFuture(true);
   private volatile boolean closed;
 
   public AdoptedStore(
       FactoryRoute route,
       PaddockProperties properties,
-      ProtectionSwitch protection,
+      ProtectionSwitch protectionSwitch,
       Paddock.Builder builder,
-      boolean hasPool,
+      boolean hasDataSource,
       String timeoutAdvice) {
-    this.hasPool = hasPool;
+    this.hasDataSource = hasDataSource;
     this.timeoutAdvice = timeoutAdvice;
     this.route = route;
     this.mayBeCluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
-    this.protection = protection;
-    this.store =
+    this.protectionSwitch = protectionSwitch;
+    this.storeFactory =
         new BackgroundStoreFactory(
             (environment, options) -> {
               route.enableSubscriptions(environment);
@@ -87,13 +87,15 @@ public final class AdoptedStore {
             });
     // Initialize KeyDeleter now: it reads scripts from the jar, which must not block an event loop.
     var unused = new KeyDeleter(this, route);
-    this.paddock = new AdoptedWording.OfStore(timeoutAdvice).build(builder.store(store)::build);
+    this.paddock =
+        new AdoptedWording.StoreWording(timeoutAdvice)
+            .buildWithWording(builder.store(storeFactory)::build);
     try {
       CacheOptions.cacheNames(properties)
           .forEach(
               name ->
                   new AdoptedOptions(name, properties)
-                      .apply(paddock.cache("check", RawValues.INSTANCE)));
+                      .applyTo(paddock.cache("check", RawValues.INSTANCE)));
     } catch (InvalidPropertyException e) {
       close();
       throw e;
@@ -101,14 +103,15 @@ public final class AdoptedStore {
   }
 
   /** Connects in the background, so that the first miss of a protected cache need not wait. */
-  void connect() {
-    connecting = store.openNow();
+  void connectInBackground() {
+    connectAttempt = storeFactory.openNow();
   }
 
-  /** Waits briefly at startup for the connection that {@link #connect} is opening. */
+  /** Waits briefly at startup for the connection that {@link #connectInBackground} is opening. */
   public void awaitConnection() {
     Workers.awaitQuietly(
-        connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
+        connectAttempt,
+        Objects.requireNonNullElse(properties.getConnectTimeout(), DEFAULT_CONNECT_WAIT));
   }
 
   public <T> T getOrCreateAttachment(Class<T> type, Function<AdoptedStore, T> create) {
@@ -155,25 +158,34 @@ public final class AdoptedStore {
   }
 
   public Stream<AdoptedCache> caches() {
-    return engines.values().stream().flatMap(Optional::stream);
+    return allCachesByName.values().stream().flatMap(Optional::stream);
   }
 
   /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
-  public @Nullable AdoptedCache cache(String name) {
+  public @Nullable AdoptedCache getOrOpenAdopted(String name) {
     return withName(
         name,
-        getOrOpen(protection.renames().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
+        getOrOpen(
+            protectionSwitch.renames().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
   }
 
-  /** Works like {@link #cache}, for a cache that is protected through {@code coordinate=true}. */
+  /**
+   * Works like {@link #getOrOpenAdopted}, for a cache that is protected through {@code
+   * coordinate=true}.
+   */
   public @Nullable AdoptedCache getOrOpenCoordinated(String name) {
     return withName(
         name,
         getOrOpen(
-            protection.renames().configuredName(name), coordinatedCaches, CacheUsage.COORDINATED));
+            protectionSwitch.renames().configuredName(name),
+            coordinatedCaches,
+            CacheUsage.COORDINATED));
   }
 
-  /** Works like {@link #cache}, but ignores {@code adopt}, since a cache-aside is always opt-in. */
+  /**
+   * Works like {@link #getOrOpenAdopted}, but ignores {@code adopt}, since a cache-aside is always
+   * opt-in.
+   */
   public @Nullable AdoptedCache getOrOpenCacheAside(String name) {
     return route.hasAddressChanged()
         ? null
@@ -195,29 +207,29 @@ public final class AdoptedStore {
     if (known != null) {
       return known.orElse(null);
     }
-    Function<String, Optional<AdoptedCache>> open = each -> open(each, usage);
-    if (opened.size() < MAX_NAMES
+    Function<String, Optional<AdoptedCache>> open = each -> openIfEnabled(each, usage);
+    if (opened.size() < MAX_CACHE_NAMES
         || CacheOptions.isConfigured(name, properties)
-        || protection.isSwitched(name)) {
+        || protectionSwitch.hasModeOverride(name)) {
       return opened.computeIfAbsent(name, open).orElse(null);
     }
-    String declared = protection.renames().reportedName(name);
+    String declared = protectionSwitch.renames().reportedName(name);
     return opened
         .computeIfAbsent(declared.equals(name) ? OVERFLOW_CACHE_NAME : declared, open)
         .orElse(null);
   }
 
-  private Optional<AdoptedCache> open(String name, CacheUsage usage) {
+  private Optional<AdoptedCache> openIfEnabled(String name, CacheUsage usage) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
     if (!(usage == CacheUsage.ASIDE ? options.isEnabled() : options.isAdopted())) {
       return Optional.empty();
     }
     usagesByName(name).add(usage);
-    return engines.computeIfAbsent(name, absent -> build(name, options));
+    return allCachesByName.computeIfAbsent(name, absent -> tryBuildCache(name, options));
   }
 
-  private Optional<AdoptedCache> build(String name, AdoptedOptions options) {
-    Supplier<String> reported = () -> protection.renames().reportedName(name);
+  private Optional<AdoptedCache> tryBuildCache(String name, AdoptedOptions options) {
+    Supplier<String> reported = () -> protectionSwitch.renames().reportedName(name);
     Wording wording =
         new AdoptedWording(
             name.equals(OVERFLOW_CACHE_NAME) ? () -> "" : reported,
@@ -226,10 +238,12 @@ public final class AdoptedStore {
             timeoutAdvice);
     try {
       var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
-      options.apply(builder);
+      options.applyTo(builder);
       AdoptedCache cache =
           new AdoptedCache(
-              name, wording.build(() -> RawValues.build(builder, options.confirmLoads())), options);
+              name,
+              wording.buildWithWording(() -> RawValues.build(builder, options.confirmLoads())),
+              options);
       cache
           .coordinator()
           .configureOverload(
@@ -238,11 +252,11 @@ public final class AdoptedStore {
       cache
           .coordinator()
           .setUnseenDeleteAdvice(
-              () -> CacheOptions.property(reported.get(), "confirm-loads=always"));
-      if (hasPool) {
+              () -> CacheOptions.propertyName(reported.get(), "confirm-loads=always"));
+      if (hasDataSource) {
         cache.coordinator().reservePermits();
       }
-      protection.register(this, name, cache.coordinator());
+      protectionSwitch.registerEngine(this, name, cache.coordinator());
       return Optional.of(cache);
     } catch (RuntimeException e) {
       log.warn(

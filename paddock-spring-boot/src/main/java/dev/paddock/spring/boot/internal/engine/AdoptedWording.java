@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts log and error messages to adopted caches, coordinated caches and cache-asides. */
 final class AdoptedWording extends PropertyWording {
-  static final class OfStore extends OfEngine {
+  static final class StoreWording extends OfEngine {
     private final String timeoutAdvice;
 
-    OfStore(String timeoutAdvice) {
+    StoreWording(String timeoutAdvice) {
       this.timeoutAdvice = timeoutAdvice;
     }
 
     /** Leaves {@code maxConcurrentLoads} as is, because adopted caches have no such property. */
     @Override
-    protected String name(String term) {
-      return term.equals("maxConcurrentLoads") ? term : super.name(term);
+    protected String userFacingName(String term) {
+      return term.equals("maxConcurrentLoads") ? term : super.userFacingName(term);
     }
 
     @Override
@@ -63,18 +63,18 @@ final class AdoptedWording extends PropertyWording {
   }
 
   @Override
-  protected @Nullable String name(String term) {
+  protected @Nullable String userFacingName(String term) {
     return switch (term) {
-      case FALLBACK -> null;
-      case OUTBOX -> usages.contains(CacheUsage.ADOPTED) ? super.name(term) : null;
-      case CODEC -> isCoordinatedOnly() ? null : "the value serializer";
-      default -> super.name(term);
+      case FALLBACK_TERM -> null;
+      case OUTBOX_TERM -> usages.contains(CacheUsage.ADOPTED) ? super.userFacingName(term) : null;
+      case CODEC_TERM -> isCoordinatedOnly() ? null : "the value serializer";
+      default -> super.userFacingName(term);
     };
   }
 
   /** Returns false for a coordinated cache, whose keys are hashed and might not be in Redis. */
   @Override
-  public boolean hasRedisKeys() {
+  public boolean mayShowKeys() {
     return !usages.contains(CacheUsage.COORDINATED);
   }
 
@@ -97,7 +97,7 @@ final class AdoptedWording extends PropertyWording {
               + " calls fail if its own reads do.";
       case ASIDE ->
           "After a failed read, a cache-aside runs its loader and does not store the result."
-              + ifFailedWritesThrow(" Its puts and deletes throw.");
+              + textIfWritesThrow(" Its puts and deletes throw.");
     };
   }
 }

@@ -14,7 +14,7 @@ import org.springframework.data.redis.RedisSystemException;
 
 /** Recognizes and imitates the timeouts of the application's Redis client. */
 final class ClientFailures {
-  private static final int MAX_DEPTH = 8;
+  private static final int MAX_CAUSE_DEPTH = 8;
 
   private static final String READ_NOT_SENT_MESSAGE =
       "The read was not sent: Paddock's circuit breaker is open after repeated Redis timeouts";
@@ -26,19 +26,19 @@ final class ClientFailures {
     return thrown instanceof QueryTimeoutException
         || ((thrown instanceof RedisConnectionFailureException
                 || thrown instanceof RedisSystemException)
-            && hasTimeout(thrown, MAX_DEPTH));
+            && hasTimeoutCause(thrown, MAX_CAUSE_DEPTH));
   }
 
   /**
    * Searches causes and, for Jedis, suppressed exceptions for a timeout. It compares class names,
    * because each client has its own exception types.
    */
-  private static boolean hasTimeout(@Nullable Throwable failure, int depth) {
+  private static boolean hasTimeoutCause(@Nullable Throwable failure, int depth) {
     return failure != null
         && depth > 0
         && (failure.getClass().getName().endsWith("TimeoutException")
-            || hasTimeout(failure.getCause(), depth - 1)
-            || Arrays.stream(failure.getSuppressed()).anyMatch(each -> hasTimeout(each, 1)));
+            || hasTimeoutCause(failure.getCause(), depth - 1)
+            || Arrays.stream(failure.getSuppressed()).anyMatch(each -> hasTimeoutCause(each, 1)));
   }
 
   /**

@@ -44,14 +44,14 @@ public final class GuardedRead {
     this.onFailure = onFailure;
   }
 
-  public <T> T get(Supplier<T> command) {
+  public <T> T read(Supplier<T> command) {
     RuntimeException rejection = rejectIfCircuitOpen();
     if (rejection != null) {
       throw rejection;
     }
     try {
       T reply = command.get();
-      onAnswer();
+      recordReply();
       return reply;
     } catch (RuntimeException e) {
       onFailure(e, false);
@@ -59,7 +59,7 @@ public final class GuardedRead {
     }
   }
 
-  public CompletableFuture<?> retrieve(Supplier<CompletableFuture<?>> command) {
+  public CompletableFuture<?> readAsync(Supplier<CompletableFuture<?>> command) {
     RuntimeException rejection = rejectIfCircuitOpen();
     if (rejection != null) {
       return CompletableFuture.failedFuture(rejection);
@@ -74,7 +74,7 @@ public final class GuardedRead {
     return reply.whenComplete(
         (value, failure) -> {
           if (failure == null) {
-            onAnswer();
+            recordReply();
           } else {
             onFailure(Completions.unwrap(failure), true);
           }
@@ -92,7 +92,7 @@ public final class GuardedRead {
     return ClientFailures.copyTimeout(timeout);
   }
 
-  private void onAnswer() {
+  private void recordReply() {
     if (circuit != null) {
       circuit.recordReply();
     }

@@ -24,7 +24,7 @@ public class KeyDeleter extends RedisDeleter {
     this(store.route().server(), route, false);
   }
 
-  private KeyDeleter(Server server, FactoryRoute route, boolean isForReplay) {
+  private KeyDeleter(ServerState server, FactoryRoute route, boolean isForReplay) {
     super(server);
     this.route = route;
     this.isForReplay = isForReplay;
@@ -32,11 +32,11 @@ public class KeyDeleter extends RedisDeleter {
 
   @Override
   public Deleter forReplay() {
-    return isDirect() ? new KeyDeleter(route.server(), route, true) : this;
+    return storesUnderEngineKeys() ? new KeyDeleter(route.server(), route, true) : this;
   }
 
   @Override
-  public CompletionStage<?> checkShards() {
+  public CompletionStage<?> failIfShardDown() {
     return route.checkShards();
   }
 
@@ -52,7 +52,7 @@ public class KeyDeleter extends RedisDeleter {
 
   /** Returns whether a command may go to another shard than the application's own write. */
   protected final boolean isOffShard(byte[] key) {
-    return (isDirect() && !isForReplay)
+    return (storesUnderEngineKeys() && !isForReplay)
         ? route.server().mayBeOnOtherShard(key)
         : !route.server().isCrossSlotAtomic();
   }
@@ -62,7 +62,9 @@ public class KeyDeleter extends RedisDeleter {
     return route.<@Nullable Long>sendUnordered(
         isOffShard(keys[0]),
         connection -> connection.keyCommands().del(keys),
-        () -> connection -> connection.keyCommands().mUnlink(List.of(FactoryTransport.wrap(keys))));
+        () ->
+            connection ->
+                connection.keyCommands().mUnlink(List.of(FactoryTransport.toByteBuffers(keys))));
   }
 
   @Override
@@ -75,7 +77,11 @@ public class KeyDeleter extends RedisDeleter {
             connection ->
                 connection
                     .scriptingCommands()
-                    .eval(ByteBuffer.wrap(script), ReturnType.VALUE, 1, FactoryTransport.wrap(all))
+                    .eval(
+                        ByteBuffer.wrap(script),
+                        ReturnType.VALUE,
+                        1,
+                        FactoryTransport.toByteBuffers(all))
                     .singleOrEmpty());
   }
 
@@ -85,7 +91,7 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
-  public @Nullable Scope scopeOf(KeyRange range) {
+  public @Nullable CachePattern cachePatternOf(KeyRange range) {
     return null;
   }
 }

@@ -20,29 +20,31 @@ import org.jspecify.annotations.Nullable;
  * A cache's lease duration, floor and cap, with conflicts resolved. The cache's own setting
  * overrides a default, the floor and cap override the duration, and the cap overrides the floor.
  *
- * @param conflicts describes each setting that was dropped
+ * @param conflictWarnings describes each setting that was dropped
  */
-record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
-  private static final String TIME = "lease-time";
-  private static final String FLOOR = "lease-floor";
-  private static final String CAP = "lease-cap";
-  static final List<String> NAMES = List.of(TIME, FLOOR, CAP);
+record LeaseBounds(Map<String, Duration> durationByProperty, List<String> conflictWarnings) {
+  private static final String LEASE_TIME_PROPERTY = "lease-time";
+  private static final String LEASE_FLOOR_PROPERTY = "lease-floor";
+  private static final String LEASE_CAP_PROPERTY = "lease-cap";
+  static final List<String> PROPERTY_NAMES =
+      List.of(LEASE_TIME_PROPERTY, LEASE_FLOOR_PROPERTY, LEASE_CAP_PROPERTY);
 
-  private static final List<Function<CacheSettings, @Nullable Duration>> GETTERS =
+  private static final List<Function<CacheSettings, @Nullable Duration>> PROPERTY_GETTERS =
       List.of(
           CacheSettings::getLeaseTime, CacheSettings::getLeaseFloor, CacheSettings::getLeaseCap);
   private static final Duration DEFAULT_FLOOR = Duration.ofMillis(100);
   private static final Duration DEFAULT_CAP = Duration.ofMinutes(5);
 
-  private record Setting(String name, Duration value, String source) {}
+  private record Setting(String name, Duration value, String nameAsWritten) {}
 
   static LeaseBounds of(String cache, PaddockProperties properties) {
     List<Setting> weakestFirst = new ArrayList<>();
     for (String level : List.of("", cache)) {
-      for (int i = 0; i < NAMES.size(); i++) {
-        String name = NAMES.get(i);
-        String source = CacheOptions.source(level, properties, name, GETTERS.get(i));
-        CacheOptions.get(level, properties, GETTERS.get(i))
+      for (int i = 0; i < PROPERTY_NAMES.size(); i++) {
+        String name = PROPERTY_NAMES.get(i);
+        String source =
+            CacheOptions.sourcePropertyName(level, properties, name, PROPERTY_GETTERS.get(i));
+        CacheOptions.get(level, properties, PROPERTY_GETTERS.get(i))
             .map(value -> new Setting(name, value, source))
             .filter(setting -> !weakestFirst.contains(setting))
             .ifPresent(weakestFirst::add);
@@ -63,7 +65,8 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
       }
       // Drop nothing if a value is out of range, so that the builder reports the error.
       if (areConsistent(values) || !weakestFirst.stream().allMatch(LeaseBounds::isInRange)) {
-        return new LeaseBounds(values, losers.stream().map(each -> explain(each, values)).toList());
+        return new LeaseBounds(
+            values, losers.stream().map(each -> describeConflict(each, values)).toList());
       }
     }
   }
@@ -73,32 +76,35 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
   }
 
   private static boolean areConsistent(Map<String, Duration> values) {
-    Duration cap = values.getOrDefault(CAP, DEFAULT_CAP);
-    Duration time = values.get(TIME);
+    Duration cap = values.getOrDefault(LEASE_CAP_PROPERTY, DEFAULT_CAP);
+    Duration time = values.get(LEASE_TIME_PROPERTY);
     return time == null
-        ? values.getOrDefault(FLOOR, cap).compareTo(cap) <= 0
-        : isBetween(time, values.getOrDefault(FLOOR, DEFAULT_FLOOR), cap);
+        ? values.getOrDefault(LEASE_FLOOR_PROPERTY, cap).compareTo(cap) <= 0
+        : isBetween(time, values.getOrDefault(LEASE_FLOOR_PROPERTY, DEFAULT_FLOOR), cap);
   }
 
   private static boolean isBetween(Duration value, Duration least, Duration most) {
     return least.compareTo(value) <= 0 && value.compareTo(most) <= 0;
   }
 
-  private static String explain(Setting loser, Map<String, Duration> kept) {
+  private static String describeConflict(Setting loser, Map<String, Duration> kept) {
     Map<String, Duration> shown = new HashMap<>(kept);
     shown.put(loser.name, loser.value);
-    Duration time = shown.get(TIME);
+    Duration time = shown.get(LEASE_TIME_PROPERTY);
     return "%s has no effect where it conflicts: keep lease-floor (%s) <= %slease-cap (%s)"
         .formatted(
-            loser.source,
-            shown.getOrDefault(FLOOR, DEFAULT_FLOOR),
+            loser.nameAsWritten,
+            shown.getOrDefault(LEASE_FLOOR_PROPERTY, DEFAULT_FLOOR),
             time == null ? "" : "lease-time (" + time + ") <= ",
-            shown.getOrDefault(CAP, DEFAULT_CAP));
+            shown.getOrDefault(LEASE_CAP_PROPERTY, DEFAULT_CAP));
   }
 
-  void apply(CacheBuilder<Object, Object> builder) {
-    CacheOptions.applyIfSet(TIME, values.get(TIME), builder::leaseTime);
-    CacheOptions.applyIfSet(FLOOR, values.get(FLOOR), builder::leaseFloor);
-    CacheOptions.applyIfSet(CAP, values.get(CAP), builder::leaseCap);
+  void applyTo(CacheBuilder<Object, Object> builder) {
+    CacheOptions.applyIfSet(
+        LEASE_TIME_PROPERTY, durationByProperty.get(LEASE_TIME_PROPERTY), builder::leaseTime);
+    CacheOptions.applyIfSet(
+        LEASE_FLOOR_PROPERTY, durationByProperty.get(LEASE_FLOOR_PROPERTY), builder::leaseFloor);
+    CacheOptions.applyIfSet(
+        LEASE_CAP_PROPERTY, durationByProperty.get(LEASE_CAP_PROPERTY), builder::leaseCap);
   }
 }

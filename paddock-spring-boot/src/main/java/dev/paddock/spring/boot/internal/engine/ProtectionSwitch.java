@@ -41,7 +41,7 @@ import org.springframework.core.env.Environment;
 public final class ProtectionSwitch
     implements PaddockSwitch, ApplicationListener<ApplicationEvent> {
   private static final Log log = Logs.of(PaddockSwitch.class);
-  private static final int MAX_NAMES = 1_024;
+  private static final int MAX_CACHE_OVERRIDES = 1_024;
 
   /** The name of Spring Cloud's property refresh event, whose class may be missing. */
   private static final String REFRESH_EVENT_CLASS =
@@ -51,16 +51,18 @@ public final class ProtectionSwitch
   private record ConfiguredModes(
       ProtectionMode defaultMode,
       Map<String, ProtectionMode> byName,
-      Map<String, ProtectionMode> byVariable) {
+      Map<String, ProtectionMode> fromEnvironmentVariables) {
     static ConfiguredModes of(PaddockProperties properties) {
       Map<String, ProtectionMode> byName = new HashMap<>();
       for (String name : properties.getCaches().keySet()) {
-        CacheOptions.getPerCache(name, properties, CacheSettings::getProtection)
+        CacheOptions.getIgnoringDefaults(name, properties, CacheSettings::getProtection)
             .ifPresent(mode -> byName.put(name, mode));
       }
       Map<String, ProtectionMode> byVariable = new HashMap<>();
-      for (NamedSettings.Variable variable : NamedSettings.variables(properties)) {
-        byVariable.computeIfAbsent(variable.cache(), name -> variable.settings().getProtection());
+      for (NamedSettings.EnvironmentVariable variable :
+          NamedSettings.environmentVariables(properties)) {
+        byVariable.computeIfAbsent(
+            variable.normalizedCacheName(), name -> variable.settings().getProtection());
       }
       return new ConfiguredModes(
           Objects.requireNonNullElse(properties.getDefaults().getProtection(), ProtectionMode.ON),
@@ -69,10 +71,11 @@ public final class ProtectionSwitch
     }
 
     @Nullable ProtectionMode explicitMode(String cache) {
-      return byName.getOrDefault(cache, byVariable.get(NamedSettings.normalize(cache)));
+      return byName.getOrDefault(
+          cache, fromEnvironmentVariables.get(NamedSettings.normalize(cache)));
     }
 
-    ProtectionMode get(List<String> names) {
+    ProtectionMode modeFor(List<String> names) {
       return names.stream()
           .map(this::explicitMode)
           .filter(Objects::nonNull)
@@ -81,11 +84,12 @@ public final class ProtectionSwitch
     }
   }
 
-  private record Switch(ProtectionMode mode, ConfiguredModes configuredAtSwitch, long sequence) {
+  private record ModeOverride(
+      ProtectionMode mode, ConfiguredModes configuredModesWhenSet, long sequence) {
     /** Returns the mode that was set, unless a later property refresh reduced protection. */
     ProtectionMode effectiveMode(List<String> names, ConfiguredModes now) {
-      ProtectionMode configured = now.get(names);
-      return configured != configuredAtSwitch.get(names) && configured.compareTo(mode) > 0
+      ProtectionMode configured = now.modeFor(names);
+      return configured != configuredModesWhenSet.modeFor(names) && configured.compareTo(mode) > 0
           ? configured
           : mode;
     }
@@ -95,16 +99,16 @@ public final class ProtectionSwitch
   private final ConfiguredModes modesAtStartup;
   private final Renames renames;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Map<String, Switch> switchByCache = new ConcurrentHashMap<>();
-  private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
-  private ConfiguredModes configured;
-  private @Nullable Switch switchForAllCaches;
-  private long switchCount;
+  private final Map<String, ModeOverride> overrideByCache = new ConcurrentHashMap<>();
+  private final Map<AdoptedStore, Map<String, Coordinator>> enginesByStore = new HashMap<>();
+  private ConfiguredModes configuredModes;
+  private @Nullable ModeOverride overrideForAllCaches;
+  private long overrideCount;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
     this.modesAtStartup = ConfiguredModes.of(properties);
-    this.configured = modesAtStartup;
+    this.configuredModes = modesAtStartup;
     this.renames = new Renames(properties);
   }
 
@@ -121,11 +125,11 @@ public final class ProtectionSwitch
     if (renames.add(declared, cache, needed)) {
       lock.lock();
       try {
-        engines.forEach(
+        enginesByStore.forEach(
             (store, byName) -> {
               Coordinator engine = byName.get(cache);
               if (engine != null) {
-                apply(store, cache, engine);
+                applyModeToEngine(store, cache, engine);
               }
             });
       } finally {
@@ -138,12 +142,12 @@ public final class ProtectionSwitch
     return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
   }
 
-  private @Nullable Switch lastSwitch(List<String> names) {
+  private @Nullable ModeOverride latestOverride(List<String> names) {
     return names.stream()
-        .map(switchByCache::get)
+        .map(overrideByCache::get)
         .filter(Objects::nonNull)
-        .max(Comparator.comparingLong(Switch::sequence))
-        .orElse(switchForAllCaches);
+        .max(Comparator.comparingLong(ModeOverride::sequence))
+        .orElse(overrideForAllCaches);
   }
 
   @Override
@@ -152,8 +156,10 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       List<String> names = actualAndDeclaredNames(cache);
-      Switch last = lastSwitch(names);
-      return last == null ? configured.get(names) : last.effectiveMode(names, configured);
+      ModeOverride last = latestOverride(names);
+      return last == null
+          ? configuredModes.modeFor(names)
+          : last.effectiveMode(names, configuredModes);
     } finally {
       lock.unlock();
     }
@@ -169,11 +175,13 @@ public final class ProtectionSwitch
     }
     updateModes(
         () -> {
-          if (switchByCache.size() >= MAX_NAMES && !switchByCache.containsKey(cache)) {
+          if (overrideByCache.size() >= MAX_CACHE_OVERRIDES
+              && !overrideByCache.containsKey(cache)) {
             throw new IllegalStateException(
-                MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
+                MAX_CACHE_OVERRIDES
+                    + " caches have been switched by name. Switch all caches instead.");
           }
-          switchByCache.put(cache, new Switch(mode, configured, ++switchCount));
+          overrideByCache.put(cache, new ModeOverride(mode, configuredModes, ++overrideCount));
           logSwitch("cache \"" + cache + "\"", mode);
         });
   }
@@ -183,8 +191,8 @@ public final class ProtectionSwitch
     requireNonNull(mode, "mode");
     updateModes(
         () -> {
-          switchByCache.clear();
-          switchForAllCaches = new Switch(mode, configured, ++switchCount);
+          overrideByCache.clear();
+          overrideForAllCaches = new ModeOverride(mode, configuredModes, ++overrideCount);
           logSwitch("all caches", mode);
         });
   }
@@ -193,8 +201,8 @@ public final class ProtectionSwitch
   public void reset() {
     updateModes(
         () -> {
-          switchByCache.clear();
-          switchForAllCaches = null;
+          overrideByCache.clear();
+          overrideForAllCaches = null;
           log.info("Protection of all caches follows their properties again.");
         });
   }
@@ -202,7 +210,7 @@ public final class ProtectionSwitch
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
     if (event.getClass().getName().equals(REFRESH_EVENT_CLASS)) {
-      updateModes(this::refresh);
+      updateModes(this::reloadConfiguredModes);
     }
   }
 
@@ -221,15 +229,16 @@ public final class ProtectionSwitch
     }
   }
 
-  private void refresh() {
-    ConfiguredModes before = configured;
-    configured =
+  private void reloadConfiguredModes() {
+    ConfiguredModes before = configuredModes;
+    configuredModes =
         ConfiguredModes.of(PropertyBinding.bind(environment, new LenientBindHandler(before)));
-    if (!configured.equals(before)) {
+    if (!configuredModes.equals(before)) {
       Map<String, String> modes = new TreeMap<>();
-      engines
+      enginesByStore
           .values()
-          .forEach(byName -> byName.keySet().forEach(name -> modes.put(name, text(get(name)))));
+          .forEach(
+              byName -> byName.keySet().forEach(name -> modes.put(name, lowerCaseName(get(name)))));
       log.warn(
           "A refresh has changed the protection properties. The caches in use now have "
               + Logs.escaped(modes)
@@ -237,12 +246,12 @@ public final class ProtectionSwitch
     }
   }
 
-  private static String text(ProtectionMode mode) {
+  private static String lowerCaseName(ProtectionMode mode) {
     return mode.name().toLowerCase(Locale.ROOT);
   }
 
   private static void logSwitch(String caches, ProtectionMode mode) {
-    String message = "Protection of " + caches + " is switched to " + text(mode) + ".";
+    String message = "Protection of " + caches + " is switched to " + lowerCaseName(mode) + ".";
     if (mode == ProtectionMode.ON) {
       log.info(message);
     } else {
@@ -251,17 +260,17 @@ public final class ProtectionSwitch
   }
 
   /** Returns whether this cache's own mode was set at runtime, so that it needs its own engine. */
-  public boolean isSwitched(String cache) {
-    return switchByCache.containsKey(cache);
+  public boolean hasModeOverride(String cache) {
+    return overrideByCache.containsKey(cache);
   }
 
   /** Makes an engine follow its cache's mode, until its store is closed. */
-  void register(AdoptedStore store, String cache, Coordinator engine) {
+  void registerEngine(AdoptedStore store, String cache, Coordinator engine) {
     lock.lock();
     try {
-      engines.keySet().removeIf(AdoptedStore::isClosed);
-      engines.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
-      apply(store, cache, engine);
+      enginesByStore.keySet().removeIf(AdoptedStore::isClosed);
+      enginesByStore.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
+      applyModeToEngine(store, cache, engine);
     } finally {
       lock.unlock();
     }
@@ -271,11 +280,14 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       change.run();
-      engines.forEach(
-          (store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
+      enginesByStore.forEach(
+          (store, byName) ->
+              byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
       // Release waiters last, because they may go on to load a key of another cache whose mode is
       // changing too.
-      engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
+      enginesByStore
+          .values()
+          .forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
       lock.unlock();
     }
@@ -285,13 +297,13 @@ public final class ProtectionSwitch
    * Applies a cache's mode to its engine. If protection was turned off after startup, writes still
    * revoke leases, because other instances may still have it on.
    */
-  private void apply(AdoptedStore store, String cache, Coordinator engine) {
+  private void applyModeToEngine(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);
     if (mode == ProtectionMode.ON) {
-      store.connect();
+      store.connectInBackground();
     }
     List<String> names = actualAndDeclaredNames(cache);
-    boolean revokes = lastSwitch(names) != null || mode != modesAtStartup.get(names);
+    boolean revokes = latestOverride(names) != null || mode != modesAtStartup.modeFor(names);
     engine.setBypass(
         mode == ProtectionMode.ON
             ? null

@@ -20,19 +20,20 @@ import org.jspecify.annotations.Nullable;
  * own engine, for separate meters and switches. Bounded and thread-safe.
  */
 public final class Renames {
-  private static final int MAX_NAMES = 10_000;
+  private static final int MAX_RENAMED_CACHES = 10_000;
 
   /**
    * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
    *
-   * @param configured the first name with properties, trying the actual name first; null if none
+   * @param configuredName the first name with properties, trying the actual name first; null if
+   *     none
    */
-  private record Origin(List<String> declared, @Nullable String configured) {}
+  private record Aliases(List<String> declaredNames, @Nullable String configuredName) {}
 
-  private static final Origin NONE = new Origin(List.of(), null);
+  private static final Aliases NO_ALIASES = new Aliases(List.of(), null);
 
   private final PaddockProperties properties;
-  private final Map<String, Origin> origins = new ConcurrentHashMap<>();
+  private final Map<String, Aliases> aliasesByActualName = new ConcurrentHashMap<>();
 
   Renames(PaddockProperties properties) {
     this.properties = properties;
@@ -47,21 +48,22 @@ public final class Renames {
     if (declaredNames(name).contains(declared)) {
       return false;
     }
-    if (origins.size() >= MAX_NAMES) {
+    if (aliasesByActualName.size() >= MAX_RENAMED_CACHES) {
       if (!needed) {
         return false;
       }
-      origins.clear();
+      aliasesByActualName.clear();
     }
-    origins.compute(
-        name, (same, known) -> withDeclaredName(known == null ? NONE : known, declared, name));
+    aliasesByActualName.compute(
+        name,
+        (same, known) -> withDeclaredName(known == null ? NO_ALIASES : known, declared, name));
     return true;
   }
 
-  private Origin withDeclaredName(Origin known, String declared, String name) {
+  private Aliases withDeclaredName(Aliases known, String declared, String name) {
     List<String> all =
-        Stream.concat(known.declared.stream(), Stream.of(declared)).distinct().toList();
-    return new Origin(
+        Stream.concat(known.declaredNames.stream(), Stream.of(declared)).distinct().toList();
+    return new Aliases(
         all,
         Stream.concat(Stream.of(name), all.stream())
             .filter(each -> CacheOptions.isConfigured(each, properties))
@@ -71,22 +73,26 @@ public final class Renames {
 
   /** Returns a cache's names in annotations, or an empty list if it is not known to be renamed. */
   List<String> declaredNames(String name) {
-    return origins.getOrDefault(name, NONE).declared;
+    return aliasesByActualName.getOrDefault(name, NO_ALIASES).declaredNames;
   }
 
   /** Returns the name under which a cache's properties are set. */
   public String configuredName(String name) {
-    return requireNonNullElse(origins.getOrDefault(name, NONE).configured, name);
+    return requireNonNullElse(
+        aliasesByActualName.getOrDefault(name, NO_ALIASES).configuredName, name);
   }
 
   /** Returns the name that reports and log messages use for a cache. Properties accept it too. */
   public String reportedName(String name) {
-    Origin origin = origins.get(name);
-    return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));
+    Aliases origin = aliasesByActualName.get(name);
+    return origin == null
+        ? name
+        : requireNonNullElse(origin.configuredName, origin.declaredNames.get(0));
   }
 
   public boolean appearsInRename(String name) {
-    return origins.containsKey(name)
-        || origins.values().stream().anyMatch(origin -> origin.declared.contains(name));
+    return aliasesByActualName.containsKey(name)
+        || aliasesByActualName.values().stream()
+            .anyMatch(origin -> origin.declaredNames.contains(name));
   }
 }

@@ -18,19 +18,21 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
  * has the same name. It compares classes, because a manager may return a new object for each call.
  */
 final class AnnotatedCaches {
-  private final Map<String, Set<CacheManager>> managers = new ConcurrentHashMap<>();
-  private final Map<String, Set<Class<?>>> classes = new ConcurrentHashMap<>();
+  private final Map<String, Set<CacheManager>> managersByCacheName = new ConcurrentHashMap<>();
+  private final Map<String, Set<Class<?>>> classesByCacheName = new ConcurrentHashMap<>();
 
   /**
    * Records the manager that an annotation uses, so that {@link #isLocalLevel} can ask it for the
    * cache. That is needed if the application writes to the cache before any method has read it.
    */
   void recordManager(String name, CacheManager manager) {
-    managers.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
+    managersByCacheName.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
   }
 
   void recordCacheClass(String name, Cache cache) {
-    classes.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(classOf(cache));
+    classesByCacheName
+        .computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet())
+        .add(unwrappedClassOf(cache));
   }
 
   /**
@@ -38,11 +40,11 @@ final class AnnotatedCaches {
    * another class under its name, and it has no Redis client.
    */
   boolean isLocalLevel(String name, Cache cache) {
-    Class<?> type = classOf(cache);
-    if (classes.getOrDefault(name, Set.of()).contains(type)) {
+    Class<?> type = unwrappedClassOf(cache);
+    if (classesByCacheName.getOrDefault(name, Set.of()).contains(type)) {
       return false;
     }
-    for (CacheManager manager : managers.getOrDefault(name, Set.of())) {
+    for (CacheManager manager : managersByCacheName.getOrDefault(name, Set.of())) {
       try {
         Cache declared =
             ForeignCaches.<@Nullable Cache>withoutInterception(() -> manager.getCache(name));
@@ -54,14 +56,14 @@ final class AnnotatedCaches {
         return false;
       }
     }
-    Set<Class<?>> used = classes.get(name);
+    Set<Class<?>> used = classesByCacheName.get(name);
     return used != null && !used.contains(type) && !ForeignCaches.reachesRedis(cache);
   }
 
-  private static Class<?> classOf(Cache cache) {
+  private static Class<?> unwrappedClassOf(Cache cache) {
     Object plain = SpringInternals.unproxied(cache);
     return plain instanceof TransactionAwareCacheDecorator decorator
-        ? classOf(decorator.getTargetCache())
+        ? unwrappedClassOf(decorator.getTargetCache())
         : plain.getClass();
   }
 }

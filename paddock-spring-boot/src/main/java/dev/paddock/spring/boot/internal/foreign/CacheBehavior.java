@@ -26,22 +26,22 @@ final class CacheBehavior {
    */
   private static final int MISSES_TO_ASSUME_LOCAL = 3;
 
-  private static final int SIGNAL_BYTES = 3 * Long.BYTES;
+  private static final int LOAD_END_SIGNAL_BYTES = 3 * Long.BYTES;
   private static final long ASSUME_LOCAL_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long LATE_READ_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long POLLING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long ASSUME_FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
   private final long processId = UUID.randomUUID().getLeastSignificantBits();
   private final AtomicLong loadCounter = new AtomicLong();
   private final AtomicReference<byte[]> lastSignalWithoutValue = new AtomicReference<>(new byte[0]);
-  private final AtomicInteger missingInARow = new AtomicInteger();
-  private final AtomicBoolean warnedOfLocal = new AtomicBoolean();
-  private final AtomicBoolean warnedOfKeyWithoutText = new AtomicBoolean();
-  private volatile long localUntilNanos = System.nanoTime();
-  private volatile boolean storesLate;
-  private volatile long noLateReadsUntilNanos = System.nanoTime();
-  private volatile long failingUntilNanos = System.nanoTime();
+  private final AtomicInteger consecutiveMissingValues = new AtomicInteger();
+  private final AtomicBoolean warnedOfUnsharedCache = new AtomicBoolean();
+  private final AtomicBoolean warnedOfUnformattableKey = new AtomicBoolean();
+  private volatile long assumeLocalUntilNanos = System.nanoTime();
+  private volatile boolean putsAppearLate;
+  private volatile long pollingPausedUntilNanos = System.nanoTime();
+  private volatile long assumeFailingUntilNanos = System.nanoTime();
 
   CacheBehavior(String name) {
     this.name = name;
@@ -52,8 +52,8 @@ final class CacheBehavior {
   }
 
   /** Returns the bytes that tell waiters a load has ended: process ID, load number and time. */
-  byte[] newSignal() {
-    return ByteBuffer.allocate(SIGNAL_BYTES)
+  byte[] newLoadEndSignal() {
+    return ByteBuffer.allocate(LOAD_END_SIGNAL_BYTES)
         .putLong(processId)
         .putLong(loadCounter.incrementAndGet())
         .putLong(System.currentTimeMillis())
@@ -61,7 +61,9 @@ final class CacheBehavior {
   }
 
   static long loadEndMillis(byte[] signal) {
-    return signal.length < SIGNAL_BYTES ? 0 : ByteBuffer.wrap(signal).getLong(2 * Long.BYTES);
+    return signal.length < LOAD_END_SIGNAL_BYTES
+        ? 0
+        : ByteBuffer.wrap(signal).getLong(2 * Long.BYTES);
   }
 
   /**
@@ -69,21 +71,21 @@ final class CacheBehavior {
    * the caller found its value, which shows whether the cache is shared.
    */
   boolean recordIfRemoteLoad(byte[] signal, boolean found) {
-    if (signal.length >= SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
+    if (signal.length >= LOAD_END_SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
       return false;
     }
     if (found) {
-      missingInARow.set(0);
+      consecutiveMissingValues.set(0);
     } else if (!Arrays.equals(lastSignalWithoutValue.getAndSet(signal), signal)
-        && missingInARow.incrementAndGet() >= MISSES_TO_ASSUME_LOCAL) {
-      localUntilNanos = System.nanoTime() + ASSUME_LOCAL_NANOS;
-      if (!warnedOfLocal.getAndSet(true)) {
+        && consecutiveMissingValues.incrementAndGet() >= MISSES_TO_ASSUME_LOCAL) {
+      assumeLocalUntilNanos = System.nanoTime() + ASSUME_LOCAL_NANOS;
+      if (!warnedOfUnsharedCache.getAndSet(true)) {
         log.warn(
             "Cache "
                 + Logs.escaped(name)
                 + " does not return the values that other instances store, so each instance loads"
                 + " for itself. If the cache is not shared, set "
-                + CacheOptions.property(name, "coordinate=false"));
+                + CacheOptions.propertyName(name, "coordinate=false"));
       }
     }
     return true;
@@ -91,7 +93,7 @@ final class CacheBehavior {
 
   /** Returns whether the cache has recently failed to return values that other processes stored. */
   boolean seemsLocal() {
-    return localUntilNanos - System.nanoTime() > 0;
+    return assumeLocalUntilNanos - System.nanoTime() > 0;
   }
 
   /**
@@ -101,24 +103,24 @@ final class CacheBehavior {
    * @param outdated whether that load ended before the caller's miss
    */
   boolean shouldAwaitLatePut(boolean outdated) {
-    return (storesLate || !outdated) && noLateReadsUntilNanos - System.nanoTime() <= 0;
+    return (putsAppearLate || !outdated) && pollingPausedUntilNanos - System.nanoTime() <= 0;
   }
 
-  void onLateRead(boolean found) {
-    storesLate = found;
-    noLateReadsUntilNanos = System.nanoTime() + (found ? 0 : LATE_READ_PAUSE_NANOS);
+  void recordLatePutPoll(boolean found) {
+    putsAppearLate = found;
+    pollingPausedUntilNanos = System.nanoTime() + (found ? 0 : POLLING_PAUSE_NANOS);
   }
 
   void onFailedRead() {
-    failingUntilNanos = System.nanoTime() + ASSUME_FAILING_NANOS;
+    assumeFailingUntilNanos = System.nanoTime() + ASSUME_FAILING_NANOS;
   }
 
-  boolean isFailing() {
-    return failingUntilNanos - System.nanoTime() > 0;
+  boolean hasRecentReadFailure() {
+    return assumeFailingUntilNanos - System.nanoTime() > 0;
   }
 
-  void onKeyWithoutText(Class<?> type) {
-    if (!warnedOfKeyWithoutText.getAndSet(true)) {
+  void warnOfUnformattableKey(Class<?> type) {
+    if (!warnedOfUnformattableKey.getAndSet(true)) {
       log.warn(
           "Cache "
               + Logs.escaped(name)

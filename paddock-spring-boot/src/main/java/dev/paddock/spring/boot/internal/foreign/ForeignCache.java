@@ -32,23 +32,26 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** One call's access to a cache that {@link ForeignCaches} coordinates. */
-public final class ForeignCache implements CommitRevocations.Target {
+public final class ForeignCache implements CommitRevocations.Revoker {
   /**
    * Characters that are replaced in cache names, because they could be special in a glob pattern or
    * hash tag. If two names become equal, a caller at worst waits for the other cache's load.
    */
   private static final Pattern SPECIAL_CHARACTERS = Pattern.compile("[^\\w.:-]");
 
-  private static final byte[] NO_KEY = {'?'};
+  private static final byte[] PLACEHOLDER_KEY = {'?'};
 
-  private final ForeignCaches.Shared shared;
+  private final ForeignCaches.SharedState sharedState;
   private final Cache cache;
   private final AdoptedCache adopted;
   private final boolean transactionAware;
 
   ForeignCache(
-      ForeignCaches.Shared shared, Cache cache, AdoptedCache adopted, boolean transactionAware) {
-    this.shared = shared;
+      ForeignCaches.SharedState sharedState,
+      Cache cache,
+      AdoptedCache adopted,
+      boolean transactionAware) {
+    this.sharedState = sharedState;
     this.cache = cache;
     this.adopted = adopted;
     this.transactionAware = transactionAware;
@@ -74,15 +77,15 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   AdoptedStore store() {
-    return shared.store();
+    return sharedState.store();
   }
 
   CacheBehavior behavior() {
-    return shared.behavior(adopted);
+    return sharedState.behavior(adopted);
   }
 
   void suspectOutage() {
-    shared.revoker().suspectOutage();
+    sharedState.revoker().suspectOutage();
     adopted.coordinator().suspectOutage();
   }
 
@@ -96,8 +99,8 @@ public final class ForeignCache implements CommitRevocations.Target {
    * limit, which needs the read to detect a miss.
    */
   public boolean skipsExtraRead() {
-    return behavior().isFailing()
-        || (!shared.revoker().isReachable() && loadLimitOnlyEntry() == null);
+    return behavior().hasRecentReadFailure()
+        || (!sharedState.revoker().isRedisReachable() && loadLimitOnlyEntry() == null);
   }
 
   public boolean skipsProtection() {
@@ -106,7 +109,7 @@ public final class ForeignCache implements CommitRevocations.Target {
 
   /** Returns whether this is the L1 of a two-level cache. Writes to an L1 revoke no leases. */
   boolean isLocalLevel() {
-    return shared.annotated().isLocalLevel(adopted.engine().name(), cache);
+    return sharedState.annotatedCaches().isLocalLevel(adopted.engine().name(), cache);
   }
 
   /** Returns whether a hit of {@code get(key, Callable)} is known to have no side effects. */
@@ -120,12 +123,12 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   public Cache.@Nullable ValueWrapper read(Object key) {
     Cache.ValueWrapper hit = readUncounted(key);
-    adopted.coordinator().onRead(NO_KEY, hit != null);
+    adopted.coordinator().onRead(PLACEHOLDER_KEY, hit != null);
     return hit;
   }
 
   Cache.@Nullable ValueWrapper readUncounted(Object key) {
-    shared.annotated().recordCacheClass(adopted.engine().name(), cache);
+    sharedState.annotatedCaches().recordCacheClass(adopted.engine().name(), cache);
     try {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(() -> cache.get(key));
     } catch (RuntimeException e) {
@@ -143,8 +146,8 @@ public final class ForeignCache implements CommitRevocations.Target {
    *
    * @param sync whether the loader is the cache's own {@code get(key, Callable)}
    */
-  public @Nullable ProtectedEntry entry(Object key, boolean sync) {
-    byte[] engineKey = shared.revoker().isReachable() ? engineKey(key) : null;
+  public @Nullable ProtectedEntry entryForMiss(Object key, boolean sync) {
+    byte[] engineKey = sharedState.revoker().isRedisReachable() ? engineKey(key) : null;
     return engineKey == null ? loadLimitOnlyEntry() : new ForeignEntry(this, key, engineKey, sync);
   }
 
@@ -182,7 +185,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     Bypass bypass = bypass();
-    KeyRange range = bypass == null || bypass.revokesLeases() ? range(key) : null;
+    KeyRange range = bypass == null || bypass.revokesLeases() ? rangeToRevoke(key) : null;
     if (range != null && bypass != null) {
       CommitRevocations.revokeInBackground(this, List.of(range));
     } else if (range != null) {
@@ -197,14 +200,14 @@ public final class ForeignCache implements CommitRevocations.Target {
                     }
                   }),
           store().commandTimeout());
-      CommitRevocations.add(this, range);
+      CommitRevocations.revokeAgainLater(this, range);
     }
     return ForeignCaches.withoutInterception(write);
   }
 
-  private @Nullable KeyRange range(@Nullable Object key) {
+  private @Nullable KeyRange rangeToRevoke(@Nullable Object key) {
     if (key == null) {
-      return KeyRange.pattern((prefix() + "*").getBytes(US_ASCII));
+      return KeyRange.pattern((engineKeyPrefix() + "*").getBytes(US_ASCII));
     }
     byte[] engineKey = engineKey(key);
     return engineKey == null ? null : KeyRange.key(engineKey);
@@ -214,7 +217,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   public Writes.Pending revokeLeases(Collection<KeyRange> ranges) {
     return adopted
         .writes()
-        .revokeLeases(ranges, shared.revoker(), ExpectedPut.ownGrants(store(), ranges));
+        .revokeLeases(
+            ranges, sharedState.revoker(), ExpectedPut.grantsExemptFromRevocation(store(), ranges));
   }
 
   @Override
@@ -222,7 +226,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     suspectOutage();
   }
 
-  private String prefix() {
+  private String engineKeyPrefix() {
     return Placement.SIGNALLED.prefix
         + "cache:"
         + SPECIAL_CHARACTERS.matcher(adopted.name()).replaceAll("_")
@@ -235,11 +239,12 @@ public final class ForeignCache implements CommitRevocations.Target {
    */
   private byte @Nullable [] engineKey(Object key) {
     try {
-      return (prefix() + RawValues.digest(shared.keyFormat().format(key))).getBytes(US_ASCII);
+      return (engineKeyPrefix() + RawValues.digest(sharedState.keyFormat().format(key)))
+          .getBytes(US_ASCII);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
       // Leave the load uncoordinated instead of failing the call. An entity's toString can recurse
       // forever, yet the key may work in a cache that never calls toString.
-      behavior().onKeyWithoutText(key.getClass());
+      behavior().warnOfUnformattableKey(key.getClass());
       return null;
     }
   }

@@ -41,7 +41,7 @@ public final class ForeignCaches {
   private static final String SPRING_CACHE_PACKAGE = "org.springframework.cache.";
 
   /** The classes that keep values in this process, or keep none themselves. */
-  private static final Set<String> LOCAL_CLASSES =
+  private static final Set<String> IN_PROCESS_CLASS_NAMES =
       Set.of(
           SPRING_CACHE_PACKAGE + "caffeine.CaffeineCache",
           SPRING_CACHE_PACKAGE + "caffeine.CaffeineCacheManager",
@@ -53,20 +53,20 @@ public final class ForeignCaches {
           SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheDecorator",
           SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheManagerProxy");
 
-  private static final ThreadLocal<@Nullable Boolean> NOT_INTERCEPTED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Boolean> INTERCEPTION_SUSPENDED = new ThreadLocal<>();
 
   private enum Kind {
-    OTHER,
+    NOT_FOREIGN,
     FOREIGN,
-    TRANSACTION_AWARE
+    FOREIGN_TRANSACTION_AWARE
   }
 
   /** The state that all coordinated caches on one connection factory share. */
-  record Shared(
+  record SharedState(
       AdoptedStore store,
       LeaseRevoker revoker,
       KeyFormat<Object> keyFormat,
-      AnnotatedCaches annotated,
+      AnnotatedCaches annotatedCaches,
       Map<Object, CacheBehavior> behaviorByEngine) {
     CacheBehavior behavior(AdoptedCache cache) {
       return behaviorByEngine.computeIfAbsent(
@@ -77,9 +77,9 @@ public final class ForeignCaches {
   private final PaddockProperties properties;
   private final Adoption adoption;
   private final Supplier<KeyFormat<Object>> keyFormat;
-  private final Map<Cache, Kind> kinds = new WeakIdentityMap<>();
-  private final AnnotatedCaches annotated = new AnnotatedCaches();
-  private final AtomicReference<@Nullable Shared> shared = new AtomicReference<>();
+  private final Map<Cache, Kind> kindByCache = new WeakIdentityMap<>();
+  private final AnnotatedCaches annotatedCaches = new AnnotatedCaches();
+  private final AtomicReference<@Nullable SharedState> sharedState = new AtomicReference<>();
 
   /** The factory for leases. Null before startup, or if no cache is coordinated. */
   private volatile @Nullable RedisConnectionFactory factory;
@@ -94,10 +94,11 @@ public final class ForeignCaches {
   /** Returns the name of a {@code coordinate} property that is true, or null if there is none. */
   public static @Nullable String enablingProperty(PaddockProperties properties) {
     return CacheOptions.cacheNames(properties).stream()
-        .filter(name -> isRequested(name, properties))
+        .filter(name -> isCoordinationRequested(name, properties))
         .map(
             name ->
-                CacheOptions.source(name, properties, "coordinate", CacheSettings::getCoordinate))
+                CacheOptions.sourcePropertyName(
+                    name, properties, "coordinate", CacheSettings::getCoordinate))
         .findFirst()
         .orElse(null);
   }
@@ -116,27 +117,27 @@ public final class ForeignCaches {
           new IllegalStateException(
               "loads are coordinated in Redis, which needs exactly one RedisConnectionFactory"
                   + " bean, or a primary one. Add spring-boot-starter-data-redis and set "
-                  + ClientTimeout.PROPERTY_PREFIX
+                  + ClientTimeout.REDIS_PROPERTY_PREFIX
                   + ".*, or with Redisson define a RedissonConnectionFactory"));
     }
     factory = found;
-    shared(found);
+    sharedStateFor(found);
   }
 
   public boolean isCoordinating() {
     return factory != null;
   }
 
-  public boolean isRequested(String configuredName) {
-    return isRequested(configuredName, properties);
+  public boolean isCoordinationRequested(String configuredName) {
+    return isCoordinationRequested(configuredName, properties);
   }
 
-  static boolean isRequested(String configuredName, PaddockProperties properties) {
+  static boolean isCoordinationRequested(String configuredName, PaddockProperties properties) {
     return CacheOptions.get(configuredName, properties, CacheSettings::getCoordinate).orElse(false);
   }
 
   public void recordManager(String name, CacheManager manager) {
-    annotated.recordManager(name, manager);
+    annotatedCaches.recordManager(name, manager);
   }
 
   /** Returns the coordinated view of a cache, or null if the cache is not coordinated. */
@@ -147,61 +148,62 @@ public final class ForeignCaches {
       return null;
     }
     String configured = adoption.names().configuredName(name);
-    Kind kind = isRequested(configured) ? kind(cache) : Kind.OTHER;
-    Shared common = kind == Kind.OTHER ? null : shared(redis);
+    Kind kind = isCoordinationRequested(configured) ? classifyCache(cache) : Kind.NOT_FOREIGN;
+    SharedState common = kind == Kind.NOT_FOREIGN ? null : sharedStateFor(redis);
     AdoptedCache adopted = common == null ? null : common.store.getOrOpenCoordinated(name);
     return common == null || adopted == null
         ? null
-        : new ForeignCache(common, cache, adopted, kind == Kind.TRANSACTION_AWARE);
+        : new ForeignCache(common, cache, adopted, kind == Kind.FOREIGN_TRANSACTION_AWARE);
   }
 
   /** Returns the shared state, and recreates it if the factory's store has been replaced. */
-  private @Nullable Shared shared(RedisConnectionFactory redis) {
+  private @Nullable SharedState sharedStateFor(RedisConnectionFactory redis) {
     AdoptedStore store = adoption.storeOf(redis);
     return store == null
         ? null
-        : shared.updateAndGet(
+        : sharedState.updateAndGet(
             known ->
                 known != null && known.store == store
                     ? known
-                    : new Shared(
+                    : new SharedState(
                         store,
                         new LeaseRevoker(store),
                         keyFormat.get(),
-                        annotated,
+                        annotatedCaches,
                         new ConcurrentHashMap<>()));
   }
 
-  private Kind kind(Cache cache) {
-    Kind kind = kinds.get(cache);
+  private Kind classifyCache(Cache cache) {
+    Kind kind = kindByCache.get(cache);
     if (kind == null) {
       adoption.adoptIfNew(cache);
       CacheGraph graph = new CacheGraph(cache);
       if (isLocal(graph)
-          || graph.all(NativeCaching.class).findAny().isPresent()
+          || graph.nodesOfType(NativeCaching.class).findAny().isPresent()
           || graph.writerFields().stream()
               .anyMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
-        kind = Kind.OTHER;
+        kind = Kind.NOT_FOREIGN;
       } else {
-        boolean defers = graph.all(TransactionAwareCacheDecorator.class).findAny().isPresent();
-        kind = defers ? Kind.TRANSACTION_AWARE : Kind.FOREIGN;
+        boolean defers =
+            graph.nodesOfType(TransactionAwareCacheDecorator.class).findAny().isPresent();
+        kind = defers ? Kind.FOREIGN_TRANSACTION_AWARE : Kind.FOREIGN;
       }
-      kinds.put(cache, kind);
+      kindByCache.put(cache, kind);
     }
     return kind;
   }
 
   /** Returns whether the graph has only Spring's built-in in-process caches and managers. */
   public static boolean isLocal(CacheGraph graph) {
-    return Stream.concat(graph.all(Cache.class), graph.all(CacheManager.class))
+    return Stream.concat(graph.nodesOfType(Cache.class), graph.nodesOfType(CacheManager.class))
         .allMatch(ForeignCaches::isLocalClass);
   }
 
   public static boolean reachesRedis(Cache cache) {
     CacheGraph graph = new CacheGraph(cache);
     return !graph.writerFields().isEmpty()
-        || graph.all(RedisConnectionFactory.class).findAny().isPresent()
-        || graph.all(Cache.class).anyMatch(each -> isRedisson(each.getClass()));
+        || graph.nodesOfType(RedisConnectionFactory.class).findAny().isPresent()
+        || graph.nodesOfType(Cache.class).anyMatch(each -> isRedisson(each.getClass()));
   }
 
   static boolean isRedisson(Class<?> type) {
@@ -212,12 +214,12 @@ public final class ForeignCaches {
     // Check a ConcurrentMapCache's map too, because it may be a distributed one.
     return node.getClass() == ConcurrentMapCache.class
         ? ((Cache) node).getNativeCache() instanceof ConcurrentHashMap
-        : AopUtils.isAopProxy(node) || LOCAL_CLASSES.contains(node.getClass().getName());
+        : AopUtils.isAopProxy(node) || IN_PROCESS_CLASS_NAMES.contains(node.getClass().getName());
   }
 
   /** Lists only the caches for which a call has already created a {@link CacheBehavior}. */
-  public List<String> names() {
-    Shared known = shared.get();
+  public List<String> coordinatedCacheNames() {
+    SharedState known = sharedState.get();
     return known == null
         ? List.of()
         : known.behaviorByEngine.values().stream().map(CacheBehavior::name).toList();
@@ -225,16 +227,16 @@ public final class ForeignCaches {
 
   /** Runs a task, and keeps {@link ForeignProxies} from intercepting its cache calls. */
   public static <T extends @Nullable Object> T withoutInterception(Supplier<T> task) {
-    Boolean outer = NOT_INTERCEPTED.get();
-    NOT_INTERCEPTED.set(true);
+    Boolean outer = INTERCEPTION_SUSPENDED.get();
+    INTERCEPTION_SUSPENDED.set(true);
     try {
       return task.get();
     } finally {
-      NOT_INTERCEPTED.set(outer);
+      INTERCEPTION_SUSPENDED.set(outer);
     }
   }
 
   static boolean isIntercepting() {
-    return NOT_INTERCEPTED.get() == null;
+    return INTERCEPTION_SUSPENDED.get() == null;
   }
 }

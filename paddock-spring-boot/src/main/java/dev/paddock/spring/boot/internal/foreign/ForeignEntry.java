@@ -34,33 +34,33 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
    * The TTL of the <em>signal</em>, a Redis value that tells waiters a load has ended. It must
    * exceed the longest polling interval, or a waiter could miss the signal and load again.
    */
-  private static final Duration SIGNAL_TTL = Duration.ofSeconds(2);
+  private static final Duration LOAD_END_SIGNAL_TTL = Duration.ofSeconds(2);
 
   /** How long a put may take to become readable, as with an asynchronous client or a replica. */
-  private static final long LATE_PUT_MILLIS = 250;
+  private static final long MAX_PUT_DELAY_MILLIS = 250;
 
-  private final ForeignCache foreign;
+  private final ForeignCache foreignCache;
   private final Object key;
   private final byte[] engineKey;
 
   /** Whether the loader is the cache's own {@code get(key, Callable)}, which stores the value. */
-  private final boolean sync;
+  private final boolean loaderStoresValue;
 
-  private final long missMillis = System.currentTimeMillis();
-  private final long missNanos = System.nanoTime();
+  private final long missedAtMillis = System.currentTimeMillis();
+  private final long missedAtNanos = System.nanoTime();
   private boolean sawLoadEnd;
   private boolean loadsUnshared;
 
-  ForeignEntry(ForeignCache foreign, Object key, byte[] engineKey, boolean sync) {
+  ForeignEntry(ForeignCache foreignCache, Object key, byte[] engineKey, boolean loaderStoresValue) {
     super(
-        foreign.adopted().engine(),
-        idOf(foreign.store(), engineKey),
-        foreign.adopted().options().hasMaxWait(),
-        foreign.behavior().seemsLocal() ? SharingScope.PROCESS : SharingScope.FLEET);
-    this.foreign = foreign;
+        foreignCache.adopted().engine(),
+        idOf(foreignCache.store(), engineKey),
+        foreignCache.adopted().options().hasMaxWait(),
+        foreignCache.behavior().seemsLocal() ? SharingScope.PROCESS : SharingScope.FLEET);
+    this.foreignCache = foreignCache;
     this.key = key;
     this.engineKey = engineKey;
-    this.sync = sync;
+    this.loaderStoresValue = loaderStoresValue;
   }
 
   @Override
@@ -76,21 +76,21 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   @Override
   public boolean needsReread(Claim claim, Grant grant) {
     if (sharingScope == SharingScope.FLEET && grant.isDegraded()) {
-      foreign.suspectOutage();
+      foreignCache.suspectOutage();
       return false;
     }
     // No second read is needed if the lease was granted right after the miss, because any load that
     // ended in between would have left its end-of-load signal in Redis.
     return sharingScope != SharingScope.FLEET
         || sawLoadEnd
-        || claim.waiting().isDone()
-        || System.nanoTime() - missNanos >= SIGNAL_TTL.toNanos() / 2;
+        || claim.whenWaitStarts().isDone()
+        || System.nanoTime() - missedAtNanos >= LOAD_END_SIGNAL_TTL.toNanos() / 2;
   }
 
   @Override
   public @Nullable Found<Object> readAgain() {
     try {
-      return toFound(foreign.readUncounted(key));
+      return toFound(foreignCache.readUncounted(key));
     } catch (RuntimeException e) {
       return null;
     }
@@ -104,15 +104,15 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     boolean outdated =
         sharingScope == SharingScope.FLEET
             && !sawLoadEnd
-            && CacheBehavior.loadEndMillis(signal) <= missMillis;
+            && CacheBehavior.loadEndMillis(signal) <= missedAtMillis;
     sawLoadEnd = true;
-    if (found == null && foreign.behavior().shouldAwaitLatePut(outdated)) {
-      found = awaitLatePut(outdated ? missMillis - CacheBehavior.loadEndMillis(signal) : 0);
+    if (found == null && foreignCache.behavior().shouldAwaitLatePut(outdated)) {
+      found = awaitLatePut(outdated ? missedAtMillis - CacheBehavior.loadEndMillis(signal) : 0);
     }
     if (found == null && outdated) {
       return null;
     }
-    boolean remote = foreign.behavior().recordIfRemoteLoad(signal, found != null);
+    boolean remote = foreignCache.behavior().recordIfRemoteLoad(signal, found != null);
     loadsUnshared = !remote || sharingScope == SharingScope.PROCESS;
     sharingScope = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
     return found;
@@ -122,10 +122,12 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   private @Nullable Found<Object> awaitLatePut(long ageMillis) {
     long leftNanos =
         Math.min(
-            TimeUnit.MILLISECONDS.toNanos(LATE_PUT_MILLIS - ageMillis),
-            engine().configuration().maxWait().toNanos() - (System.nanoTime() - missNanos));
+            TimeUnit.MILLISECONDS.toNanos(MAX_PUT_DELAY_MILLIS - ageMillis),
+            engine().configuration().maxWait().toNanos() - (System.nanoTime() - missedAtNanos));
     long pauseNanos = TimeUnit.MILLISECONDS.toNanos(8);
-    for (; leftNanos > 0 && !foreign.skipsExtraRead(); leftNanos -= pauseNanos, pauseNanos *= 2) {
+    for (;
+        leftNanos > 0 && !foreignCache.skipsExtraRead();
+        leftNanos -= pauseNanos, pauseNanos *= 2) {
       try {
         TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, leftNanos));
       } catch (InterruptedException e) {
@@ -134,7 +136,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       }
       Found<Object> found = readAgain();
       if (found != null || leftNanos <= pauseNanos) {
-        foreign.behavior().onLateRead(found != null);
+        foreignCache.behavior().recordLatePutPoll(found != null);
         return found;
       }
     }
@@ -143,33 +145,34 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public CompletableFuture<Grant.Fill> notifyWaiters(Grant grant) {
-    return grant.fill(foreign.behavior().newSignal(), SIGNAL_TTL);
+    return grant.fill(foreignCache.behavior().newLoadEndSignal(), LOAD_END_SIGNAL_TTL);
   }
 
   @Override
   public Runnable evictionTask() {
-    ForeignCache cache = foreign;
+    ForeignCache cache = foreignCache;
     Object evicted = key;
     return () -> cache.evictKeepingLease(evicted);
   }
 
   @Override
-  public Store prepareStore(OpenLoad load) {
-    Store store =
+  public ResultStorer newResultStorer(OpenLoad load) {
+    ResultStorer store =
         loadsUnshared
-            ? new UnsharedEntry(engine(), true).prepareStore(load)
-            : super.prepareStore(load);
+            ? new UnsharedEntry(engine(), true).newResultStorer(load)
+            : super.newResultStorer(load);
     return loadsUnshared || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
   }
 
   @Override
-  protected Store storeUnderGrant(OpenLoad load) {
-    return synchronousStore(
+  protected ResultStorer storerForGrantedLoad(OpenLoad load) {
+    return synchronousStorer(
         put -> {
-          if (sync) {
+          if (loaderStoresValue) {
             load.notifyAfterWrite(true);
           } else if (storesAtCommit()) {
-            ExpectedPut.capture(id(), load, (value, ttl) -> load.notifyAfterWrite(true), put);
+            ExpectedPut.runAndIntercept(
+                id(), load, (value, ttl) -> load.notifyAfterWrite(true), put);
           } else {
             load.writeAndNotify(
                 () -> {
@@ -182,7 +185,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public boolean storesAtCommit() {
-    return !sync && foreign.defersPuts();
+    return !loaderStoresValue && foreignCache.defersPuts();
   }
 
   /**

@@ -53,7 +53,7 @@ public final class ForeignProxies {
   public CacheManager proxyIfNeeded(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager
-            || new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent()
+            || new CacheGraph(manager).nodesOfType(NativeCaching.class).findAny().isPresent()
             || ForeignCaches.isLocal(new CacheGraph(manager));
     return known ? manager : proxy(manager, this::onManagerCall);
   }
@@ -73,7 +73,7 @@ public final class ForeignProxies {
     ForeignCaches foreign = caches.get();
     return foreign != null
         ? foreign.find(cache) != null
-        : ForeignCaches.isRequested(cache.getName(), properties.get())
+        : ForeignCaches.isCoordinationRequested(cache.getName(), properties.get())
             && new CacheGraph(cache).writerFields().isEmpty()
             && !ForeignCaches.isLocal(new CacheGraph(cache));
   }
@@ -93,14 +93,14 @@ public final class ForeignProxies {
     return foreign == null || foreign.isLocalLevel()
         ? call.proceed()
         : foreign.<@Nullable Object>revokeThenWrite(
-            args.length == 0 ? null : args[0], () -> proceed(call));
+            args.length == 0 ? null : args[0], () -> proceedUnchecked(call));
   }
 
-  private static @Nullable Object proceed(MethodInvocation call) {
+  private static @Nullable Object proceedUnchecked(MethodInvocation call) {
     try {
       return call.proceed();
     } catch (Throwable e) {
-      throw SharedLoad.unchecked(e);
+      throw SharedLoad.toUnchecked(e);
     }
   }
 
@@ -147,7 +147,7 @@ public final class ForeignProxies {
         return "its method " + method.getName() + " is final";
       }
     }
-    for (Member field : SpringInternals.fields(type)) {
+    for (Member field : SpringInternals.accessibleFields(type)) {
       if (!Modifier.isFinal(field.getModifiers()) && isExposed(field)) {
         return "its field " + field.getName() + " is neither private nor final";
       }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // The probe's callback handles its failure.
 final class LeaseRevoker extends KeyDeleter {
   private static final Log log = Logs.of(ForeignCaches.class);
-  private static final KeyRange PROBE = new KeyRange(KeyRange.SIGNAL_PREFIX + "probe", false);
+  private static final KeyRange PROBE_KEY = new KeyRange(KeyRange.SIGNAL_PREFIX + "probe", false);
   private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -42,7 +42,7 @@ final class LeaseRevoker extends KeyDeleter {
     this.timeoutAdvice = store.timeoutAdvice();
   }
 
-  boolean isReachable() {
+  boolean isRedisReachable() {
     if (outageSuspected && System.nanoTime() - nextProbeNanos >= 0) {
       probe();
     }
@@ -59,13 +59,13 @@ final class LeaseRevoker extends KeyDeleter {
               + " work without stampede protection, and calls fail if a cache's own reads do."
               + timeoutAdvice);
     }
-    isReachable();
+    isRedisReachable();
   }
 
   /** Probes Redis with a write, because during a failover it may answer reads but pause writes. */
   private void probe() {
     if (probing.compareAndSet(false, true)) {
-      super.revoke(List.of(PROBE))
+      super.revoke(List.of(PROBE_KEY))
           .whenComplete(
               (answer, failure) -> {
                 outageSuspected = failure != null;
@@ -76,32 +76,35 @@ final class LeaseRevoker extends KeyDeleter {
   }
 
   @Override
-  public boolean isDirect() {
+  public boolean storesUnderEngineKeys() {
     return false;
   }
 
   /** Revokes only keys with {@link KeyRange#SIGNAL_PREFIX}. Coordinated caches lease no others. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
-    return isReachable()
-        ? super.revoke(keys.stream().filter(KeyRange::isSignal).toList())
+    return isRedisReachable()
+        ? super.revoke(keys.stream().filter(KeyRange::hasSignalPrefix).toList())
         : completedFuture(true);
   }
 
   @Override
   public CompletionStage<?> revokeOthers(
       KeyRange key, String owner, long epoch, @Nullable String replaces) {
-    return isReachable() ? super.revokeOthers(key, owner, epoch, replaces) : completedFuture(true);
+    return isRedisReachable()
+        ? super.revokeOthers(key, owner, epoch, replaces)
+        : completedFuture(true);
   }
 
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
-    return isReachable() ? super.revokeAll(pattern, spared) : completedFuture(true);
+    return isRedisReachable() ? super.revokeAll(pattern, spared) : completedFuture(true);
   }
 
   /** Always lists keys with SCAN, because KEYS would block Redis for the whole application. */
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
-    return FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
+    return FactoryDeleter.deleteInBatches(
+        route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
   }
 }

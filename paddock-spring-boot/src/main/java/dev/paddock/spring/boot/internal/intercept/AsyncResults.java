@@ -61,45 +61,47 @@ final class AsyncResults {
     this.outlivesTransaction = outlivesTransaction;
     this.loadFactory = loadFactory;
     SingletonSupplier<CompletableFuture<Object>> once =
-        SingletonSupplier.of(() -> CompletableFuture.supplyAsync(this::invoke, Runnable::run));
+        SingletonSupplier.of(
+            () -> CompletableFuture.supplyAsync(this::invokeMethod, Runnable::run));
     this.methodPublisher = () -> once.obtain().join();
   }
 
-  private Object invoke() {
+  private Object invokeMethod() {
     return requireNonNull(invoker.invoke(), () -> method + " returned null");
   }
 
   @SuppressWarnings("unchecked")
-  CompletableFuture<?> future() {
+  CompletableFuture<?> loadAsFuture() {
     MethodLoad load = loadFactory.apply(Context.empty());
     return withCancellation(
-        load, load.retrieve(innermost -> (CompletableFuture<@Nullable Object>) invoke()));
+        load,
+        load.getOrLoadAsync(innermost -> (CompletableFuture<@Nullable Object>) invokeMethod()));
   }
 
   /** Adapts a Kotlin suspend function, which Spring's proxy has turned into a cold Mono. */
-  Mono<?> suspending() {
-    Mono<?> body = (Mono<?>) invoke();
-    return mono(() -> body);
+  Mono<?> loadForSuspendFunction() {
+    Mono<?> body = (Mono<?>) invokeMethod();
+    return loadAsMono(() -> body);
   }
 
-  Object publisher(boolean refresh) {
+  Object loadAsPublisher(boolean refresh) {
     ReactiveAdapter adapter =
         requireNonNull(
             ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()));
     return adapter.fromPublisher(
         adapter.isMultiValue()
-            ? flux(() -> Flux.from(adapter.toPublisher(methodPublisher.get())), refresh)
-            : mono(() -> Mono.from(adapter.toPublisher(methodPublisher.get()))));
+            ? loadAsFlux(() -> Flux.from(adapter.toPublisher(methodPublisher.get())), refresh)
+            : loadAsMono(() -> Mono.from(adapter.toPublisher(methodPublisher.get()))));
   }
 
-  private Mono<Object> mono(Supplier<Mono<?>> body) {
+  private Mono<Object> loadAsMono(Supplier<Mono<?>> body) {
     return Mono.deferContextual(
         subscriber -> {
           MethodLoad load = loadFactory.apply(subscriber);
           return Mono.fromFuture(
               withCancellation(
                   load,
-                  load.retrieve(
+                  load.getOrLoadAsync(
                       innermost -> {
                         Context context =
                             outlivesTransaction
@@ -123,24 +125,25 @@ final class AsyncResults {
    * it is emitted. The elements are buffered instead for Paddock's own caches, and for a refresh,
    * whose caller must still get the cached value if the method fails.
    */
-  private Flux<Object> flux(Supplier<Flux<Object>> body, boolean refresh) {
+  private Flux<Object> loadAsFlux(Supplier<Flux<Object>> body, boolean refresh) {
     if (outlivesTransaction || refresh) {
-      return mono(() -> body.get().collectList()).flatMapIterable(AsyncResults::elements);
+      return loadAsMono(() -> body.get().collectList()).flatMapIterable(AsyncResults::toIterable);
     }
     return Flux.create(
         sink -> {
           AtomicBoolean streamed = new AtomicBoolean();
-          mono(() -> {
-                streamed.set(true);
-                return body.get().doOnNext(sink::next).collectList();
-              })
+          loadAsMono(
+                  () -> {
+                    streamed.set(true);
+                    return body.get().doOnNext(sink::next).collectList();
+                  })
               .filter(value -> !streamed.get())
-              .flatMapIterable(AsyncResults::elements)
+              .flatMapIterable(AsyncResults::toIterable)
               .subscribe(sink::next, sink::error, sink::complete, Context.of(sink.contextView()));
         });
   }
 
-  private static Iterable<?> elements(Object cached) {
+  private static Iterable<?> toIterable(Object cached) {
     return cached instanceof Iterable<?> all ? all : List.of(cached);
   }
 
@@ -163,7 +166,7 @@ final class AsyncResults {
         (value, failure) -> {
           int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
           if (depth < MAX_COMPLETION_DEPTH) {
-            COMPLETION_DEPTH.run(depth + 1, () -> complete(result, value, failure));
+            COMPLETION_DEPTH.runWith(depth + 1, () -> complete(result, value, failure));
           } else {
             load.executor().execute(() -> complete(result, value, failure));
           }

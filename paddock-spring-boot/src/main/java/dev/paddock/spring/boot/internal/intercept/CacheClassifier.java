@@ -35,12 +35,12 @@ record CacheClassifier(
     CacheGraph graph = new CacheGraph(source);
     Verdict verdict = classifyBeforeFirstCall(source, graph, name);
     boolean onlyLocal =
-        graph.all(CacheManager.class).findAny().isPresent()
+        graph.nodesOfType(CacheManager.class).findAny().isPresent()
             && !graph.hasUnresolvedProxy()
             && ForeignCaches.isLocal(graph);
     return verdict.equals(Verdict.UNKNOWN)
             && !onlyLocal
-            && foreignCaches.isRequested(name)
+            && foreignCaches.isCoordinationRequested(name)
             && new AdoptedOptions(name, properties).isAdopted()
         ? Verdict.ADOPTED_OR_COORDINATED
         : verdict;
@@ -57,9 +57,11 @@ record CacheClassifier(
     }
     // Classify the cache itself if it exists, because a manager may mix Redis and other caches.
     List<Cache> existing =
-        graph.all(Cache.class).filter(each -> name.equals(each.getName())).toList();
+        graph.nodesOfType(Cache.class).filter(each -> name.equals(each.getName())).toList();
     if (existing.isEmpty()) {
-      return graph.all(CacheManager.class).anyMatch(CacheClassifier::mayCreateNonRedisCaches)
+      return graph
+              .nodesOfType(CacheManager.class)
+              .anyMatch(CacheClassifier::mayCreateNonRedisCaches)
           ? Verdict.UNKNOWN
           : classify(source, graph, name);
     }
@@ -107,7 +109,7 @@ record CacheClassifier(
           "adoption is switched off for cache "
               + name
               + ". "
-              + CacheOptions.property(name, "protection=off")
+              + CacheOptions.propertyName(name, "protection=off")
               + " would keep its TTL and jitter",
           false);
     }
@@ -116,7 +118,7 @@ record CacheClassifier(
     }
     boolean mayBeShared = !ForeignCaches.isLocal(graph);
     if (mayBeShared
-        && foreignCaches.isRequested(name)
+        && foreignCaches.isCoordinationRequested(name)
         && graph.writerFields().stream()
             .noneMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
       return Verdict.COORDINATED;
@@ -135,7 +137,7 @@ record CacheClassifier(
               + (declined
                   ? ""
                   : ". If it is shared, set "
-                      + CacheOptions.property(name, "coordinate")
+                      + CacheOptions.propertyName(name, "coordinate")
                       + "=true, and otherwise set it to false"),
           !declined);
     }
@@ -166,6 +168,6 @@ record CacheClassifier(
   }
 
   private static boolean isNative(CacheGraph graph) {
-    return graph.all(NativeCaching.class).findAny().isPresent();
+    return graph.nodesOfType(NativeCaching.class).findAny().isPresent();
   }
 }

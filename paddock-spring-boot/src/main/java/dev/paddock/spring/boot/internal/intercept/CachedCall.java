@@ -53,10 +53,10 @@ import org.springframework.util.ObjectUtils;
  * Spring invokes it after a miss. A hit that is due for an early refresh is reported to Spring as a
  * miss.
  */
-public final class CachedCall implements CacheOperationInvoker, Caller.Source {
-  private record Read(Operation operation, Cache cache, Object key, WriterRead writerRead) {}
+public final class CachedCall implements CacheOperationInvoker, Caller.InterceptedCall {
+  private record CacheRead(Operation operation, Cache cache, Object key, WriterRead writerRead) {}
 
-  private record Refresh(Read read, EarlyRefreshHit hit) {}
+  private record PlannedRefresh(CacheRead read, EarlyRefreshHit hit) {}
 
   private final ProtectingCacheInterceptor interceptor;
   private final CacheOperationInvoker invoker;
@@ -64,8 +64,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private final @Nullable Object[] args;
   private final @Nullable OpenLoad enclosingLoad = OpenLoad.current();
   private final List<Operation> operations = new ArrayList<>(1);
-  private final List<Read> reads = new ArrayList<>(1);
-  private final List<MethodLoad.Target> targets = new ArrayList<>();
+  private final List<CacheRead> reads = new ArrayList<>(1);
+  private final List<MethodLoad.Target> loadTargets = new ArrayList<>();
 
   private final ObservedLoad observedLoad = new ObservedLoad();
   private @Nullable Operation currentOperation;
@@ -73,7 +73,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
   private volatile @Nullable CommitRevocations evictionsBeforeInvocation;
-  private volatile @Nullable Refresh refresh;
+  private volatile @Nullable PlannedRefresh plannedRefresh;
   private volatile boolean takenOverFromSpring;
   private volatile @Nullable Object observerState;
   private volatile @Nullable TooManyLoadsException loadLimitRejection;
@@ -89,7 +89,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     this.args = args;
   }
 
-  void add(Operation operation) {
+  void addOperation(Operation operation) {
     operations.add(operation);
   }
 
@@ -97,20 +97,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   void evictBeforeInvocation(Runnable eviction) {
     CommitRevocations early =
         requireNonNullElseGet(evictionsBeforeInvocation, CommitRevocations::new);
-    early.collect(eviction);
+    early.collectEvictedKeys(eviction);
     evictionsBeforeInvocation = early;
   }
 
   /** Runs the method. Each stack frame added here reduces how deeply the method can recurse. */
-  private @Nullable Object run() {
+  private @Nullable Object runMethod() {
     CommitRevocations early = evictionsBeforeInvocation;
     CacheOperationInvoker body =
         early == null || early.isEmpty()
             ? invoker
             : () -> new EvictingMethod(method, early).invoke(invoker);
-    Runnable leave = CURRENT.enter(null);
+    Runnable leave = CURRENT.setUntilRestored(null);
     try {
-      return observedLoad.isEmpty() ? body.invoke() : observedLoad.run(body, ResultKind.of(method));
+      return observedLoad.isEmpty()
+          ? body.invoke()
+          : observedLoad.runAndCount(body, ResultKind.of(method));
     } finally {
       leave.run();
     }
@@ -166,7 +168,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   /** Makes an operation current, and returns true if Paddock, not Spring, does its read and put. */
-  boolean tryTakeOver(Operation operation, @Nullable Object result) {
+  boolean tryTakeOverOperation(Operation operation, @Nullable Object result) {
     currentOperation = operation;
     if (operation.isSync() && isProtected()) {
       Cache cache = operation.caches().iterator().next();
@@ -184,7 +186,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         return false;
       }
     }
-    return (interceptor.protection().protectsAll() || requireNonNull(currentOperation).isSync())
+    return (interceptor.protection().protectsAllMethods()
+            || requireNonNull(currentOperation).isSync())
         && ResultKind.of(method) != ResultKind.UNSUPPORTED;
   }
 
@@ -192,7 +195,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     if (!isProtected()) {
       return lookup.get();
     }
-    if (refresh != null) {
+    if (plannedRefresh != null) {
       return null;
     }
     Operation operation = requireNonNull(currentOperation);
@@ -214,13 +217,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       return hit;
     }
     WriterRead atWriter = new WriterRead(cache, key);
-    Read read = new Read(operation, cache, key, atWriter);
+    CacheRead read = new CacheRead(operation, cache, key, atWriter);
     reads.add(read);
     T found = atWriter.<@Nullable T>observe(lookup);
     if (async && atWriter.reachedWriter()) {
       captureContext();
     }
-    return found != null && atWriter.mayRefresh() && !OpenLoad.isDeeplyNested()
+    return found != null && atWriter.mayRefreshEarly() && !OpenLoad.isDeeplyNested()
         ? missIfRefreshDue(read, found, async)
         : found;
   }
@@ -229,17 +232,17 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
     WriterRead atWriter = new WriterRead(cache, key);
-    reads.add(new Read(requireNonNull(currentOperation), cache, key, atWriter));
+    reads.add(new CacheRead(requireNonNull(currentOperation), cache, key, atWriter));
     return atWriter.observe(getOrLoad);
   }
 
   /** Returns whether a lookup has reached an adopted cache that is in OFF or OBSERVE mode. */
-  private boolean isBypassed() {
+  private boolean hasReadUnprotectedCache() {
     return reads.stream().anyMatch(read -> read.writerRead.isUnprotected());
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
-  private <T> @Nullable T missIfRefreshDue(Read read, T found, boolean async) {
+  private <T> @Nullable T missIfRefreshDue(CacheRead read, T found, boolean async) {
     boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive();
     return (T)
         (async
@@ -249,35 +252,37 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
             : planRefreshIfDue(read, found, inTransaction) ? null : found);
   }
 
-  private boolean planRefreshIfDue(Read read, @Nullable Object hit, boolean inTransaction) {
+  private boolean planRefreshIfDue(CacheRead read, @Nullable Object hit, boolean inTransaction) {
     if (hit == null) {
       return false;
     }
     Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
     WriterRead.Reply reply = read.writerRead.reply();
-    if (reply == null || !EarlyRefreshHit.isDue(reply, method, inTransaction)) {
+    if (reply == null || !EarlyRefreshHit.shouldRefreshAfterHit(reply, method, inTransaction)) {
       return false;
     }
     EarlyRefreshHit due =
         new EarlyRefreshHit(
-            reply, value, () -> CacheExpiry.of(reply.writerKey(), read.cache, read.key, value));
-    refresh = new Refresh(read, due);
+            reply,
+            value,
+            () -> CacheExpiry.timeToLiveOf(reply.writerKey(), read.cache, read.key, value));
+    plannedRefresh = new PlannedRefresh(read, due);
     return true;
   }
 
   private void addAdoptedTargets() {
-    Refresh due = refresh;
+    PlannedRefresh due = plannedRefresh;
     if (due == null) {
       reads.forEach(read -> addAdoptedTargets(read, null));
     } else {
-      targets.clear();
+      loadTargets.clear();
       addAdoptedTargets(due.read, due.hit);
     }
   }
 
   /**
-   * Reads a {@link ForeignCache}, and on a miss adds it to {@link #targets}. After a failed read,
-   * the caller does not wait for another caller's load, whose value it could not read either.
+   * Reads a {@link ForeignCache}, and on a miss adds it to {@link #loadTargets}. After a failed
+   * read, the caller does not wait for another caller's load, whose value it could not read either.
    */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
     Bypass bypass = foreign.bypass();
@@ -292,13 +297,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       if (hit != null) {
         return hit;
       }
-      entry = foreign.entry(key, false);
+      entry = foreign.entryForMiss(key, false);
     } catch (RuntimeException e) {
       interceptor.getErrorHandler().handleCacheGetError(e, cache, key);
       entry = bypass == null ? foreign.loadLimitOnlyEntry() : null;
     }
     if (entry != null) {
-      targets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
+      loadTargets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
       reportMiss(null);
     }
     return null;
@@ -328,7 +333,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       // Call the cache's own get on a hit too, if that may refresh the value or extend its TTL.
       return foreign.hasSideEffectFreeHits() ? (T) hit.get() : ownGet.get();
     }
-    ProtectedEntry entry = foreign.entry(key, true);
+    ProtectedEntry entry = foreign.entryForMiss(key, true);
     if (entry == null) {
       return ownGet.get();
     }
@@ -336,7 +341,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     try {
       return (T)
           new SharedLoad(entry, caller(), enclosingLoad, value -> true, value -> {})
-              .get(load -> ownGet.get());
+              .getOrLoad(load -> ownGet.get());
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }
@@ -345,34 +350,34 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private void addNativeTarget(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
     if (ResultKind.of(method) != ResultKind.BLOCKING) {
-      entry.prepareAsync();
+      entry.captureCallerContext();
       captureContext();
     } else if (entry.loadsOnOtherThread()) {
       captureContext();
     }
     hasNativeCache = true;
-    targets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
+    loadTargets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
   }
 
   /**
-   * Adds an adopted cache to {@link #targets}. If a lookup through a custom writer has failed, the
-   * load is not shared with other callers, but still counts against the load limit.
+   * Adds an adopted cache to {@link #loadTargets}. If a lookup through a custom writer has failed,
+   * the load is not shared with other callers, but still counts against the load limit.
    */
-  private void addAdoptedTargets(Read read, @Nullable EarlyRefreshHit due) {
+  private void addAdoptedTargets(CacheRead read, @Nullable EarlyRefreshHit due) {
     WriterRead.Reply miss = read.writerRead.reply();
     if (miss == null) {
       var limited = read.writerRead.engineWithLoadLimit();
       if (limited != null) {
-        targets.add(
+        loadTargets.add(
             new MethodLoad.Target(
                 read.operation, read.cache, read.key, new UnsharedEntry(limited, true)));
       }
       return;
     }
     miss.onLoad();
-    if (!miss.isShareable()) {
+    if (!miss.allowsSharedLoad()) {
       ProtectedEntry uncached = new UnsharedEntry(miss.writerKey().cache().engine(), false);
-      targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
+      loadTargets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
       return;
     }
     Function<byte[], Cache.@Nullable ValueWrapper> decoder =
@@ -381,10 +386,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                 .<Cache.@Nullable ValueWrapper>call(
                     () ->
                         read.writerRead
-                            .replaying(bytes)
+                            .copyForReplay(bytes)
                             .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
     boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
-    if (!miss.writerKey().writer().isDirect()) {
+    if (!miss.writerKey().writer().allowsDirectAccess()) {
       // Protect only blocking methods, because a custom writer may need the caller's thread.
       if (ResultKind.of(method) == ResultKind.BLOCKING) {
         addTarget(read, new CustomWriterEntry(miss, defersPut, decoder));
@@ -402,22 +407,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                     .getErrorHandler()
                     .handleCachePutError(error, read.cache, read.key, null),
             due);
-    if (!read.writerRead.isOnClientThread()) {
-      entry.preferThisThread();
+    if (!read.writerRead.isOnRedisThread()) {
+      entry.allowCallerThreadLoad();
     }
     addTarget(read, entry);
   }
 
-  private void addTarget(Read read, ClaimedEntry entry) {
+  private void addTarget(CacheRead read, ClaimedEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
       entry.markChangedAtCommit();
     }
-    targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, entry));
+    loadTargets.add(new MethodLoad.Target(read.operation, read.cache, read.key, entry));
   }
 
   @Override
   public @Nullable Object invoke() {
-    reads.forEach(read -> observedLoad.add(read.writerRead.observation()));
+    reads.forEach(read -> observedLoad.addMissedCache(read.writerRead.observation()));
     if (takenOverFromSpring) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
@@ -425,18 +430,18 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
         // the method would run without a permit.
         throw refused;
       }
-      return run();
+      return runMethod();
     }
     addAdoptedTargets();
     if (!reads.isEmpty() && !hasNativeCache) {
       reportMiss();
     }
-    if (targets.isEmpty()) {
-      return run();
+    if (loadTargets.isEmpty()) {
+      return runMethod();
     }
     takenOverFromSpring = true;
     // Sort the caches, so that all methods take leases in the same order and cannot deadlock.
-    targets.sort(Comparator.comparing(target -> target.cache().getName()));
+    loadTargets.sort(Comparator.comparing(target -> target.cache().getName()));
     Caller asking = caller();
     ResultKind kind = ResultKind.of(method);
     if (kind == ResultKind.BLOCKING) {
@@ -444,7 +449,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     }
     AsyncResults results =
         new AsyncResults(
-            this::run,
+            this::runMethod,
             method,
             hasNativeCache,
             subscriber ->
@@ -452,23 +457,25 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                     asking.forSubscriber(subscriber),
                     subscriber.getOrDefault(OpenLoad.class, enclosingLoad)));
     return kind == ResultKind.FUTURE
-        ? results.future()
-        : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher(refresh != null);
+        ? results.loadAsFuture()
+        : kind == ResultKind.SUSPENDING
+            ? results.loadForSuspendFunction()
+            : results.loadAsPublisher(plannedRefresh != null);
   }
 
   private void reportMiss() {
-    Read first = reads.get(0);
+    CacheRead first = reads.get(0);
     boolean failed =
         reads.stream()
             .anyMatch(read -> read.writerRead.reachedWriter() && read.writerRead.reply() == null);
     if (!failed) {
-      reportMiss(targets.isEmpty() ? first.cache : null);
+      reportMiss(loadTargets.isEmpty() ? first.cache : null);
     }
   }
 
   /** Reports a miss unless protection is off. Pass null if the miss leads to a protected load. */
   void reportMiss(@Nullable Cache unprotected) {
-    if (!isBypassed()) {
+    if (!hasReadUnprotectedCache()) {
       interceptor
           .protection()
           .summary()
@@ -489,21 +496,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   private boolean skipsProtection() {
     return OpenLoad.isDeeplyNested()
-        && targets.stream().allMatch(target -> OpenLoad.skipsProtection(target.entry().engine()));
+        && loadTargets.stream()
+            .allMatch(target -> OpenLoad.skipsProtection(target.entry().engine()));
   }
 
   private @Nullable Object callUnprotected() {
-    for (MethodLoad.Target target : targets) {
+    for (MethodLoad.Target target : loadTargets) {
       // Read Paddock's own caches now, because the protected load that would read them is skipped.
       Cache.ValueWrapper hit =
           target.entry() instanceof NativeEntry
               ? interceptor.read(target.cache(), target.key())
               : null;
       if (hit != null) {
-        return asResult(hit.get());
+        return wrapIfOptional(hit.get());
       }
     }
-    Object result = run();
+    Object result = runMethod();
     newMethodLoad(caller(), enclosingLoad).storeWithoutLease(ObjectUtils.unwrapOptional(result));
     return result;
   }
@@ -512,33 +520,33 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     AtomicReference<@Nullable Object> returned = new AtomicReference<>();
     Object value =
         newMethodLoad(caller(), enclosingLoad)
-            .get(
+            .getOrLoad(
                 () -> {
-                  Object result = run();
+                  Object result = runMethod();
                   returned.set(result);
                   return ObjectUtils.unwrapOptional(result);
                 });
     if (returned.get() instanceof Optional<?> own && own.orElse(null) == value) {
       return own;
     }
-    return asResult(value);
+    return wrapIfOptional(value);
   }
 
-  private @Nullable Object asResult(@Nullable Object value) {
+  private @Nullable Object wrapIfOptional(@Nullable Object value) {
     return method.getReturnType() == Optional.class && !(value instanceof Optional)
         ? Optional.ofNullable(value)
         : value;
   }
 
   /** Runs the load of an asynchronous {@code sync=true} method. Spring converts the result. */
-  CompletableFuture<@Nullable Object> loadSynchronized(
+  CompletableFuture<@Nullable Object> loadSyncMethodFuture(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOverFromSpring = true;
     addAdoptedTargets();
     MethodLoad load = newMethodLoad(caller(), enclosingLoad);
     return AsyncResults.withOriginalFailure(
         load,
-        load.retrieve(innermost -> loader.get())
+        load.getOrLoadAsync(innermost -> loader.get())
             .whenComplete(
                 (value, failure) -> {
                   if (failure != null
@@ -549,6 +557,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   }
 
   private MethodLoad newMethodLoad(Caller asking, @Nullable OpenLoad enclosing) {
-    return new MethodLoad(interceptor, operations, targets, asking, enclosing, context());
+    return new MethodLoad(interceptor, operations, loadTargets, asking, enclosing, context());
   }
 }

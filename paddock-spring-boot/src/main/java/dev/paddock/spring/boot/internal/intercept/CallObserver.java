@@ -10,7 +10,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker;
 
 /** Wraps each call of a cache-annotated method, so that the outbox can record its writes. */
 public interface CallObserver {
-  @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
+  @Nullable Object aroundCall(CachedCall call, CacheOperationInvoker execution);
 
-  void runCachePut(CachedCall call, Cache cache, Object key, Runnable put);
+  void aroundCachePut(CachedCall call, Cache cache, Object key, Runnable put);
 }

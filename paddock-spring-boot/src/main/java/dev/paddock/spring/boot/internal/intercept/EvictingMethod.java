@@ -34,8 +34,8 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
     }
     Object followed =
         result instanceof CompletableFuture<?> future && returnTypeAccepts(CompletableFuture.class)
-            ? thenRevoke(future.toCompletableFuture(), revocation())
-            : HAS_REACTOR ? Reactive.thenRevoke(result, this) : null;
+            ? thenRevoke(future.toCompletableFuture(), newRevokeAction())
+            : HAS_REACTOR ? ReactorSupport.thenRevoke(result, this) : null;
     if (followed != null) {
       return followed;
     }
@@ -51,7 +51,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
    * Returns an action that revokes the evicted keys' leases from any thread, without blocking. A
    * load that encloses this call keeps its lease.
    */
-  private Supplier<CompletableFuture<?>> revocation() {
+  private Supplier<CompletableFuture<?>> newRevokeAction() {
     OpenLoad load = OpenLoad.current();
     return load == null
         ? evictions::revokeAsync
@@ -85,13 +85,13 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
   }
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
-  private static final class Reactive {
+  private static final class ReactorSupport {
     /**
      * Appends the revocation to a Mono or Flux, and returns null for any other result. Spring
      * presents a suspending function as a Mono.
      */
     static @Nullable Object thenRevoke(@Nullable Object result, EvictingMethod evicting) {
-      Mono<?> revocation = Mono.fromFuture(evicting.revocation());
+      Mono<?> revocation = Mono.fromFuture(evicting.newRevokeAction());
       if (result instanceof Mono<?> mono && evicting.returnTypeAccepts(Mono.class)) {
         return Mono.usingWhen(Mono.just(mono), work -> work, work -> revocation);
       }

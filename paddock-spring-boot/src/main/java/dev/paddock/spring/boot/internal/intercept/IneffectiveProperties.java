@@ -17,7 +17,7 @@ import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.NamedSettings;
-import dev.paddock.spring.boot.internal.settings.NamedSettings.Variable;
+import dev.paddock.spring.boot.internal.settings.NamedSettings.EnvironmentVariable;
 import dev.paddock.spring.boot.internal.template.TemplateAsides;
 import java.beans.PropertyDescriptor;
 import java.util.ArrayList;
@@ -45,8 +45,8 @@ import org.springframework.util.ObjectUtils;
 /** Warns of cache properties that have no effect, conflict, or name no known cache. */
 final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
-  private static final String DEFAULTS = "paddock.defaults";
-  private static final String CONFIRM_LOADS = "confirm-loads";
+  private static final String DEFAULTS_PREFIX = "paddock.defaults";
+  private static final String CONFIRM_LOADS_PROPERTY = "confirm-loads";
   private static final Set<String> ON_OFF_PROPERTIES = Set.of("adopt", "coordinate", "enabled");
 
   /** The properties that matter only on a method's first cache, where its callers read and wait. */
@@ -57,16 +57,16 @@ final class IneffectiveProperties {
           "max-wait",
           "otherwise",
           "adaptive-waiting",
-          CONFIRM_LOADS);
+          CONFIRM_LOADS_PROPERTY);
 
-  private static final String MAX_CONCURRENT_LOADS = "max-concurrent-loads";
+  private static final String MAX_CONCURRENT_LOADS_PROPERTY = "max-concurrent-loads";
   private static final String UNKNOWN_CACHE_MESSAGE =
       " names no cache that is known at startup; it applies only if one is created later";
   private static final String LOAD_LIMIT_ADVICE =
       "it applies only to Paddock's own cache manager. To limit other loads, define"
           + " paddock.load-limits.<name>.permits and set paddock.defaults.load-limit=<name>";
 
-  private record Setting(String property, Object value, String source) {}
+  private record Setting(String property, Object value, String nameAsWritten) {}
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
@@ -77,36 +77,41 @@ final class IneffectiveProperties {
   IneffectiveProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
-    this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
-    Beans.existing(beans, TemplateAsides.class)
+    this.hasOwnManager = !Beans.existingSingletons(beans, CacheMethods.class).isEmpty();
+    Beans.existingSingletons(beans, TemplateAsides.class)
         .forEach(each -> cacheAsideNames.addAll(each.namesCreatedDuringStartup()));
   }
 
-  void report(Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
-    check(settings(properties.getDefaults(), name -> DEFAULTS + "." + name), null, true);
+  void checkAndWarn(
+      Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
+    checkSettingsSupported(
+        explicitSettings(properties.getDefaults(), name -> DEFAULTS_PREFIX + "." + name),
+        null,
+        true);
     checkProcessLimits(verdicts.values());
     Set<String> names = CacheOptions.cacheNames(properties);
-    names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflicts()));
+    names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflictWarnings()));
     Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
     for (String name : known) {
       List<Setting> own = perCacheSettings(name);
       Verdict verdict =
           verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
-      check(own, verdict, false);
+      checkSettingsSupported(own, verdict, false);
       checkRefresh(name, own, verdicts.get(name));
       checkFirstCacheProperties(own, readFirst.getOrDefault(name, name));
-      findings.addAll(new AdoptedOptions(name, properties).conflicts());
+      findings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
     }
     for (String name : properties.getCaches().keySet()) {
       // Skip entries that come from environment variables, which the next loop checks.
       if (!known.contains(name)
-          && NamedSettings.variables(name, properties).stream()
-              .noneMatch(each -> each.cache().equals(name))) {
+          && NamedSettings.environmentVariables(name, properties).stream()
+              .noneMatch(each -> each.normalizedCacheName().equals(name))) {
         checkUnknownCacheName(name, known);
       }
     }
-    for (Variable variable : NamedSettings.variables(properties)) {
-      if (known.stream().noneMatch(name -> normalize(name).equals(variable.cache()))) {
+    for (EnvironmentVariable variable : NamedSettings.environmentVariables(properties)) {
+      if (known.stream()
+          .noneMatch(name -> normalize(name).equals(variable.normalizedCacheName()))) {
         findings.add(variable.name() + UNKNOWN_CACHE_MESSAGE);
       }
     }
@@ -117,12 +122,13 @@ final class IneffectiveProperties {
 
   private List<Setting> perCacheSettings(String cache) {
     List<Setting> own = new ArrayList<>();
-    for (Variable variable : NamedSettings.variables(cache, properties)) {
-      own.addAll(settings(variable.settings(), name -> variable.name()));
+    for (EnvironmentVariable variable : NamedSettings.environmentVariables(cache, properties)) {
+      own.addAll(explicitSettings(variable.settings(), name -> variable.name()));
     }
     CacheSettings named = properties.getCaches().get(cache);
     if (named != null) {
-      for (Setting setting : settings(named, name -> CacheOptions.property(cache, name))) {
+      for (Setting setting :
+          explicitSettings(named, name -> CacheOptions.propertyName(cache, name))) {
         if (own.stream().noneMatch(each -> each.property.equals(setting.property))) {
           own.add(setting);
         }
@@ -131,7 +137,8 @@ final class IneffectiveProperties {
     return own;
   }
 
-  private static List<Setting> settings(CacheSettings settings, UnaryOperator<String> source) {
+  private static List<Setting> explicitSettings(
+      CacheSettings settings, UnaryOperator<String> source) {
     List<Setting> set = new ArrayList<>();
     BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(settings);
     for (PropertyDescriptor property : bean.getPropertyDescriptors()) {
@@ -144,7 +151,8 @@ final class IneffectiveProperties {
     return set;
   }
 
-  private void check(List<Setting> settings, @Nullable Verdict verdict, boolean defaults) {
+  private void checkSettingsSupported(
+      List<Setting> settings, @Nullable Verdict verdict, boolean defaults) {
     boolean unknown =
         verdict == null
             || verdict.equals(Verdict.UNKNOWN)
@@ -155,12 +163,12 @@ final class IneffectiveProperties {
                 && !name.equals("protection")
                 && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
-      addFindings(settings, MAX_CONCURRENT_LOADS::equals, LOAD_LIMIT_ADVICE);
+      addFindings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
       addFindings(
           settings,
           notAboutLoads.and(
               name ->
-                  !name.equals(MAX_CONCURRENT_LOADS)
+                  !name.equals(MAX_CONCURRENT_LOADS_PROPERTY)
                       && !AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
@@ -177,7 +185,7 @@ final class IneffectiveProperties {
     } else if (Verdict.NATIVE.equals(verdict)) {
       addFindings(
           settings,
-          Set.of("adopt", "protection", CONFIRM_LOADS)::contains,
+          Set.of("adopt", "protection", CONFIRM_LOADS_PROPERTY)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
       addFindings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
@@ -192,7 +200,7 @@ final class IneffectiveProperties {
                     each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
     String idle = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
-      findings.add("paddock." + MAX_CONCURRENT_LOADS + idle + LOAD_LIMIT_ADVICE);
+      findings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + idle + LOAD_LIMIT_ADVICE);
     }
     if (others && properties.getMaxQueuedLoads() != null) {
       findings.add("paddock.max-queued-loads" + idle + "set paddock.defaults.max-queued-loads");
@@ -208,11 +216,11 @@ final class IneffectiveProperties {
                   each ->
                       each.property.equals(setting.property) && each.value.equals(setting.value))) {
         findings.add(
-            setting.source
+            setting.nameAsWritten
                 + " has no effect on calls that get their value from cache "
                 + first
                 + ", which is read first: set "
-                + CacheOptions.property(first, setting.property));
+                + CacheOptions.propertyName(first, setting.property));
       }
     }
   }
@@ -223,7 +231,8 @@ final class IneffectiveProperties {
       return;
     }
     String obstacle =
-        CacheExpiry.whyNoEarlyRefresh(Beans.existing(beans, CacheManager.class), name, options);
+        CacheExpiry.whyNoEarlyRefresh(
+            Beans.existingSingletons(beans, CacheManager.class), name, options);
     if (obstacle != null) {
       addFindings(own, property -> property.startsWith("early-refresh"), obstacle);
     }
@@ -232,13 +241,13 @@ final class IneffectiveProperties {
   private void addFindings(List<Setting> settings, Predicate<String> idle, String reason) {
     for (Setting setting : settings) {
       if (idle.test(setting.property)) {
-        findings.add(setting.source + " has no effect: " + reason);
+        findings.add(setting.nameAsWritten + " has no effect: " + reason);
       }
     }
   }
 
   private void checkUnknownCacheName(String name, Set<String> known) {
-    String all = CacheOptions.property(name, "*");
+    String all = CacheOptions.propertyName(name, "*");
     for (String cache : known) {
       if (normalize(cache).equals(normalize(name))) {
         findings.add(
@@ -267,10 +276,10 @@ final class IneffectiveProperties {
     Binder.get(beans.getBean("environment", Environment.class))
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(known::addAll);
-    for (CacheManager manager : Beans.existing(beans, CacheManager.class)) {
+    for (CacheManager manager : Beans.existingSingletons(beans, CacheManager.class)) {
       try {
         // Skip Paddock's own manager, which lists every configured name, even a misspelled one.
-        if (new CacheGraph(manager).all(NativeCaching.class).findAny().isEmpty()) {
+        if (new CacheGraph(manager).nodesOfType(NativeCaching.class).findAny().isEmpty()) {
           known.addAll(manager.getCacheNames());
         }
       } catch (RuntimeException e) {

@@ -42,8 +42,8 @@ final class MethodLoad {
   private final List<Operation> operations;
   private final List<Target> targets;
   private final Caller caller;
-  private final @Nullable OpenLoad parent;
-  private final List<SharedLoad> loads = new CopyOnWriteArrayList<>();
+  private final @Nullable OpenLoad enclosingLoad;
+  private final List<SharedLoad> sharedLoads = new CopyOnWriteArrayList<>();
   private final CallerContext context;
   private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
@@ -57,13 +57,13 @@ final class MethodLoad {
       List<Operation> operations,
       List<Target> targets,
       Caller caller,
-      @Nullable OpenLoad parent,
+      @Nullable OpenLoad enclosingLoad,
       CallerContext context) {
     this.interceptor = interceptor;
     this.operations = operations;
     this.targets = targets;
     this.caller = caller;
-    this.parent = parent;
+    this.enclosingLoad = enclosingLoad;
     this.context = context;
   }
 
@@ -86,7 +86,7 @@ final class MethodLoad {
   void cancel() {
     List<CompletableFuture<?>> unawaited = new ArrayList<>();
     Executor executor = Runnable::run;
-    for (SharedLoad load : loads) {
+    for (SharedLoad load : sharedLoads) {
       OpenLoad own = load.grantedLoad();
       // Cancelling ends the caller's reactive transaction, so a load inside it must stop now.
       if (own != null && !caller.claimant().holdsConnection()) {
@@ -98,8 +98,8 @@ final class MethodLoad {
     all.thenRunAsync(() -> cancelled.complete(true), all.isDone() ? Runnable::run : executor);
   }
 
-  @Nullable Object get(Supplier<@Nullable Object> method) {
-    Object value = get(0, parent, method);
+  @Nullable Object getOrLoad(Supplier<@Nullable Object> method) {
+    Object value = getOrLoad(0, enclosingLoad, method);
     if (wasAnyFillRefused().join()) {
       forUnprotectedCaches(value, interceptor::evict);
     }
@@ -118,14 +118,15 @@ final class MethodLoad {
     return value;
   }
 
-  private @Nullable Object get(
+  private @Nullable Object getOrLoad(
       int index, @Nullable OpenLoad outer, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
-      return onResult(caller.trace().load(cacheNameForTrace(), method::get));
+      return onMethodResult(caller.trace().traceLoad(cacheNameForTrace(), method::get));
     }
     try {
       return addSharedLoad(targets.get(index), outer)
-          .get(load -> context.<@Nullable Object>call(() -> get(index + 1, load, method)));
+          .getOrLoad(
+              load -> context.<@Nullable Object>call(() -> getOrLoad(index + 1, load, method)));
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }
@@ -133,34 +134,35 @@ final class MethodLoad {
 
   /** Stores the result of a call that is nested too deeply to be protected. */
   void storeWithoutLease(@Nullable Object value) {
-    onResult(value);
-    targets.forEach(target -> addSharedLoad(target, parent).storeWithoutLease(value));
+    onMethodResult(value);
+    targets.forEach(target -> addSharedLoad(target, enclosingLoad).storeWithoutLease(value));
   }
 
   private String cacheNameForTrace() {
     return targets.get(targets.size() - 1).entry.engine().name();
   }
 
-  CompletableFuture<@Nullable Object> retrieve(
-      SharedLoad.Method<CompletableFuture<@Nullable Object>> method) {
-    return retrieve(0, parent, method)
+  CompletableFuture<@Nullable Object> getOrLoadAsync(
+      SharedLoad.MethodInvoker<CompletableFuture<@Nullable Object>> method) {
+    return getOrLoadAsync(0, enclosingLoad, method)
         .thenCompose(
             value -> methodRan ? evictIfFillRefused(value) : fillLocalCachesAfterWait(value));
   }
 
-  private CompletableFuture<@Nullable Object> retrieve(
+  private CompletableFuture<@Nullable Object> getOrLoadAsync(
       int index,
       @Nullable OpenLoad outer,
-      SharedLoad.Method<CompletableFuture<@Nullable Object>> method) {
+      SharedLoad.MethodInvoker<CompletableFuture<@Nullable Object>> method) {
     if (index == targets.size()) {
       CompletableFuture<@Nullable Object> result =
           targets.isEmpty()
               ? method.apply(outer)
-              : caller.trace().loadAsync(cacheNameForTrace(), () -> method.apply(outer));
-      return result.thenApply(this::onResult);
+              : caller.trace().traceLoadAsync(cacheNameForTrace(), () -> method.apply(outer));
+      return result.thenApply(this::onMethodResult);
     }
     return addSharedLoad(targets.get(index), outer)
-        .retrieve(load -> context.call(() -> retrieve(index + 1, load, method)), cancelled);
+        .getOrLoadAsync(
+            load -> context.call(() -> getOrLoadAsync(index + 1, load, method)), cancelled);
   }
 
   private SharedLoad addSharedLoad(Target target, @Nullable OpenLoad outer) {
@@ -170,16 +172,16 @@ final class MethodLoad {
             caller,
             outer,
             value -> storingOperations.contains(target.operation),
-            value -> interceptor.put(target.cache, target.key, value));
-    loads.add(load);
+            value -> interceptor.putLoadedValue(target.cache, target.key, value));
+    sharedLoads.add(load);
     return load;
   }
 
-  private @Nullable Object onResult(@Nullable Object value) {
+  private @Nullable Object onMethodResult(@Nullable Object value) {
     methodRan = true;
     storingOperations =
         operations.stream().filter(operation -> operation.shouldStore(value)).toList();
-    forUnprotectedCaches(value, (cache, key) -> interceptor.put(cache, key, value));
+    forUnprotectedCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
     return value;
   }
 
@@ -215,7 +217,7 @@ final class MethodLoad {
             .filter(operation -> operation.isCacheable() && !localCaches(operation).isEmpty())
             .filter(operation -> operation.shouldStore(value))
             .toList();
-    forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, value));
+    forLocalCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
     return !storingOperations.isEmpty();
   }
 
@@ -227,7 +229,7 @@ final class MethodLoad {
     if (current == null) {
       forLocalCaches(value, interceptor::evict);
     } else if (!Objects.deepEquals(current.get(), value)) {
-      forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, current.get()));
+      forLocalCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, current.get()));
     }
   }
 
@@ -261,7 +263,7 @@ final class MethodLoad {
   private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);
     if (storingOperations.stream().anyMatch(operation -> !unprotectedCaches(operation).isEmpty())) {
-      for (SharedLoad load : loads) {
+      for (SharedLoad load : sharedLoads) {
         OpenLoad own = load.grantedLoad();
         CompletableFuture<Grant.Fill> filled = own == null ? null : own.fillResult();
         if (own != null && filled != null) {

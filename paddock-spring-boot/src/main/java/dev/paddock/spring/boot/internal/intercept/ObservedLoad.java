@@ -24,7 +24,7 @@ final class ObservedLoad {
   private volatile List<Observation> missedCaches = List.of();
   private volatile boolean methodRan;
 
-  void add(@Nullable Observation cache) {
+  void addMissedCache(@Nullable Observation cache) {
     if (cache != null && !missedCaches.contains(cache)) {
       missedCaches = Stream.concat(missedCaches.stream(), Stream.of(cache)).toList();
     }
@@ -37,14 +37,14 @@ final class ObservedLoad {
   /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
   <T> @Nullable T lookUp(Bypass cache, Supplier<@Nullable T> lookup) {
     Observation counts = cache.observation();
-    add(counts);
-    return counts == null ? lookup.get() : counts.read(lookup);
+    addMissedCache(counts);
+    return counts == null ? lookup.get() : counts.readAndCount(lookup);
   }
 
   /** As {@link #lookUp}, for a cache's own {@code get(key, Callable)}. */
   <T> @Nullable T getOrLoad(Bypass cache, Supplier<@Nullable T> getOrLoad) {
     Observation counts = cache.observation();
-    add(counts);
+    addMissedCache(counts);
     boolean returned = false;
     try {
       T value = getOrLoad.get();
@@ -61,9 +61,9 @@ final class ObservedLoad {
    * Runs the method and counts it as a load. For a future, Mono or Flux, the load lasts until that
    * result completes. For a suspend function, it ends immediately.
    */
-  @Nullable Object run(CacheOperationInvoker method, ResultKind kind) {
+  @Nullable Object runAndCount(CacheOperationInvoker method, ResultKind kind) {
     methodRan = true;
-    Runnable end = start();
+    Runnable end = startCountingLoad();
     Object result;
     try {
       result = method.invoke();
@@ -74,7 +74,7 @@ final class ObservedLoad {
     if (result instanceof CompletableFuture<?> future) {
       var unused = future.whenComplete((value, failure) -> end.run());
     } else if (kind == ResultKind.PUBLISHER) {
-      return Reactive.onEnd(result, end);
+      return ReactorSupport.onEnd(result, end);
     } else {
       end.run();
     }
@@ -82,14 +82,14 @@ final class ObservedLoad {
   }
 
   /** Returns the action that marks the end of the load. Running it twice is harmless. */
-  private Runnable start() {
+  private Runnable startCountingLoad() {
     Queue<Runnable> ends =
         new ConcurrentLinkedQueue<>(missedCaches.stream().map(Observation::startLoad).toList());
     return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
   }
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
-  private static final class Reactive {
+  private static final class ReactorSupport {
     static @Nullable Object onEnd(@Nullable Object publisher, Runnable end) {
       if (publisher instanceof Mono<?> mono) {
         return mono.doOnTerminate(end).doOnCancel(end);

@@ -73,12 +73,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     CallObserver calls = observer;
     return calls == null
         ? executeAsCurrentCall(call, target, args)
-        : calls.run(call, () -> executeAsCurrentCall(call, target, args));
+        : calls.aroundCall(call, () -> executeAsCurrentCall(call, target, args));
   }
 
   private @Nullable Object executeAsCurrentCall(
       CachedCall call, Object target, @Nullable Object[] args) {
-    Runnable leave = Caller.Source.CURRENT.enter(call);
+    Runnable leave = Caller.InterceptedCall.CURRENT.setUntilRestored(call);
     try {
       return super.execute(call, target, call.method(), args);
     } finally {
@@ -87,7 +87,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   private static CachedCall currentCall() {
-    return (CachedCall) requireNonNull(Caller.Source.CURRENT.get());
+    return (CachedCall) requireNonNull(Caller.InterceptedCall.CURRENT.get());
   }
 
   @Override
@@ -106,10 +106,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 () -> new Operation(metadata, args, target, currentCall()))
             : new Operation(metadata, args, target, currentCall());
     for (Cache cache : context.caches()) {
-      protection().prepareCache(cache, operation, method, targetClass);
+      protection().adoptOrDeclareType(cache, operation, method, targetClass);
     }
     protection().adoption().names().recordRenames(operation.getCacheNames(), context.caches());
-    context.call.add(context);
+    context.call.addOperation(context);
     return context;
   }
 
@@ -162,7 +162,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   }
                   var limited = observed.engineWithLoadLimit();
                   return OpenLoad.current() == outer && limited != null
-                      ? UnsharedEntry.<@Nullable T>call(limited, () -> callUnchecked(loader))
+                      ? UnsharedEntry.<@Nullable T>callWithinLoadLimit(
+                          limited, () -> callUnchecked(loader))
                       : loader.call();
                 }));
   }
@@ -213,7 +214,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       OpenLoad load = OpenLoad.current();
       return load == null || load == outer
           ? method.call()
-          : call.caller().trace().load(load.engine().name(), method::call);
+          : call.caller().trace().traceLoad(load.engine().name(), method::call);
     };
   }
 
@@ -278,7 +279,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     try {
       return loader.call();
     } catch (Exception e) {
-      throw SharedLoad.unchecked(e);
+      throw SharedLoad.toUnchecked(e);
     }
   }
 
@@ -291,7 +292,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       if (foreign != null && isBlockingCall()) {
         foreign.sampleAvoidableLoad(key);
       }
-      put(cache, key, value);
+      putLoadedValue(cache, key, value);
       return;
     }
     DeferredWrites.add(cache, key);
@@ -305,27 +306,28 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     if (calls == null) {
       update.run();
     } else {
-      calls.runCachePut(call, cache, key, update);
+      calls.aroundCachePut(call, cache, key, update);
     }
   }
 
   private static boolean isBlockingCall() {
-    return Caller.Source.CURRENT.get() instanceof CachedCall call
+    return Caller.InterceptedCall.CURRENT.get() instanceof CachedCall call
         && ResultKind.of(call.method()) == ResultKind.BLOCKING;
   }
 
   @Override
   protected void doEvict(Cache cache, Object key, boolean immediate) {
-    remove(cache, key, immediate, () -> super.doEvict(cache, key, immediate));
+    evictOrClear(cache, key, immediate, () -> super.doEvict(cache, key, immediate));
   }
 
   @Override
   protected void doClear(Cache cache, boolean immediate) {
-    remove(cache, null, immediate, () -> super.doClear(cache, immediate));
+    evictOrClear(cache, null, immediate, () -> super.doClear(cache, immediate));
   }
 
   /** Evicts a key, or all keys if null. {@code immediate} means {@code beforeInvocation}. */
-  private void remove(Cache cache, @Nullable Object key, boolean immediate, Runnable eviction) {
+  private void evictOrClear(
+      Cache cache, @Nullable Object key, boolean immediate, Runnable eviction) {
     if (immediate) {
       currentCall().evictBeforeInvocation(() -> revokeAndWrite(cache, key, eviction));
     } else {
@@ -394,7 +396,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
         lookup.thenCompose(
             found ->
                 found == null
-                    ? call.loadSynchronized(() -> (CompletableFuture<Object>) loader.get())
+                    ? call.loadSyncMethodFuture(() -> (CompletableFuture<Object>) loader.get())
                     : CompletableFuture.completedFuture(
                         found instanceof Cache.ValueWrapper hit ? hit.get() : found));
   }
@@ -403,7 +405,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     return super.doGet(cache, key);
   }
 
-  void put(Cache cache, Object key, @Nullable Object value) {
+  void putLoadedValue(Cache cache, Object key, @Nullable Object value) {
     WriteIntent.FILL.run(cache, () -> super.doPut(cache, key, value));
   }
 
@@ -444,7 +446,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       if (!isCacheable()) {
         return super.isConditionPassing(result);
       }
-      return super.isConditionPassing(result) && !call.tryTakeOver(this, result);
+      return super.isConditionPassing(result) && !call.tryTakeOverOperation(this, result);
     }
 
     public boolean isCacheable() {

@@ -49,7 +49,7 @@ import org.springframework.util.ClassUtils;
 public final class Protection implements SmartInitializingSingleton, DisposableBean {
   public static final String BEAN_NAME = "paddockProtection";
 
-  private record Declaration(String cache, Method method, Class<?> target) {}
+  private record ValueTypeDeclaration(String cache, Method method, Class<?> target) {}
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
@@ -59,8 +59,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   private final ListenerBeans<?> listeners;
   private final Supplier<?> customizers;
   private final Supplier<Optional<TaskDecorator>> decorator;
-  private final Set<Declaration> declaredValueTypes = ConcurrentHashMap.newKeySet();
-  private volatile Supplier<CallTrace> traces = () -> CallTrace.NONE;
+  private final Set<ValueTypeDeclaration> declaredValueTypes = ConcurrentHashMap.newKeySet();
+  private volatile Supplier<CallTrace> traceSupplier = () -> CallTrace.NONE;
 
   public Protection(
       ConfigurableListableBeanFactory beans,
@@ -83,7 +83,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   }
 
   /** Returns whether the customizers now exist, so that a call during startup creates no bean. */
-  public boolean prepareStartupCalls() {
+  public boolean tryCreateCustomizers() {
     return Beans.tryCreateEagerly(customizers);
   }
 
@@ -91,20 +91,20 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   public void afterSingletonsInstantiated() {
     listeners.start();
     var unusedCustomizers = customizers.get();
-    LoadLimits.check(properties, beans);
+    LoadLimits.validate(properties, beans);
     for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       beans.registerDependentBean(factory, BEAN_NAME);
     }
-    List<CacheAspectSupport> aspects = Beans.existing(beans, CacheAspectSupport.class);
+    List<CacheAspectSupport> aspects = Beans.existingSingletons(beans, CacheAspectSupport.class);
     aspects.forEach(aspect -> adoption.adopt(aspect.getCacheResolver()));
     Stream.of(CacheManager.class, CacheResolver.class, Cache.class)
-        .forEach(type -> Beans.existing(beans, type).forEach(adoption::adopt));
+        .forEach(type -> Beans.existingSingletons(beans, type).forEach(adoption::adopt));
     if (properties.isRequireRedis() && adoption.stores().isEmpty()) {
       beans.getBeansOfType(Paddock.class);
     }
-    if (protectsAll()
+    if (protectsAllMethods()
         && adoption.stores().stream().allMatch(store -> StoreWriters.of(store).isEmpty())
-        && !Beans.existing(beans, CacheMethods.class).isEmpty()) {
+        && !Beans.existingSingletons(beans, CacheMethods.class).isEmpty()) {
       aspects.stream()
           .filter(
               aspect ->
@@ -118,8 +118,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     }
     foreignCaches.start(beans);
     var unusedDecorator = decorator.get();
-    traces = CallTrace.supplierFrom(beans);
-    summary.start(aspects);
+    traceSupplier = CallTrace.supplierFrom(beans);
+    summary.inspectBeansAndLog(aspects);
   }
 
   @Override
@@ -130,13 +130,13 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   /** Returns the existing Paddock beans, plus the instance for each adopted connection factory. */
   public static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
     return Stream.concat(
-            Beans.existing(beans, Paddock.class).stream(),
+            Beans.existingSingletons(beans, Paddock.class).stream(),
             adoptedStores(beans).map(AdoptedStore::paddock))
         .toList();
   }
 
   public static Stream<AdoptedStore> adoptedStores(ConfigurableListableBeanFactory beans) {
-    return Beans.existing(beans, Protection.class).stream()
+    return Beans.existingSingletons(beans, Protection.class).stream()
         .flatMap(protection -> protection.adoption.stores().stream());
   }
 
@@ -156,7 +156,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     return summary;
   }
 
-  boolean protectsAll() {
+  boolean protectsAllMethods() {
     return properties.isProtectAll();
   }
 
@@ -166,14 +166,14 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   /** Captures the calling thread's tracing context. Calls during startup are not traced. */
   public CallTrace captureTrace() {
-    return traces.get();
+    return traceSupplier.get();
   }
 
   /**
    * Prepares a cache that may have been unknown at startup. An application's cache is adopted. For
    * one of Paddock's own caches, the method's value type is registered.
    */
-  void prepareCache(Cache cache, CacheOperation operation, Method method, Class<?> target) {
+  void adoptOrDeclareType(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {
       if (!AdoptedWriter.isAdopted(backend)) {
@@ -181,15 +181,15 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
       }
     } else if (!(operation instanceof CacheEvictOperation)
         && !operation.getCacheNames().contains(cache.getName())) {
-      Declaration declaration = new Declaration(cache.getName(), method, target);
+      ValueTypeDeclaration declaration = new ValueTypeDeclaration(cache.getName(), method, target);
       if (!declaredValueTypes.contains(declaration)) {
         Type type = CacheMethods.valueType(method, target);
         if (type != null) {
-          Beans.existing(beans, CacheMethods.class)
+          Beans.existingSingletons(beans, CacheMethods.class)
               .forEach(
                   methods ->
                       methods
-                          .types(cache.getName())
+                          .valueTypesOf(cache.getName())
                           .declare(type, ClassUtils.getQualifiedMethodName(method, target)));
         }
         declaredValueTypes.add(declaration);

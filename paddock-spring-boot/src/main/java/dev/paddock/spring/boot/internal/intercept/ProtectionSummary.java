@@ -62,7 +62,7 @@ public final class ProtectionSummary {
   private final ForeignCaches foreignCaches;
   private final Map<String, Verdict> verdictByCache = new ConcurrentSkipListMap<>();
   private final CacheClassifier classifier;
-  private final Set<String> annotatedNames = new HashSet<>();
+  private final Set<String> annotatedCacheNames = new HashSet<>();
 
   /**
    * Maps a cache's name to the first protected cache that a method reads before it. A name maps to
@@ -87,7 +87,7 @@ public final class ProtectionSummary {
     this.classifier = new CacheClassifier(properties, adoption, foreignCaches);
   }
 
-  void start(List<CacheAspectSupport> all) {
+  void inspectBeansAndLog(List<CacheAspectSupport> all) {
     // If the application has its own interceptors, ignore the default one, which goes unused.
     List<CacheAspectSupport> custom =
         all.stream().filter(each -> !(each instanceof ProtectingCacheInterceptor)).toList();
@@ -100,7 +100,7 @@ public final class ProtectionSummary {
         }
         if (bean != null) {
           for (CacheAspectSupport aspect : aspects) {
-            inspect(bean, aspect);
+            classifyCacheableMethods(bean, aspect);
           }
         }
       } catch (RuntimeException | LinkageError e) {
@@ -113,7 +113,7 @@ public final class ProtectionSummary {
       }
     }
     new IneffectiveProperties(beans, properties)
-        .report(annotatedNames, verdictByCache, firstProtectedCacheByName);
+        .checkAndWarn(annotatedCacheNames, verdictByCache, firstProtectedCacheByName);
     if (!verdictByMethod.isEmpty()) {
       logSummary();
     }
@@ -133,7 +133,7 @@ public final class ProtectionSummary {
                   : "protects " + protects + ofAll + " and observes " + watched.size())
           .append(", to count the loads that it could avoid. " + reportLocation());
     }
-    text.append(" Caches: " + modes());
+    text.append(" Caches: " + modeByCache());
     unprotectedMethods()
         .forEach(
             (method, reason) ->
@@ -178,7 +178,8 @@ public final class ProtectionSummary {
           beans.getBeanDefinition(name).isLazyInit() ? beans.getType(name, false) : null;
       if (type != null) {
         Class<?> target = ClassUtils.getUserClass(type);
-        aspects.forEach(aspect -> inspect(target, declaredMethods(target), aspect));
+        aspects.forEach(
+            aspect -> classifyCacheableMethods(target, declaredMethods(target), aspect));
       }
     } catch (RuntimeException | LinkageError e) {
       log.debug("Cannot list the cacheable methods of bean " + name, e);
@@ -194,7 +195,7 @@ public final class ProtectionSummary {
     return type != null && Repository.class.isAssignableFrom(type);
   }
 
-  private void inspect(Object bean, CacheAspectSupport aspect) {
+  private void classifyCacheableMethods(Object bean, CacheAspectSupport aspect) {
     if (!AopUtils.isAopProxy(bean) && aspect instanceof CacheInterceptor) {
       return;
     }
@@ -207,10 +208,11 @@ public final class ProtectionSummary {
     } else {
       candidates.addAll(declaredMethods(target));
     }
-    inspect(target, candidates, aspect);
+    classifyCacheableMethods(target, candidates, aspect);
   }
 
-  private void inspect(Class<?> target, List<Method> candidates, CacheAspectSupport aspect) {
+  private void classifyCacheableMethods(
+      Class<?> target, List<Method> candidates, CacheAspectSupport aspect) {
     for (Method method : candidates) {
       Collection<CacheOperation> operations =
           requireNonNull(aspect.getCacheOperationSource()).getCacheOperations(method, target);
@@ -218,7 +220,7 @@ public final class ProtectionSummary {
         continue;
       }
       for (CacheOperation operation : operations) {
-        annotatedNames.addAll(operation.getCacheNames());
+        annotatedCacheNames.addAll(operation.getCacheNames());
         if (operation instanceof CacheableOperation cacheable) {
           Verdict verdict = classifyCaches(method, cacheable, aspect);
           Verdict obstacle =
@@ -226,12 +228,13 @@ public final class ProtectionSummary {
                   ? whyUnprotected(verdict, method, cacheable, operations, aspect)
                   : null;
           cachesOfMethods
-              .computeIfAbsent(name(method, target), absent -> new ConcurrentSkipListSet<>())
+              .computeIfAbsent(
+                  methodSignature(method, target), absent -> new ConcurrentSkipListSet<>())
               .addAll(operation.getCacheNames());
           verdictByMethod.merge(
-              name(method, target),
+              methodSignature(method, target),
               obstacle == null ? verdict : obstacle,
-              Verdict::ifUnprotectedUse);
+              Verdict::orIfUnprotected);
         }
       }
     }
@@ -301,7 +304,7 @@ public final class ProtectionSummary {
         foreignCaches.recordManager(cache, manager);
       }
       Verdict verdict = classifier.classifyByName(source, cache);
-      verdictByCache.merge(cache, verdict, Verdict::ifUnprotectedUse);
+      verdictByCache.merge(cache, verdict, Verdict::orIfUnprotected);
       if (first == null) {
         firstProtectedCacheByName.put(cache, cache);
         first = verdict.isProtected() ? cache : null;
@@ -309,7 +312,7 @@ public final class ProtectionSummary {
         firstProtectedCacheByName.putIfAbsent(cache, first);
       }
       verdict = classifier.classifyMethod(verdict, source, method);
-      best = best == null ? verdict : best.ifUnprotectedUse(verdict);
+      best = best == null ? verdict : best.orIfUnprotected(verdict);
     }
     return best == null
         ? classifier.classifyMethod(classifier.classifyByName(source, ""), source, method)
@@ -330,7 +333,7 @@ public final class ProtectionSummary {
     if (unprotected != null && verdict.isProtected()) {
       verdict = Verdict.UNSUPPORTED_CALL;
     }
-    String name = name(method, AopProxyUtils.ultimateTargetClass(target));
+    String name = methodSignature(method, AopProxyUtils.ultimateTargetClass(target));
     Verdict before = verdictByMethod.put(name, verdict);
     if (verdict.needsWarning()
         && (before == null || !before.needsWarning())
@@ -350,7 +353,7 @@ public final class ProtectionSummary {
     }
   }
 
-  private static String name(Method method, Class<?> target) {
+  private static String methodSignature(Method method, Class<?> target) {
     Class<?> owner =
         method.getDeclaringClass().isAssignableFrom(target) && !Proxy.isProxyClass(target)
             ? target
@@ -408,20 +411,22 @@ public final class ProtectionSummary {
     return reason;
   }
 
-  private Map<String, String> modes() {
+  private Map<String, String> modeByCache() {
     Map<String, String> modes = new TreeMap<>();
     verdictByCache.forEach((cache, verdict) -> modes.put(cache, verdict.mode()));
     return modes;
   }
 
   public Map<String, Object> describe() {
-    Map<String, String> modes = modes();
+    Map<String, String> modes = modeByCache();
     adoption
         .stores()
         .forEach(
             store ->
                 store.caches().forEach(cache -> modes.put(cache.name(), Verdict.ADOPTED.mode())));
-    foreignCaches.names().forEach(cache -> modes.put(cache, Verdict.COORDINATED.mode()));
+    foreignCaches
+        .coordinatedCacheNames()
+        .forEach(cache -> modes.put(cache, Verdict.COORDINATED.mode()));
     return new TreeMap<>(
         Map.of(
             "caches",

@@ -33,7 +33,7 @@ public final class ShutdownLog implements SmartLifecycle, BeanFactoryPostProcess
       // Skip this module's own lines, which would loop if the application logs through
       // java.util.logging.
       if (line.getLevel().intValue() >= Level.WARNING.intValue()
-          && !line.getLoggerName().startsWith(Logs.PREFIX)
+          && !line.getLoggerName().startsWith(Logs.LOGGER_NAME_PREFIX)
           && Logger.getLogger("").getHandlers().length == 0) {
         Logs.named("Shutdown").warn(new SimpleFormatter().formatMessage(line), line.getThrown());
       }

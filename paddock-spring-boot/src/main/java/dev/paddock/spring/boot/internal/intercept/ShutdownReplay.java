@@ -32,7 +32,7 @@ public final class ShutdownReplay implements SmartLifecycle {
   private final ConfigurableListableBeanFactory beans;
 
   /** The time limit for each round of retries: on the usual connection, then on a spare one. */
-  private final Duration stepTimeout;
+  private final Duration retryRoundTimeout;
 
   private volatile boolean running;
 
@@ -40,8 +40,8 @@ public final class ShutdownReplay implements SmartLifecycle {
     this(beans, Duration.ofSeconds(2));
   }
 
-  public ShutdownReplay(ConfigurableListableBeanFactory beans, Duration stepTimeout) {
-    this.stepTimeout = stepTimeout;
+  public ShutdownReplay(ConfigurableListableBeanFactory beans, Duration retryRoundTimeout) {
+    this.retryRoundTimeout = retryRoundTimeout;
     this.beans = beans;
   }
 
@@ -69,16 +69,17 @@ public final class ShutdownReplay implements SmartLifecycle {
     Protection.adoptedStores(beans).forEach(store -> store.route().setPaused(true));
     CompletableFuture<?>[] replays =
         Protection.engines(beans).stream()
-            .map(engine -> Workers.startCatching(() -> flush(engine)))
+            .map(engine -> Workers.callOrFailedFuture(() -> flushQueuedWrites(engine)))
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?>[] loads =
         Stream.concat(
-                Beans.existing(beans, Paddock.class).stream().map(ShutdownReplay::releaseLeases),
+                Beans.existingSingletons(beans, Paddock.class).stream()
+                    .map(ShutdownReplay::releaseLeases),
                 Protection.adoptedStores(beans).map(ShutdownReplay::finishLoads))
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?> usual =
         CompletableFuture.allOf(CompletableFuture.allOf(replays), CompletableFuture.allOf(loads));
-    Workers.awaitQuietly(usual, stepTimeout);
+    Workers.awaitQuietly(usual, retryRoundTimeout);
 
     // Resend on new connections, as the client may take 30 seconds to reconnect after an outage.
     List<Runnable> closers = new ArrayList<>();
@@ -88,7 +89,7 @@ public final class ShutdownReplay implements SmartLifecycle {
             .toArray(CompletableFuture[]::new);
     // A timeout needs no warning here, because each queue logs its unsent writes when it closes.
     Workers.awaitQuietly(
-        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), stepTimeout);
+        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), retryRoundTimeout);
     closers.forEach(Runnable::run);
     Protection.adoptedStores(beans).forEach(store -> store.route().abandonConnecting());
   }
@@ -101,7 +102,7 @@ public final class ShutdownReplay implements SmartLifecycle {
     FactoryRoute route = store.route();
     CompletableFuture<?> released = releaseLeases(store.paddock());
     // Do not wait if Redis has never replied, because no load can have obtained a lease.
-    if (!route.hasReplied()) {
+    if (!route.hasRedisReplied()) {
       return CompletableFuture.completedFuture(true);
     }
     // Also wait for background fills and releases, which would otherwise leave their leases behind.
@@ -118,7 +119,7 @@ public final class ShutdownReplay implements SmartLifecycle {
             .toArray(CompletableFuture[]::new));
   }
 
-  private static CompletableFuture<@Nullable Object> flush(Paddock engine) {
+  private static CompletableFuture<@Nullable Object> flushQueuedWrites(Paddock engine) {
     return engine.invalidator().flush().toCompletableFuture().thenApply(ended -> null);
   }
 }

@@ -34,7 +34,7 @@ record Verdict(String mode, String reason, boolean needsWarning) {
     return reason.isEmpty();
   }
 
-  Verdict ifUnprotectedUse(Verdict other) {
+  Verdict orIfUnprotected(Verdict other) {
     return isProtected() ? this : other;
   }
 }

@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Records one call's load and waits as spans. This base class is the no-op version; {@link
- * ObservedCall} does the recording.
+ * MicrometerCallTrace} does the recording.
  *
  * <p>Inside the method, {@code Tracer.currentSpan()} is the load span, but the current observation
  * is still the caller's. The span of a future or publisher ends with its result. A publisher takes
@@ -24,11 +24,11 @@ import org.springframework.util.ClassUtils;
 public class CallTrace {
   public static final CallTrace NONE = new CallTrace();
 
-  public static final String OBSERVATION_KEY = "micrometer.observation";
+  public static final String OBSERVATION_CONTEXT_KEY = "micrometer.observation";
 
   public static final String TRACER_CLASS_NAME = "io.micrometer.tracing.Tracer";
 
-  public interface Body<T, E extends Exception> {
+  public interface MethodBody<T, E extends Exception> {
     @Nullable T run() throws E;
   }
 
@@ -37,7 +37,7 @@ public class CallTrace {
   /** Returns a supplier of traces. A trace's parent is the calling thread's current span. */
   public static Supplier<CallTrace> supplierFrom(BeanFactory beans) {
     return ClassUtils.isPresent(TRACER_CLASS_NAME, CallTrace.class.getClassLoader())
-        ? ObservedCall.tracingSupplier(beans)
+        ? MicrometerCallTrace.tracingSupplier(beans)
         : () -> NONE;
   }
 
@@ -50,12 +50,13 @@ public class CallTrace {
     return null;
   }
 
-  public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
+  public <T, E extends Exception> @Nullable T traceLoad(String cache, MethodBody<T, E> method)
+      throws E {
     return method.run();
   }
 
   /** Starts a method inside a load span, which ends when the method's result completes. */
-  public CompletableFuture<@Nullable Object> loadAsync(
+  public CompletableFuture<@Nullable Object> traceLoadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
     return method.get();
   }

@@ -19,9 +19,9 @@ import reactor.util.context.ContextView;
 
 /** Describes a cached call: its method and arguments, and its connection and transaction state. */
 public final class Caller {
-  public interface Source {
+  public interface InterceptedCall {
     /** The call that the interceptor is serving on this thread, or null while the method runs. */
-    CallLocal<Source> CURRENT = new CallLocal<>();
+    CallLocal<InterceptedCall> CURRENT = new CallLocal<>();
 
     Caller caller();
   }
@@ -34,7 +34,7 @@ public final class Caller {
   private final long threadId = Thread.currentThread().getId();
 
   private final boolean holdsConnection;
-  private final boolean mayHaveWritten;
+  private final boolean inReadWriteTransaction;
   private final boolean hasDeferredPuts = ExpectedPut.anyAwaitsCommit();
   private final CallTrace trace;
 
@@ -54,18 +54,18 @@ public final class Caller {
       Object method,
       @Nullable Object[] args,
       boolean holdsConnection,
-      boolean mayHaveWritten,
+      boolean inReadWriteTransaction,
       CallTrace trace) {
     this.method = method;
     this.args = args;
     this.holdsConnection = holdsConnection;
-    this.mayHaveWritten = mayHaveWritten;
+    this.inReadWriteTransaction = inReadWriteTransaction;
     this.trace = trace;
   }
 
   /** Describes the current {@code sync} call, or else a direct {@code get(key, Callable)}. */
   public static Caller current(Object loader) {
-    Source call = Source.CURRENT.get();
+    InterceptedCall call = InterceptedCall.CURRENT.get();
     return call != null
         ? call.caller()
         : new Caller(Cache.class, new Object[] {loader}, CallTrace.NONE);
@@ -77,11 +77,11 @@ public final class Caller {
         method,
         args,
         transaction != null,
-        mayHaveWritten
+        inReadWriteTransaction
             || (transaction != null
                 && transaction.isActualTransactionActive()
                 && !transaction.isCurrentTransactionReadOnly()),
-        trace.forSubscriber(context.getOrDefault(CallTrace.OBSERVATION_KEY, null)));
+        trace.forSubscriber(context.getOrDefault(CallTrace.OBSERVATION_CONTEXT_KEY, null)));
   }
 
   public static Context withoutTransaction(ContextView context) {
@@ -103,8 +103,8 @@ public final class Caller {
         System.nanoTime() - startNanos,
         false,
         // Treat a read-write transaction as a lock holder, because it may hold row locks.
-        () -> mayHaveWritten || ContendedLocks.areHeldBy(threadId),
-        mayHaveWritten,
+        () -> inReadWriteTransaction || ContendedLocks.areHeldBy(threadId),
+        inReadWriteTransaction,
         hasDeferredPuts,
         null);
   }

@@ -26,11 +26,11 @@ import org.springframework.cache.Cache;
 /** A key whose value the application stores, while a {@link ClaimLoop} decides who loads it. */
 public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private final dev.paddock.Cache<?, ?> engine;
-  private final Object id;
+  private final Object keyId;
   private final boolean hasMaxWait;
   protected volatile SharingScope sharingScope;
 
-  private boolean holdsLease;
+  private boolean transactionHoldsLease;
 
   /** Whether the value is put without a lease, because the transaction holds too many leases. */
   private boolean putsWithoutLease;
@@ -38,9 +38,9 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   private boolean changesAtCommit;
 
   protected ClaimedEntry(
-      dev.paddock.Cache<?, ?> engine, Object id, boolean hasMaxWait, SharingScope sharingScope) {
+      dev.paddock.Cache<?, ?> engine, Object keyId, boolean hasMaxWait, SharingScope sharingScope) {
     this.engine = engine;
-    this.id = id;
+    this.keyId = keyId;
     this.hasMaxWait = hasMaxWait;
     this.sharingScope = sharingScope;
   }
@@ -56,22 +56,22 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   /** Returns how to store the result when the engine has chosen this caller to load the key. */
-  protected abstract Store storeUnderGrant(OpenLoad load);
+  protected abstract ResultStorer storerForGrantedLoad(OpenLoad load);
 
   @Override
-  public @Nullable Object get(
+  public @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
-    holdsLease = ExpectedPut.retainIfStorable(id);
+    transactionHoldsLease = ExpectedPut.retainIfStorable(keyId);
     boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
     putsWithoutLease = full && sharingScope == SharingScope.FLEET;
-    sharingScope = holdsLease || full ? SharingScope.CALLER : sharingScope;
+    sharingScope = transactionHoldsLease || full ? SharingScope.CALLER : sharingScope;
     return new ClaimLoop<>(this, caller, parent, hitToRefresh()).get(loader);
   }
 
   @Override
-  public CompletableFuture<@Nullable Object> retrieve(
+  public CompletableFuture<@Nullable Object> getOrLoadAsync(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
@@ -80,22 +80,22 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     // Skip the early refresh if the caller holds a connection, as a reactive transaction does.
     return hit != null && caller.get().holdsConnection()
         ? CompletableFuture.<@Nullable Object>completedFuture(hit.value())
-        : new ClaimLoop<>(this, caller, parent, hit).retrieve(loader, cancelled);
+        : new ClaimLoop<>(this, caller, parent, hit).getAsync(loader, cancelled);
   }
 
   @Override
-  public Store prepareStore(OpenLoad load) {
+  public ResultStorer newResultStorer(OpenLoad load) {
     if (load.isGranted()) {
-      return storeUnderGrant(load);
+      return storerForGrantedLoad(load);
     }
-    if (holdsLease) {
-      return synchronousStore(put -> ExpectedPut.replaceValue(id, put));
+    if (transactionHoldsLease) {
+      return synchronousStorer(put -> ExpectedPut.replaceDeferredValue(keyId, put));
     }
     // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
         putsWithoutLease
             || (sharingScope == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
-    return synchronousStore(plain ? Runnable::run : put -> {});
+    return synchronousStorer(plain ? Runnable::run : put -> {});
   }
 
   @Override
@@ -121,10 +121,10 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
 
   @Override
   public final void onRollback(Runnable step) {
-    CacheTransaction.onRollback(id, step);
+    CacheTransaction.onRollback(keyId, step);
   }
 
-  protected static Store synchronousStore(Consumer<Runnable> store) {
+  protected static ResultStorer synchronousStorer(Consumer<Runnable> store) {
     return put -> {
       store.accept(put);
       return completedFuture(true);
@@ -137,7 +137,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
 
   @Override
   public final Object id() {
-    return id;
+    return keyId;
   }
 
   @Override

@@ -17,19 +17,20 @@ final class ContendedLocks {
   /** How long a snapshot of lock owners is reused, so that all waiters of a key share one. */
   private static final long SNAPSHOT_TTL_NANOS = 100_000_000L;
 
-  private record Owners(Set<Long> threads, long expiresAtNanos) {}
+  private record OwnerSnapshot(Set<Long> threadIds, long expiresAtNanos) {}
 
-  private static volatile Owners owners = new Owners(Set.of(), System.nanoTime());
+  private static volatile OwnerSnapshot latestSnapshot =
+      new OwnerSnapshot(Set.of(), System.nanoTime());
 
   private ContendedLocks() {}
 
   static boolean areHeldBy(long thread) {
-    Owners known = owners;
+    OwnerSnapshot known = latestSnapshot;
     if (known.expiresAtNanos - System.nanoTime() <= 0) {
-      known = new Owners(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
-      owners = known;
+      known = new OwnerSnapshot(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
+      latestSnapshot = known;
     }
-    return known.threads.contains(thread);
+    return known.threadIds.contains(thread);
   }
 
   /** Finds lock owners without stack traces, which would pause the JVM. Misses virtual threads. */

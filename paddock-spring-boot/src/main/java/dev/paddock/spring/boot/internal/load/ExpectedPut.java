@@ -27,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public final class ExpectedPut implements TransactionSynchronization {
   /** Stores a loaded value under its lease, once Spring has serialized it. */
-  public interface Fill {
+  public interface FillAction {
     void store(byte[] value, @Nullable Duration timeToLive);
   }
 
@@ -37,24 +37,24 @@ public final class ExpectedPut implements TransactionSynchronization {
   /** The put that this thread is making for a load. */
   private static final CallLocal<ExpectedPut> CURRENT = new CallLocal<>();
 
-  private final Object id;
+  private final Object keyId;
   private final OpenLoad load;
-  private final Fill fill;
+  private final FillAction fill;
   private boolean reachedWriter;
   private boolean committing;
 
-  private int outdatedPuts;
+  private int supersededPutCount;
 
-  private ExpectedPut(Object id, OpenLoad load, Fill fill) {
-    this.id = id;
+  private ExpectedPut(Object keyId, OpenLoad load, FillAction fill) {
+    this.keyId = keyId;
     this.load = load;
     this.fill = fill;
   }
 
   /** Runs Spring's put, and redirects its bytes to {@code fill}, now or at the commit. */
-  public static void capture(Object id, OpenLoad load, Fill fill, Runnable put) {
+  public static void runAndIntercept(Object id, OpenLoad load, FillAction fill, Runnable put) {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
-    CURRENT.run(expected, put);
+    CURRENT.runWith(expected, put);
     if (expected.reachedWriter || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
@@ -63,8 +63,8 @@ public final class ExpectedPut implements TransactionSynchronization {
           DeferredPuts.class, new DeferredPuts(new HashMap<>()));
     }
     ExpectedPut revoked = deferredPuts().put(id, expected);
-    expected.outdatedPuts = revoked == null ? 0 : revoked.outdatedPuts + 1;
-    load.defer();
+    expected.supersededPutCount = revoked == null ? 0 : revoked.supersededPutCount + 1;
+    load.deferUntilCommit();
     TransactionSynchronizationManager.registerSynchronization(expected);
   }
 
@@ -82,12 +82,12 @@ public final class ExpectedPut implements TransactionSynchronization {
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
     ExpectedPut expected =
-        now != null && !now.reachedWriter && now.id.equals(id) ? now : deferredPuts().get(id);
+        now != null && !now.reachedWriter && now.keyId.equals(id) ? now : deferredPuts().get(id);
     if (expected == null || WriteIntent.current() == WriteIntent.UPDATE) {
       return false;
     }
-    if (expected.outdatedPuts > 0) {
-      expected.outdatedPuts--;
+    if (expected.supersededPutCount > 0) {
+      expected.supersededPutCount--;
     } else {
       expected.stopExpecting();
       expected.fill.store(value, timeToLive);
@@ -101,8 +101,8 @@ public final class ExpectedPut implements TransactionSynchronization {
    *
    * @param ranges the engine's keys or patterns that are being written in {@code store}
    */
-  public static List<Grant> ownGrants(Object store, Collection<KeyRange> ranges) {
-    List<Grant> grants = OpenLoad.grants();
+  public static List<Grant> grantsExemptFromRevocation(Object store, Collection<KeyRange> ranges) {
+    List<Grant> grants = OpenLoad.grantsOfCurrentThread();
     Map<Object, ExpectedPut> deferred = deferredPuts();
     if (!deferred.isEmpty()) {
       Stream<@Nullable ExpectedPut> concerned =
@@ -144,10 +144,10 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /** Runs a put that supersedes the value which this transaction loaded earlier for the key. */
-  static void replaceValue(Object id, Runnable put) {
+  static void replaceDeferredValue(Object id, Runnable put) {
     ExpectedPut expected = deferredPuts().get(id);
     if (expected != null) {
-      expected.outdatedPuts++;
+      expected.supersededPutCount++;
       put.run();
     }
   }
@@ -155,7 +155,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   private void stopExpecting() {
     reachedWriter = true;
     Map<Object, ExpectedPut> all = deferredPuts();
-    if (!all.isEmpty() && all.remove(id, this) && all.isEmpty()) {
+    if (!all.isEmpty() && all.remove(keyId, this) && all.isEmpty()) {
       TransactionSynchronizationManager.unbindResource(DeferredPuts.class);
     }
   }

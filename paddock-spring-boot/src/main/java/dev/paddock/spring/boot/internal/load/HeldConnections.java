@@ -51,17 +51,18 @@ final class HeldConnections {
   private static List<Method> findIsConnectedGetters() {
     try {
       return List.of(
-          method("org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager"),
-          method("org.springframework.orm.jpa.EntityManagerProxy", "getTargetEntityManager"),
-          method("org.hibernate.engine.spi.SharedSessionContractImplementor", "getJdbcCoordinator"),
-          method("org.hibernate.engine.jdbc.spi.JdbcCoordinator", "getLogicalConnection"),
-          method("org.hibernate.resource.jdbc.LogicalConnection", "isPhysicallyConnected"));
+          findMethod("org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager"),
+          findMethod("org.springframework.orm.jpa.EntityManagerProxy", "getTargetEntityManager"),
+          findMethod(
+              "org.hibernate.engine.spi.SharedSessionContractImplementor", "getJdbcCoordinator"),
+          findMethod("org.hibernate.engine.jdbc.spi.JdbcCoordinator", "getLogicalConnection"),
+          findMethod("org.hibernate.resource.jdbc.LogicalConnection", "isPhysicallyConnected"));
     } catch (ReflectiveOperationException | LinkageError noHibernate) {
       return List.of();
     }
   }
 
-  private static Method method(String type, String name) throws ReflectiveOperationException {
+  private static Method findMethod(String type, String name) throws ReflectiveOperationException {
     return ClassUtils.forName(type, HeldConnections.class.getClassLoader()).getMethod(name);
   }
 }

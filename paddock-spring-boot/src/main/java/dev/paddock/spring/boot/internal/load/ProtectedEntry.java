@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One caller's access to a cache key whose load Paddock shares or limits. */
 public interface ProtectedEntry {
-  interface Store {
+  interface ResultStorer {
     /** Runs Spring's put. The result completes when the caller may return. */
     CompletableFuture<?> put(Runnable put);
 
@@ -32,13 +32,13 @@ public interface ProtectedEntry {
   }
 
   /** Returns the cached value, the value of another caller's load, or that of the given loader. */
-  @Nullable Object get(
+  @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent);
 
-  /** Works like {@link #get}, asynchronously. It stops waiting when the caller cancels. */
-  CompletableFuture<@Nullable Object> retrieve(
+  /** Works like {@link #getOrLoad}, asynchronously. It stops waiting when the caller cancels. */
+  CompletableFuture<@Nullable Object> getOrLoadAsync(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
@@ -50,5 +50,5 @@ public interface ProtectedEntry {
   }
 
   /** Prepares to store a load's result. It is called on the thread that will run the method. */
-  Store prepareStore(OpenLoad load);
+  ResultStorer newResultStorer(OpenLoad load);
 }

@@ -22,26 +22,27 @@ import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrap
 /** Runs one caller's method for one key, and hands its result to Spring's put. */
 public final class SharedLoad {
   /** A cached method. Its argument is the innermost load, which is the parent of nested loads. */
-  public interface Method<T extends @Nullable Object> extends Function<@Nullable OpenLoad, T> {}
+  public interface MethodInvoker<T extends @Nullable Object>
+      extends Function<@Nullable OpenLoad, T> {}
 
   private final ProtectedEntry entry;
   private final Caller caller;
-  private final @Nullable OpenLoad parent;
-  private final Predicate<@Nullable Object> cacheable;
-  private final Consumer<@Nullable Object> put;
+  private final @Nullable OpenLoad enclosingLoad;
+  private final Predicate<@Nullable Object> isCacheable;
+  private final Consumer<@Nullable Object> cachePut;
   private volatile @Nullable OpenLoad ownLoad;
 
   public SharedLoad(
       ProtectedEntry entry,
       Caller caller,
-      @Nullable OpenLoad parent,
-      Predicate<@Nullable Object> cacheable,
-      Consumer<@Nullable Object> put) {
+      @Nullable OpenLoad enclosingLoad,
+      Predicate<@Nullable Object> isCacheable,
+      Consumer<@Nullable Object> cachePut) {
     this.entry = entry;
     this.caller = caller;
-    this.parent = parent;
-    this.cacheable = cacheable;
-    this.put = put;
+    this.enclosingLoad = enclosingLoad;
+    this.isCacheable = isCacheable;
+    this.cachePut = cachePut;
   }
 
   public @Nullable OpenLoad grantedLoad() {
@@ -50,14 +51,14 @@ public final class SharedLoad {
   }
 
   /** Returns the value. Another caller's failure is thrown as a SharedFailureException. */
-  public @Nullable Object get(Method<@Nullable Object> method) {
-    OpenLoad outer = OpenLoad.find(entry.id(), parent);
+  public @Nullable Object getOrLoad(MethodInvoker<@Nullable Object> method) {
+    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
-      return deferToOuterLoad(outer, method.apply(parent));
+      return deferToOuterLoad(outer, method.apply(enclosingLoad));
     }
-    return entry.get(
+    return entry.getOrLoad(
         load -> {
-          ProtectedEntry.Store store = prepareStore(load);
+          ProtectedEntry.ResultStorer store = newResultStorer(load);
           Object value;
           try {
             value = load.<@Nullable Object, RuntimeException>run(() -> method.apply(load));
@@ -70,51 +71,53 @@ public final class SharedLoad {
           return value;
         },
         this::claimant,
-        parent);
+        enclosingLoad);
   }
 
   /** Stores the result of a call that was nested too deeply to be protected. */
   public void storeWithoutLease(@Nullable Object value) {
-    OpenLoad outer = OpenLoad.find(entry.id(), parent);
+    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
       // Leave the put to the enclosing load of this key, because a put now would revoke that load.
       deferToOuterLoad(outer, value);
-    } else if (cacheable.test(value)) {
-      entry.putWithoutLease(() -> put.accept(value));
+    } else if (isCacheable.test(value)) {
+      entry.putWithoutLease(() -> cachePut.accept(value));
     }
   }
 
-  public CompletableFuture<@Nullable Object> retrieve(
-      Method<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
-    OpenLoad outer = OpenLoad.find(entry.id(), parent);
+  public CompletableFuture<@Nullable Object> getOrLoadAsync(
+      MethodInvoker<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
+    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
-      return Workers.startCatching(() -> method.apply(parent))
+      return Workers.callOrFailedFuture(() -> method.apply(enclosingLoad))
           .thenApply(value -> deferToOuterLoad(outer, value));
     }
-    return Workers.startCatching(
-        () -> entry.retrieve(load -> start(load, method), this::claimant, parent, cancelled));
+    return Workers.callOrFailedFuture(
+        () ->
+            entry.getOrLoadAsync(
+                load -> runAndStoreAsync(load, method), this::claimant, enclosingLoad, cancelled));
   }
 
-  private CompletableFuture<@Nullable Object> start(
-      OpenLoad load, Method<CompletableFuture<@Nullable Object>> method) {
-    ProtectedEntry.Store store = prepareStore(load);
+  private CompletableFuture<@Nullable Object> runAndStoreAsync(
+      OpenLoad load, MethodInvoker<CompletableFuture<@Nullable Object>> method) {
+    ProtectedEntry.ResultStorer store = newResultStorer(load);
     CompletableFuture<@Nullable Object> result =
-        Workers.startCatching(() -> load.run(() -> method.apply(load)));
+        Workers.callOrFailedFuture(() -> load.run(() -> method.apply(load)));
     return result
         .handle((value, failure) -> finishAndStore(load, store, value, failure != null))
         .thenCompose(written -> written.thenCompose(done -> result));
   }
 
-  private ProtectedEntry.Store prepareStore(OpenLoad load) {
+  private ProtectedEntry.ResultStorer newResultStorer(OpenLoad load) {
     ownLoad = load;
-    return entry.prepareStore(load);
+    return entry.newResultStorer(load);
   }
 
   private CompletionStage<?> finishAndStore(
-      OpenLoad load, ProtectedEntry.Store store, @Nullable Object value, boolean failed) {
+      OpenLoad load, ProtectedEntry.ResultStorer store, @Nullable Object value, boolean failed) {
     load.markReturned();
-    if (!failed && cacheable.test(value)) {
-      return store.put(() -> put.accept(value));
+    if (!failed && isCacheable.test(value)) {
+      return store.put(() -> cachePut.accept(value));
     }
     Runnable nested = load.nestedPut;
     CompletableFuture<?> written = nested == null ? completedFuture(true) : store.put(nested);
@@ -129,15 +132,15 @@ public final class SharedLoad {
   }
 
   private @Nullable Object deferToOuterLoad(OpenLoad outer, @Nullable Object value) {
-    if (cacheable.test(value)) {
-      outer.nestedPut = () -> put.accept(value);
+    if (isCacheable.test(value)) {
+      outer.nestedPut = () -> cachePut.accept(value);
     }
     return value;
   }
 
   /** Returns another caller's failure in the form in which this caller's method would throw it. */
   public static RuntimeException unwrapSharedFailure(ClaimLoop.SharedFailureException passed) {
-    return unchecked(unwrapFailure(passed));
+    return toUnchecked(unwrapFailure(passed));
   }
 
   /** Strips Spring's and Paddock's wrappers from a method's exception. */
@@ -151,7 +154,7 @@ public final class SharedLoad {
         : thrown;
   }
 
-  public static RuntimeException unchecked(Throwable thrown) {
+  public static RuntimeException toUnchecked(Throwable thrown) {
     if (thrown instanceof Error error) {
       throw error;
     }

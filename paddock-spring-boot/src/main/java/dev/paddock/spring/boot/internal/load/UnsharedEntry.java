@@ -27,7 +27,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   }
 
   @SuppressWarnings("NullAway") // The result is null only if the method returns null.
-  public static <T extends @Nullable Object> T call(
+  public static <T extends @Nullable Object> T callWithinLoadLimit(
       dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
     Supplier<Claimant> caller =
         () -> new Claimant(null, HeldConnections.anyOnThisThread(), 0, true);
@@ -38,12 +38,12 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   }
 
   /** Starts a method once it has a load permit. Cancelling the result stops waiting for one. */
-  public static CompletableFuture<@Nullable Object> start(
+  public static CompletableFuture<@Nullable Object> startWithinLoadLimit(
       dev.paddock.Cache<?, ?> engine, Supplier<CompletableFuture<@Nullable Object>> method) {
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     CompletableFuture<@Nullable Object> result =
         new UnsharedEntry(engine, false)
-            .retrieve(
+            .getOrLoadAsync(
                 load -> load.run(method::get),
                 () -> Claimant.UNKNOWN,
                 OpenLoad.current(),
@@ -53,7 +53,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   }
 
   @Override
-  public @Nullable Object get(
+  public @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
@@ -61,13 +61,13 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   }
 
   @Override
-  public CompletableFuture<@Nullable Object> retrieve(
+  public CompletableFuture<@Nullable Object> getOrLoadAsync(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
       CompletableFuture<?> cancelled) {
     return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null)
-        .retrieve(loader, cancelled);
+        .getAsync(loader, cancelled);
   }
 
   @Override
@@ -79,7 +79,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
 
   /** Releases the load permit before the put, because the put may block until it times out. */
   @Override
-  public Store prepareStore(OpenLoad load) {
+  public ResultStorer newResultStorer(OpenLoad load) {
     return put -> {
       load.skip();
       if (storesResult) {

@@ -18,18 +18,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DefaultLock implements AutoCloseable {
   private final ListenerBeans<LeaseListener> listeners;
-  private final Function<List<LeaseListener>, LeaseLock> builder;
+  private final Function<List<LeaseListener>, LeaseLock> lockFactory;
   private final ReentrantLock buildLock = new ReentrantLock();
   private volatile @Nullable LeaseLock instance;
 
   /** Creates the holder without building the lock. The builder must not look up any beans. */
   public DefaultLock(
-      ListenerBeans<LeaseListener> listeners, Function<List<LeaseListener>, LeaseLock> builder) {
+      ListenerBeans<LeaseListener> listeners,
+      Function<List<LeaseListener>, LeaseLock> lockFactory) {
     this.listeners = listeners;
-    this.builder = builder;
+    this.lockFactory = lockFactory;
   }
 
-  public LeaseLock asBean() {
+  public LeaseLock startListenersAndGet() {
     listeners.start();
     return get();
   }
@@ -40,7 +41,7 @@ public final class DefaultLock implements AutoCloseable {
       LeaseLock lock = instance;
       if (lock == null) {
         lock =
-            builder.apply(
+            lockFactory.apply(
                 listeners.listenersOrRelay(event -> listeners.emit(each -> each.onEvent(event))));
         instance = lock;
       }

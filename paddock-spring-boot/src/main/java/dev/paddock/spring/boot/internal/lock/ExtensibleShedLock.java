@@ -21,7 +21,7 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
   /** Extends the lease. Unlocks if it was lost, and throws if the store does not respond. */
   protected final Optional<SimpleLock> tryExtend(
       Supplier<ExtensionOutcome> extension, SimpleLock extended) {
-    return switch (StoreRetry.extend(extension)) {
+    return switch (StoreRetry.extendWithRetries(extension)) {
       case EXTENDED -> Optional.of(extended);
       case LOST -> {
         doUnlock();

@@ -15,18 +15,18 @@ import org.springframework.transaction.annotation.AnnotationTransactionAttribute
 final class JoinedTransactionWarning {
   private final Method method;
   private final Class<?> target;
-  private final AtomicBoolean checked = new AtomicBoolean();
+  private final AtomicBoolean propagationChecked = new AtomicBoolean();
 
   JoinedTransactionWarning(Method method, Class<?> target) {
     this.method = method;
     this.target = target;
   }
 
-  void onCall() {
-    if (!checked.getAndSet(true) && joinsCallersTransaction()) {
+  void warnOnceIfJoined() {
+    if (!propagationChecked.getAndSet(true) && joinsCallersTransaction()) {
       Logs.of(Leased.class)
           .warn(
-              LeasedMethod.describe(method)
+              LeasedMethod.messagePrefix(method)
                   + "it runs in its caller's transaction, and releases the lock before that"
                   + " transaction commits, so the next holder may not see its changes. Move @Leased"
                   + " to the method that begins the transaction, or give this one its own with"

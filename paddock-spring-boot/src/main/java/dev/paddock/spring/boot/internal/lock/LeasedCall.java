@@ -29,14 +29,14 @@ final class LeasedCall {
   final Lease lease;
 
   /** This call's lease, followed by those of the calls around it. */
-  final List<SharedLease> leases;
+  final List<SharedLease> heldLeases;
 
   /** Completes when the call has ended and has given up its share of the lease. */
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   private final LeasedMethod method;
   private final SharedLease sharedLease;
-  private final boolean nested;
+  private final boolean reusesEnclosingLease;
   private final MethodInvocation invocation;
   private final CompletableFuture<Boolean> leaseLost = new CompletableFuture<>();
 
@@ -44,20 +44,23 @@ final class LeasedCall {
   private final Runnable onLoss = () -> leaseLost.complete(true);
 
   LeasedCall(
-      LeasedMethod method, List<SharedLease> leases, boolean nested, MethodInvocation invocation) {
+      LeasedMethod method,
+      List<SharedLease> heldLeases,
+      boolean reusesEnclosingLease,
+      MethodInvocation invocation) {
     this.method = method;
-    this.leases = leases;
-    this.sharedLease = leases.get(0);
+    this.heldLeases = heldLeases;
+    this.sharedLease = heldLeases.get(0);
     this.lease = sharedLease.lease;
-    this.nested = nested;
+    this.reusesEnclosingLease = reusesEnclosingLease;
     this.invocation = invocation;
   }
 
-  @Nullable Object proceed() throws Throwable {
+  @Nullable Object invokeMethod() throws Throwable {
     if (CacheTransaction.isReadWrite()) {
       onJoinedTransaction();
     }
-    LeasedScopes.Scope scope = LeasedScopes.enter(leases);
+    LeasedScopes.Scope scope = LeasedScopes.enter(heldLeases);
     LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
     try {
       stopOnLoss(interrupter::interrupt);
@@ -70,8 +73,8 @@ final class LeasedCall {
 
   void onJoinedTransaction() {
     // Check only the outermost call, because the lock stays held until that call has ended.
-    if (!nested) {
-      method.transactionWarning.onCall();
+    if (!reusesEnclosingLease) {
+      method.transactionWarning.warnOnceIfJoined();
     }
   }
 
@@ -95,10 +98,10 @@ final class LeasedCall {
     return sharedLease.leave(hold).thenRun(() -> ended.complete(true));
   }
 
-  @Nullable Object run() throws Throwable {
+  @Nullable Object runAndRelease() throws Throwable {
     Object result;
     try {
-      result = proceed();
+      result = invokeMethod();
     } catch (Throwable e) {
       release(Duration.ZERO).join();
       throw e;
@@ -115,11 +118,14 @@ final class LeasedCall {
     return method.returnType == Future.class ? released : result;
   }
 
-  /** Like {@link #run}, for a {@code CompletionStage} method. Does not block for the release. */
-  CompletableFuture<@Nullable Object> runAsync() {
+  /**
+   * Like {@link #runAndRelease}, for a {@code CompletionStage} method. Does not block for the
+   * release.
+   */
+  CompletableFuture<@Nullable Object> runAndReleaseAsync() {
     CompletionStage<?> work;
     try {
-      work = (CompletionStage<?>) proceed();
+      work = (CompletionStage<?>) invokeMethod();
     } catch (Throwable e) {
       work = CompletableFuture.failedFuture(e);
     }
@@ -142,13 +148,13 @@ final class LeasedCall {
             return work.cancel(interrupt) && super.cancel(interrupt);
           }
         };
-    poll(work, result);
+    pollUntilDone(work, result);
     return result;
   }
 
-  private void poll(Future<?> work, CompletableFuture<@Nullable Object> result) {
+  private void pollUntilDone(Future<?> work, CompletableFuture<@Nullable Object> result) {
     if (!work.isDone()) {
-      POLL_EXECUTOR.execute(() -> poll(work, result));
+      POLL_EXECUTOR.execute(() -> pollUntilDone(work, result));
       return;
     }
     try {
@@ -159,7 +165,7 @@ final class LeasedCall {
       releaseThen(lease.remaining(), () -> result.completeExceptionally(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      POLL_EXECUTOR.execute(() -> poll(work, result));
+      POLL_EXECUTOR.execute(() -> pollUntilDone(work, result));
     } catch (ExecutionException | RuntimeException e) {
       Throwable error = e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e;
       releaseThen(() -> result.completeExceptionally(error));

@@ -36,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Validates and evaluates the key expression of a {@link Leased} method. */
 public final class LeasedKey {
-  private static final ParameterNameDiscoverer PARAMETER_NAMES =
+  private static final ParameterNameDiscoverer PARAMETER_NAME_DISCOVERER =
       new DefaultParameterNameDiscoverer();
 
   /** Matches a variable inside <code>#{...}</code>, skipping string literals. */
@@ -54,7 +54,7 @@ public final class LeasedKey {
     Map<String, Class<?>> variables = parameterTypes(method);
     variables.putIfAbsent("#root", Object.class);
     variables.putIfAbsent("#this", Object.class);
-    checkVariables(expression.getAST(), variables.keySet());
+    rejectUnknownVariables(expression.getAST(), variables.keySet());
     Class<?> type = variables.get(source.strip());
     if (type != null
         && Modifier.isFinal(type.getModifiers())
@@ -66,7 +66,7 @@ public final class LeasedKey {
 
   private static Map<String, Class<?>> parameterTypes(Method method) {
     Map<String, Class<?>> variables = new HashMap<>();
-    var names = PARAMETER_NAMES.getParameterNames(method);
+    var names = PARAMETER_NAME_DISCOVERER.getParameterNames(method);
     Class<?>[] types = method.getParameterTypes();
     for (int i = 0; names != null && i < names.length; i++) {
       variables.put("#" + names[i], types[i]);
@@ -113,7 +113,7 @@ public final class LeasedKey {
     return BARE_VARIABLE.matcher(text).results().map(MatchResult::group);
   }
 
-  private static void checkVariables(SpelNode node, Set<String> known) {
+  private static void rejectUnknownVariables(SpelNode node, Set<String> known) {
     if (node instanceof VariableReference && !known.contains(node.toStringAST())) {
       throw new IllegalArgumentException(
           "key refers to "
@@ -121,7 +121,7 @@ public final class LeasedKey {
               + ", which is not a parameter: check the name, compile with -parameters, or use #p0");
     }
     for (int i = 0; i < node.getChildCount(); i++) {
-      checkVariables(node.getChild(i), known);
+      rejectUnknownVariables(node.getChild(i), known);
     }
   }
 
@@ -136,7 +136,7 @@ public final class LeasedKey {
 
   String evaluate(Object target, @Nullable Object[] arguments) {
     MethodBasedEvaluationContext context =
-        new MethodBasedEvaluationContext(target, method, arguments, PARAMETER_NAMES);
+        new MethodBasedEvaluationContext(target, method, arguments, PARAMETER_NAME_DISCOVERER);
     context.setTypeConverter(new OperandConverter());
     Object value = expression.getValue(context);
     if (value == null) {
@@ -170,14 +170,14 @@ public final class LeasedKey {
     if (value instanceof Optional<?> optional) {
       return optional.map(LeasedKey::formatKey).toString();
     }
-    if (value instanceof Record && recordText(value, String::valueOf).equals(value.toString())) {
-      return recordText(value, LeasedKey::formatKey);
+    if (value instanceof Record && formatRecord(value, String::valueOf).equals(value.toString())) {
+      return formatRecord(value, LeasedKey::formatKey);
     }
     requireToString(value.getClass());
     return value.toString();
   }
 
-  private static String recordText(Object value, Function<@Nullable Object, String> format) {
+  private static String formatRecord(Object value, Function<@Nullable Object, String> format) {
     StringJoiner text = new StringJoiner(", ", value.getClass().getSimpleName() + "[", "]");
     for (RecordComponent component : value.getClass().getRecordComponents()) {
       Method accessor = component.getAccessor();

@@ -28,13 +28,13 @@ public final class LeasedMethod {
   private static final Log log = Logs.of(Leased.class);
 
   final Class<?> returnType;
-  final boolean suspending;
-  final boolean multiValued;
+  final boolean isSuspendFunction;
+  final boolean emitsMultipleValues;
   final @Nullable ReactiveAdapter reactiveAdapter;
   final LeaseOptions options;
   final JoinedTransactionWarning transactionWarning;
   private final Method method;
-  private final String baseName;
+  private final String baseLockName;
   private final @Nullable LeasedKey key;
   private final boolean failWhenHeld;
   private final SkipWarning skipWarning;
@@ -47,21 +47,23 @@ public final class LeasedMethod {
       UnaryOperator<String> resolve) {
     this.method = method;
     LeasedKey.rejectMisplacedParameters(leased, method);
-    skipWarning = new SkipWarning(text -> log.warn(describe(method) + text), System::nanoTime);
+    skipWarning = new SkipWarning(text -> log.warn(messagePrefix(method) + text), System::nanoTime);
     transactionWarning = new JoinedTransactionWarning(method, target);
     returnType = method.getReturnType();
-    suspending = KotlinDetector.isSuspendingFunction(method);
+    isSuspendFunction = KotlinDetector.isSuspendingFunction(method);
     failWhenHeld = leased.whenHeld() == Leased.WhenHeld.FAIL;
     reactiveAdapter =
-        returnsStage() ? null : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returnType);
-    multiValued =
+        returnsCompletionStage()
+            ? null
+            : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returnType);
+    emitsMultipleValues =
         reactiveAdapter != null
             ? reactiveAdapter.isMultiValue()
             : new MethodParameter(method, -1)
                 .getParameterType()
                 .getName()
                 .equals("kotlinx.coroutines.flow.Flow");
-    if (returnsStage() && !returnType.isAssignableFrom(CompletableFuture.class)) {
+    if (returnsCompletionStage() && !returnType.isAssignableFrom(CompletableFuture.class)) {
       throw new IllegalArgumentException("return a CompletableFuture or a CompletionStage");
     }
     if (reactiveAdapter != null
@@ -75,11 +77,11 @@ public final class LeasedMethod {
               + returnType
               + ", which can't represent a skipped call: return an object, or set whenHeld = FAIL");
     }
-    baseName = settings.getNamePrefix() + resolve.apply(leased.value());
+    baseLockName = settings.getNamePrefix() + resolve.apply(leased.value());
     key = leased.key().isEmpty() ? null : new LeasedKey(resolve.apply(leased.key()), method);
-    if ((baseName.isEmpty() && key == null)
-        || baseName.length() > 200
-        || baseName.chars().anyMatch(Character::isISOControl)) {
+    if ((baseLockName.isEmpty() && key == null)
+        || baseLockName.length() > 200
+        || baseLockName.chars().anyMatch(Character::isISOControl)) {
       throw new IllegalArgumentException(
           "the name must have 1 to 200 characters and no control characters");
     }
@@ -114,7 +116,7 @@ public final class LeasedMethod {
                         + ") was lost before its work ended; another process may now run it too"));
   }
 
-  static String describe(Method method) {
+  static String messagePrefix(Method method) {
     return "@Leased on " + method.getDeclaringClass().getName() + "." + method.getName() + "(): ";
   }
 
@@ -132,20 +134,20 @@ public final class LeasedMethod {
     }
     String warning = PropertyBinding.missingUnitWarning(attribute, text, Duration.class);
     if (warning != null) {
-      log.warn(describe(method) + warning);
+      log.warn(messagePrefix(method) + warning);
     }
     return value;
   }
 
-  boolean returnsStage() {
+  boolean returnsCompletionStage() {
     return CompletionStage.class.isAssignableFrom(returnType);
   }
 
   String lockName(Object target, @Nullable Object[] arguments) {
     try {
-      return key == null ? baseName : baseName + ":" + key.evaluate(target, arguments);
+      return key == null ? baseLockName : baseLockName + ":" + key.evaluate(target, arguments);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(describe(method) + e.getMessage(), e);
+      throw new IllegalArgumentException(messagePrefix(method) + e.getMessage(), e);
     }
   }
 
@@ -172,6 +174,6 @@ public final class LeasedMethod {
 
   IllegalStateException leaseLostException(String name) {
     return new IllegalStateException(
-        describe(method) + "not run, because its caller's lease \"" + name + "\" was lost");
+        messagePrefix(method) + "not run, because its caller's lease \"" + name + "\" was lost");
   }
 }

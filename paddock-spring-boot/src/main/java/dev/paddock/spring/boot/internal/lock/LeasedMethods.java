@@ -42,7 +42,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
   /** Stands in for the lock bean until all singletons exist. */
   private volatile @Nullable DefaultLock startupLock;
 
-  private volatile boolean started;
+  private volatile boolean startupFinished;
 
   public LeasedMethods(
       Supplier<LeaseLock> lock,
@@ -66,21 +66,21 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     if (methodCache.values().stream().anyMatch(Optional::isPresent)) {
       var unused = lockBean.get();
     }
-    started = true;
+    startupFinished = true;
   }
 
   /** Looks up the lock while a leased bean is created, so that its calls need no bean lookup. */
   void resolveLockEagerly() {
     Beans.tryCreateEagerly(
         () -> {
-          DefaultLock found = started ? null : defaultLock.get();
+          DefaultLock found = startupFinished ? null : defaultLock.get();
           startupLock = found;
           return found == null ? lockBean.get() : found;
         });
   }
 
-  private LeaseLock lock() {
-    DefaultLock standIn = started ? null : startupLock;
+  private LeaseLock leaseLock() {
+    DefaultLock standIn = startupFinished ? null : startupLock;
     return standIn == null ? lockBean.get() : standIn.get();
   }
 
@@ -107,7 +107,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
           settings,
           text -> Objects.requireNonNullElse(placeholderResolver.apply(text), ""));
     } catch (RuntimeException e) {
-      throw new IllegalStateException(LeasedMethod.describe(method) + e.getMessage(), e);
+      throw new IllegalStateException(LeasedMethod.messagePrefix(method) + e.getMessage(), e);
     }
   }
 
@@ -124,11 +124,12 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
         find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
     String name = method.lockName(target, invocation.getArguments());
     Function<List<SharedLease>, LeasedRequest> requests =
-        enclosing -> new LeasedRequest(method, name, invocation, lock(), enclosing, runningCalls);
-    if (method.suspending || method.reactiveAdapter != null) {
-      return LeasedPublishers.invoke(method, requests);
+        enclosing ->
+            new LeasedRequest(method, name, invocation, leaseLock(), enclosing, runningCalls);
+    if (method.isSuspendFunction || method.reactiveAdapter != null) {
+      return LeasedPublishers.newLeasedPublisher(method, requests);
     }
     LeasedRequest request = requests.apply(LeasedScopes.heldLeases());
-    return method.returnsStage() ? request.runAsync() : request.run();
+    return method.returnsCompletionStage() ? request.runAsync() : request.run();
   }
 }

@@ -105,16 +105,16 @@ public final class LeasedProxyCheck
             ? found
             : new RootBeanDefinition();
     boolean init =
-        hasCommonAnnotation(method, "PostConstruct")
+        hasJakartaAnnotation(method, "PostConstruct")
             || (bean instanceof InitializingBean && name.equals("afterPropertiesSet"))
             || ObjectUtils.containsElement(definition.getInitMethodNames(), name);
     boolean destroy =
-        hasCommonAnnotation(method, "PreDestroy")
+        hasJakartaAnnotation(method, "PreDestroy")
             || (bean instanceof DisposableBean && name.equals("destroy"))
             || ObjectUtils.containsElement(definition.getDestroyMethodNames(), name);
     if (init || destroy) {
       throw new IllegalStateException(
-          LeasedMethod.describe(method)
+          LeasedMethod.messagePrefix(method)
               + "Spring calls init and destroy methods without the proxy, so it would take no lock;"
               + " use @EventListener("
               + (init ? "ApplicationReadyEvent" : "ContextClosedEvent")
@@ -122,7 +122,7 @@ public final class LeasedProxyCheck
     }
   }
 
-  private static boolean hasCommonAnnotation(Method method, String simpleName) {
+  private static boolean hasJakartaAnnotation(Method method, String simpleName) {
     return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
         .isPresent("jakarta.annotation." + simpleName);
   }
@@ -135,14 +135,14 @@ public final class LeasedProxyCheck
           || Modifier.isStatic(modifiers)
           || (Modifier.isFinal(modifiers) && !AopUtils.isJdkDynamicProxy(bean))) {
         throw new IllegalStateException(
-            LeasedMethod.describe(method)
+            LeasedMethod.messagePrefix(method)
                 + "a proxy cannot intercept a private, static or final method; make it public and"
                 + " overridable (open, in Kotlin)");
       }
       LeasedMethods interceptor = findInterceptor(bean);
       if (interceptor == null) {
         throw new IllegalStateException(
-            LeasedMethod.describe(method)
+            LeasedMethod.messagePrefix(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
       // Validate each leased method, because Spring stops matching at a bean's first one.

@@ -28,7 +28,8 @@ final class LeasedPublishers {
 
   private LeasedPublishers() {}
 
-  static Object invoke(LeasedMethod method, Function<List<SharedLease>, LeasedRequest> requests) {
+  static Object newLeasedPublisher(
+      LeasedMethod method, Function<List<SharedLease>, LeasedRequest> requests) {
     List<SharedLease> heldAtCall = LeasedScopes.heldLeases();
     Flux<Object> work =
         Flux.deferContextual(
@@ -38,35 +39,36 @@ final class LeasedPublishers {
               context
                   .<HeldLeases>getOrEmpty(HeldLeases.class)
                   .ifPresent(held -> enclosing.addAll(held.leases()));
-              return subscribe(method, requests.apply(enclosing));
+              return runUnderLease(method, requests.apply(enclosing));
             });
     ReactiveAdapter adapter = method.reactiveAdapter;
     // Use singleOrEmpty to delay the value until this call has released its share of the lease.
-    Publisher<Object> result = method.multiValued ? work : work.singleOrEmpty();
+    Publisher<Object> result = method.emitsMultipleValues ? work : work.singleOrEmpty();
     return adapter == null ? result : adapter.fromPublisher(result);
   }
 
-  private static Flux<Object> subscribe(LeasedMethod method, LeasedRequest request) {
-    LeasedCall nested = request.tryNest();
+  private static Flux<Object> runUnderLease(LeasedMethod method, LeasedRequest request) {
+    LeasedCall nested = request.tryBeginNestedCall();
     if (nested != null) {
       return runAndRelease(method, Mono.just(nested));
     }
-    Optional<SharedLease> former = request.formerLease();
+    Optional<SharedLease> former = request.releasedEnclosingLease();
     if (former.isEmpty()) {
-      return acquire(method, request, () -> method.failOrLogSkip(request.name));
+      return acquireAndRun(method, request, () -> method.failOrLogSkip(request.lockName));
     }
     // The enclosing call has ended, so wait until its lease is released and acquire a new one. If
     // another owner has taken the lock by then, fail instead of skipping the nested work.
     Runnable fail =
         () -> {
-          throw method.timeoutException(request.name);
+          throw method.timeoutException(request.lockName);
         };
-    return Mono.fromFuture(former.get().released, true)
-        .thenMany(Flux.defer(() -> acquire(method, request, fail)));
+    return Mono.fromFuture(former.get().releaseOutcome, true)
+        .thenMany(Flux.defer(() -> acquireAndRun(method, request, fail)));
   }
 
-  private static Flux<Object> acquire(LeasedMethod method, LeasedRequest request, Runnable onHeld) {
-    CompletableFuture<Optional<Lease>> acquiring = request.acquire();
+  private static Flux<Object> acquireAndRun(
+      LeasedMethod method, LeasedRequest request, Runnable onHeld) {
+    CompletableFuture<Optional<Lease>> acquiring = request.acquireAsync();
     AtomicBoolean claimed = new AtomicBoolean();
     return Mono.fromFuture(acquiring, true)
         .flatMapMany(
@@ -78,7 +80,7 @@ final class LeasedPublishers {
               return runAndRelease(
                   method,
                   Mono.fromSupplier(
-                      () -> claimed.getAndSet(true) ? null : request.begin(lease.get())));
+                      () -> claimed.getAndSet(true) ? null : request.beginCall(lease.get())));
             })
         .doFinally(
             signal -> {
@@ -94,14 +96,14 @@ final class LeasedPublishers {
   private static Flux<Object> runAndRelease(LeasedMethod method, Mono<LeasedCall> begun) {
     return Flux.usingWhen(
         begun,
-        call -> run(method, call),
+        call -> invokeAsFlux(method, call),
         call -> Mono.create(sink -> call.releaseThen(sink::success)));
   }
 
-  private static Flux<Object> run(LeasedMethod method, LeasedCall call) {
+  private static Flux<Object> invokeAsFlux(LeasedMethod method, LeasedCall call) {
     Flux<Object> work;
     try {
-      Object result = call.proceed();
+      Object result = call.invokeMethod();
       // Spring presents a suspending function as a Mono, or as a Flux if it returns a Flow.
       work =
           method.reactiveAdapter != null
@@ -129,16 +131,16 @@ final class LeasedPublishers {
                         : Mono.empty()))
         .contextWrite(
             context -> {
-              if (isInWritingTransaction(context)) {
+              if (inReadWriteTransaction(context)) {
                 call.onJoinedTransaction();
               }
               return context
                   .put(Lease.class, call.lease)
-                  .put(HeldLeases.class, new HeldLeases(call.leases));
+                  .put(HeldLeases.class, new HeldLeases(call.heldLeases));
             });
   }
 
-  private static boolean isInWritingTransaction(ContextView subscriber) {
+  private static boolean inReadWriteTransaction(ContextView subscriber) {
     return subscriber
         .<TransactionContext>getOrEmpty(TransactionContext.class)
         .filter(TransactionContext::isActualTransactionActive)

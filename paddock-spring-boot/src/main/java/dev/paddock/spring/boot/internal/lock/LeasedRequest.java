@@ -19,7 +19,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 
 /** Obtains the lease for one call of a leased method, from an enclosing call or from the store. */
 final class LeasedRequest {
-  final String name;
+  final String lockName;
   private final LeasedMethod method;
   private final MethodInvocation invocation;
   private final LeaseLock lock;
@@ -28,13 +28,13 @@ final class LeasedRequest {
 
   LeasedRequest(
       LeasedMethod method,
-      String name,
+      String lockName,
       MethodInvocation invocation,
       LeaseLock lock,
       List<SharedLease> enclosingLeases,
       Set<LeasedCall> runningCalls) {
     this.method = method;
-    this.name = name;
+    this.lockName = lockName;
     this.invocation = invocation;
     this.lock = lock;
     this.enclosingLeases = enclosingLeases;
@@ -43,15 +43,15 @@ final class LeasedRequest {
 
   /** Waits for the lease and runs the method, both on this thread. */
   @Nullable Object run() throws Throwable {
-    LeasedCall nested = tryNest();
+    LeasedCall nested = tryBeginNestedCall();
     if (nested != null) {
-      return nested.run();
+      return nested.runAndRelease();
     }
     Optional<Lease> lease = newAcquisition().acquire();
     if (lease.isPresent()) {
-      return begin(lease.get()).run();
+      return beginCall(lease.get()).runAndRelease();
     }
-    method.failOrLogSkip(name);
+    method.failOrLogSkip(lockName);
     Object nothing = method.returnType == Optional.class ? Optional.empty() : null;
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
@@ -60,16 +60,16 @@ final class LeasedRequest {
   CompletableFuture<@Nullable Object> runAsync() {
     LeasedCall nested;
     try {
-      nested = tryNest();
+      nested = tryBeginNestedCall();
     } catch (IllegalStateException lost) {
       return CompletableFuture.failedFuture(lost);
     }
     // Copy the future, so that a nested call also wraps its failure in a CompletionException.
-    return nested == null ? acquireAndRun() : nested.runAsync().copy();
+    return nested == null ? acquireAndRun() : nested.runAndReleaseAsync().copy();
   }
 
   private CompletableFuture<@Nullable Object> acquireAndRun() {
-    CompletableFuture<Optional<Lease>> acquiring = acquire();
+    CompletableFuture<Optional<Lease>> acquiring = acquireAsync();
     // Use a separate future. Cancelling a dependent stage would skip its callback, which releases a
     // lease that is granted after the cancellation.
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
@@ -80,9 +80,9 @@ final class LeasedRequest {
                   if (result.isDone()) {
                     lease.ifPresent(DirectCalls::releaseUnused);
                   } else if (lease.isPresent()) {
-                    return begin(lease.get()).runAsync();
+                    return beginCall(lease.get()).runAndReleaseAsync();
                   } else {
-                    method.failOrLogSkip(name);
+                    method.failOrLogSkip(lockName);
                   }
                   return CompletableFuture.<@Nullable Object>completedFuture(null);
                 })
@@ -91,12 +91,12 @@ final class LeasedRequest {
     return result;
   }
 
-  CompletableFuture<Optional<Lease>> acquire() {
+  CompletableFuture<Optional<Lease>> acquireAsync() {
     return newAcquisition().acquireAsync();
   }
 
   private RetryingAcquisition newAcquisition() {
-    return new RetryingAcquisition(lock, name, method.options, System::nanoTime);
+    return new RetryingAcquisition(lock, lockName, method.options, System::nanoTime);
   }
 
   /**
@@ -105,25 +105,29 @@ final class LeasedRequest {
    * @return null if no enclosing call holds this lock
    * @throws IllegalStateException if that lease was lost
    */
-  @Nullable LeasedCall tryNest() {
+  @Nullable LeasedCall tryBeginNestedCall() {
     for (SharedLease outer : enclosingLeases) {
-      if (outer.isFor(lock, name) && outer.tryNest(() -> method.leaseLostException(name))) {
-        return begin(outer, true);
+      if (outer.isFor(lock, lockName)
+          && outer.tryAddNestedCall(() -> method.leaseLostException(lockName))) {
+        return beginCall(outer, true);
       }
     }
     return null;
   }
 
-  /** Returns the caller's earlier lease on this lock, after {@link #tryNest} found it released. */
-  Optional<SharedLease> formerLease() {
-    return enclosingLeases.stream().filter(outer -> outer.isFor(lock, name)).findFirst();
+  /**
+   * Returns the caller's earlier lease on this lock, after {@link #tryBeginNestedCall} found it
+   * released.
+   */
+  Optional<SharedLease> releasedEnclosingLease() {
+    return enclosingLeases.stream().filter(outer -> outer.isFor(lock, lockName)).findFirst();
   }
 
-  LeasedCall begin(Lease acquired) {
-    return begin(new SharedLease(lock, acquired), false);
+  LeasedCall beginCall(Lease acquired) {
+    return beginCall(new SharedLease(lock, acquired), false);
   }
 
-  private LeasedCall begin(SharedLease own, boolean nested) {
+  private LeasedCall beginCall(SharedLease own, boolean nested) {
     List<SharedLease> leases = new ArrayList<>(1 + enclosingLeases.size());
     leases.add(own);
     for (SharedLease outer : enclosingLeases) {

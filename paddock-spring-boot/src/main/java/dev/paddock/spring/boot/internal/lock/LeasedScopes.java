@@ -33,7 +33,8 @@ public final class LeasedScopes {
 
   /** Returns the leases that a call on this thread may share. */
   static List<SharedLease> heldLeases() {
-    List<SharedLease> held = new ArrayList<>(WorkScope.share(SharedLease.class, SharedLease::new));
+    List<SharedLease> held =
+        new ArrayList<>(WorkScope.shareEnclosingLeases(SharedLease.class, SharedLease::new));
     for (WeakReference<Scope> reference : SCOPES.get()) {
       Scope scope = reference.get();
       if (scope != null) {

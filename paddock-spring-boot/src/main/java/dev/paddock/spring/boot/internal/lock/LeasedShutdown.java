@@ -49,7 +49,7 @@ public final class LeasedShutdown
   private final ConfigurableListableBeanFactory beans;
   private final Duration timeout;
   private String beanName = "";
-  private @Nullable LeasedMethods methods;
+  private @Nullable LeasedMethods leaseInterceptor;
 
   LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
@@ -91,7 +91,7 @@ public final class LeasedShutdown
     for (String name : names) {
       LeasedMethods interceptor = LeasedProxyCheck.findInterceptor(beans.getSingleton(name));
       if (interceptor != null) {
-        methods = interceptor;
+        leaseInterceptor = interceptor;
         beans.registerDependentBean(beanName, name);
       }
     }
@@ -110,7 +110,7 @@ public final class LeasedShutdown
 
   @Override
   public boolean isRunning() {
-    return methods != null;
+    return leaseInterceptor != null;
   }
 
   /** Stops this bean just before the connection factories, which stop in phase 0. */
@@ -122,7 +122,7 @@ public final class LeasedShutdown
   /** Waits for running calls if there is a Jedis or Redisson factory, which is about to stop. */
   @Override
   public void stop() {
-    if (Beans.existing(beans, RedisConnectionFactory.class).stream()
+    if (Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
         .anyMatch(FactoryStores::isJedisOrRedisson)) {
       awaitCalls();
     }
@@ -135,8 +135,8 @@ public final class LeasedShutdown
 
   private void awaitCalls() {
     try {
-      if (methods != null) {
-        methods.whenCallsEnd().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      if (leaseInterceptor != null) {
+        leaseInterceptor.whenCallsEnd().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

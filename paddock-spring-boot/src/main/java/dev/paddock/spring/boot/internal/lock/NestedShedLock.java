@@ -27,12 +27,12 @@ public final class NestedShedLock extends ExtensibleShedLock {
    * @return empty if the thread has no such lease, or holds it through ShedLock
    * @throws LockException if that lease was lost
    */
-  public static Optional<SimpleLock> join(
+  public static Optional<SimpleLock> tryShareCallersLease(
       LeaseLock leases, String name, LockConfiguration configuration) {
     for (SharedLease outer : LeasedScopes.heldLeases()) {
       if (!outer.heldByShedLock
           && outer.isFor(leases, name)
-          && outer.tryNest(
+          && outer.tryAddNestedCall(
               () -> new LockException("The caller's lease on " + name + " was lost"))) {
         return Optional.of(new NestedShedLock(outer, configuration));
       }
@@ -47,7 +47,7 @@ public final class NestedShedLock extends ExtensibleShedLock {
 
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration next) {
-    Duration time = TimedLease.leaseTime(next.getLockAtMostFor());
+    Duration time = TimedLease.leaseTimeFor(next.getLockAtMostFor());
     return tryExtend(
         () -> DirectCalls.extend(sharedLease.lease, time).join(),
         new NestedShedLock(sharedLease, next));

@@ -35,7 +35,7 @@ import org.springframework.dao.CannotAcquireLockException;
  */
 public class RegistryLock implements Lock {
   private static final Log log = LogFactory.getLog(RegistryLock.class);
-  private static final long WAIT_SLICE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_REQUEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration OWNER_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final String name;
@@ -53,7 +53,7 @@ public class RegistryLock implements Lock {
   }
 
   public void lock(Duration ttl) {
-    acquireUninterruptibly(Long.MAX_VALUE, checkTtl(ttl));
+    acquireUninterruptibly(Long.MAX_VALUE, requirePositiveTtl(ttl));
   }
 
   @Override
@@ -72,10 +72,11 @@ public class RegistryLock implements Lock {
   }
 
   public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
-    return acquire(Math.max(0, TimeUnit.NANOSECONDS.convert(waitTime)), checkTtl(ttl), true);
+    return acquire(
+        Math.max(0, TimeUnit.NANOSECONDS.convert(waitTime)), requirePositiveTtl(ttl), true);
   }
 
-  private static Duration checkTtl(Duration ttl) {
+  private static Duration requirePositiveTtl(Duration ttl) {
     if (requireNonNull(ttl, "ttl").isNegative() || ttl.isZero()) {
       throw new IllegalArgumentException("ttl must be positive, is " + ttl);
     }
@@ -104,7 +105,7 @@ public class RegistryLock implements Lock {
     if (interruptibly && Thread.interrupted()) {
       throw new InterruptedException();
     }
-    Hold own = ownHold();
+    Hold own = currentThreadHold();
     if (own != null && own.renew(ttl, false) != ExtensionOutcome.LOST) {
       own.holdCount++;
       return true;
@@ -117,21 +118,22 @@ public class RegistryLock implements Lock {
     LeaseOptions options =
         ttl == null
             ? settings.options()
-            : settings.options().portableLeaseTime(TimedLease.leaseTime(ttl));
+            : settings.options().portableLeaseTime(TimedLease.leaseTimeFor(ttl));
     options = expiry == null ? options.renewUntilReleased() : options;
     long start = System.nanoTime();
     long left = waitNanos;
     do {
-      Optional<Lease> lease = request(options, Math.min(left, WAIT_SLICE_NANOS), interruptibly);
+      Optional<Lease> lease =
+          requestLeaseWithRetries(options, Math.min(left, MAX_REQUEST_WAIT_NANOS), interruptibly);
       if (lease.isPresent()) {
         Hold hold = new Hold(lease.get(), expiry, own);
         Hold other = currentHold.compareAndExchange(own, hold);
         if (other == own) {
-          hold.begin(own);
+          hold.takeOwnership(own);
           return true;
         }
         // Another local thread lost its lease but has not unlocked yet, so release ours and wait.
-        hold.release();
+        hold.releaseLease();
         if (other != null) {
           var unused =
               other.ended.await(waitNanos - (System.nanoTime() - start), TimeUnit.NANOSECONDS);
@@ -142,13 +144,13 @@ public class RegistryLock implements Lock {
     return false;
   }
 
-  private Optional<Lease> request(LeaseOptions options, long waitNanos, boolean interruptibly)
-      throws InterruptedException {
+  private Optional<Lease> requestLeaseWithRetries(
+      LeaseOptions options, long waitNanos, boolean interruptibly) throws InterruptedException {
     StoreRetry retry = new StoreRetry();
     long start = System.nanoTime();
     while (true) {
       try {
-        return requestOnce(
+        return requestLeaseOnce(
             options, Math.max(0, waitNanos - (System.nanoTime() - start)), interruptibly);
       } catch (CannotAcquireLockException e) {
         if (!(e.getCause() instanceof StoreException) || !retry.awaitRetry()) {
@@ -161,8 +163,8 @@ public class RegistryLock implements Lock {
     }
   }
 
-  private Optional<Lease> requestOnce(LeaseOptions options, long waitNanos, boolean interruptibly)
-      throws InterruptedException {
+  private Optional<Lease> requestLeaseOnce(
+      LeaseOptions options, long waitNanos, boolean interruptibly) throws InterruptedException {
     LeaseOptions waiting = options.waitTime(Duration.ofNanos(waitNanos));
     try {
       return interruptibly
@@ -178,19 +180,20 @@ public class RegistryLock implements Lock {
     }
   }
 
-  private @Nullable Hold ownHold() {
+  private @Nullable Hold currentThreadHold() {
     Hold hold = currentHold.get();
     return hold != null && hold.thread.equals(Thread.currentThread()) ? hold : null;
   }
 
   /** Extends the current thread's lock. A null TTL means the registry's lease time. */
   public void renew(@Nullable Duration ttl) {
-    Hold hold = ownHold();
+    Hold hold = currentThreadHold();
     if (hold == null) {
       throw new IllegalStateException("Cannot renew lock " + name + ": not held by this thread");
     }
     ExtensionOutcome outcome =
-        StoreRetry.extend(() -> hold.renew(ttl == null ? null : checkTtl(ttl), true));
+        StoreRetry.extendWithRetries(
+            () -> hold.renew(ttl == null ? null : requirePositiveTtl(ttl), true));
     if (outcome != ExtensionOutcome.EXTENDED) {
       throw new IllegalStateException(
           "Cannot renew lock "
@@ -203,15 +206,15 @@ public class RegistryLock implements Lock {
 
   @Override
   public void unlock() {
-    Hold hold = ownHold();
+    Hold hold = currentThreadHold();
     if (hold == null) {
       throw new IllegalMonitorStateException("This thread does not hold lock " + name);
     }
     if (--hold.holdCount > 0) {
       return;
     }
-    hold.end();
-    LeaseOutcome outcome = hold.release();
+    hold.giveUpOwnership();
+    LeaseOutcome outcome = hold.releaseLease();
     if (hold.reenteredAfterExpiry
         || outcome == LeaseOutcome.LOST
         || outcome == LeaseOutcome.EXPIRED) {
@@ -246,7 +249,7 @@ public class RegistryLock implements Lock {
 
     int holdCount;
     private Runnable exitScope = () -> {};
-    private volatile @Nullable Future<?> ownerCheck;
+    private volatile @Nullable Future<?> ownerCheckTimer;
 
     Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
       this.lease = lease;
@@ -256,13 +259,13 @@ public class RegistryLock implements Lock {
       this.holdCount = expired == null ? 1 : expired.holdCount + 1;
     }
 
-    void begin(@Nullable Hold expired) {
+    void takeOwnership(@Nullable Hold expired) {
       if (expired != null) {
-        expired.end();
-        expired.release();
+        expired.giveUpOwnership();
+        expired.releaseLease();
       }
       exitScope = LeasedScopes.enter(sharedLease)::exit;
-      checkOwner();
+      watchOwnerThread();
     }
 
     /** Extends the lease. UNKNOWN means that the store failed, but the lease has not expired. */
@@ -273,7 +276,7 @@ public class RegistryLock implements Lock {
         outcome =
             (ttl == null
                     ? DirectCalls.extend(lease)
-                    : DirectCalls.extend(lease, TimedLease.leaseTime(time)))
+                    : DirectCalls.extend(lease, TimedLease.leaseTimeFor(time)))
                 .join();
       } else {
         Duration left = timedLease.remaining();
@@ -282,34 +285,34 @@ public class RegistryLock implements Lock {
       return lease.isValid() ? outcome : ExtensionOutcome.LOST;
     }
 
-    private void checkOwner() {
+    private void watchOwnerThread() {
       if (ended.getCount() == 0) {
         return;
       }
       if (thread.isAlive()) {
-        ownerCheck = Timers.schedule(OWNER_CHECK_INTERVAL, this::checkOwner);
+        ownerCheckTimer = Timers.schedule(OWNER_CHECK_INTERVAL, this::watchOwnerThread);
         return;
       }
-      end();
+      giveUpOwnership();
       if (timedLease == null) {
         log.warn(
             "Thread " + thread.getName() + " ended without unlocking " + name + "; it will expire");
         // Let the lease expire, because work that the thread started may still rely on the lock.
-        var unused = sharedLease.leave(TimedLease.capAtMax(lease.remaining()));
+        var unused = sharedLease.leave(TimedLease.capLeaseTime(lease.remaining()));
       }
     }
 
-    void end() {
+    void giveUpOwnership() {
       currentHold.compareAndSet(this, null);
       ended.countDown();
       exitScope.run();
-      Future<?> check = ownerCheck;
+      Future<?> check = ownerCheckTimer;
       if (check != null) {
         check.cancel(false);
       }
     }
 
-    LeaseOutcome release() {
+    LeaseOutcome releaseLease() {
       return timedLease == null
           ? StoreRetry.awaitRelease(
               settings.leases(), lease, Duration.ZERO, sharedLease.leave(Duration.ZERO))

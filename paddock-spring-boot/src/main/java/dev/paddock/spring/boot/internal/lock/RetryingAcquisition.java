@@ -35,7 +35,7 @@ final class RetryingAcquisition {
   }
 
   Optional<Lease> acquire() {
-    for (LeaseOptions next = options; ; next = withRemainingWait()) {
+    for (LeaseOptions next = options; ; next = optionsWithRemainingWait()) {
       try {
         return lock.tryAcquire(name, next);
       } catch (StoreException e) {
@@ -58,7 +58,8 @@ final class RetryingAcquisition {
       return;
     }
     try {
-      completeOrRetry(lock.tryAcquireAsync(name, withRemainingWait()), Thread.currentThread());
+      completeOrRetry(
+          lock.tryAcquireAsync(name, optionsWithRemainingWait()), Thread.currentThread());
     } catch (RuntimeException e) {
       completeOrRetry(CompletableFuture.failedFuture(e), Thread.currentThread());
     }
@@ -92,7 +93,7 @@ final class RetryingAcquisition {
     }
   }
 
-  private LeaseOptions withRemainingWait() {
+  private LeaseOptions optionsWithRemainingWait() {
     return options.waitTime().isZero() ? options : options.waitTime(retry.remaining());
   }
 }

@@ -29,11 +29,11 @@ import java.util.function.Supplier;
  * threads never share a lock. {@link LeaseLock} itself is not reentrant, because its callers can
  * pass the lease on.
  */
-public final class SharedLease implements WorkScope.Sharing {
+public final class SharedLease implements WorkScope.NestedCallLease {
   final Lease lease;
 
   /** The outcome of the release after the last sharing call ends. May complete on any thread. */
-  final CompletableFuture<LeaseOutcome> released = new CompletableFuture<>();
+  final CompletableFuture<LeaseOutcome> releaseOutcome = new CompletableFuture<>();
 
   /** Whether ShedLock acquired this lease. If so, a nested ShedLock request must not share it. */
   final boolean heldByShedLock;
@@ -45,7 +45,7 @@ public final class SharedLease implements WorkScope.Sharing {
 
   // Guarded by this.
   private int userCount = 1;
-  private long holdEndNanos = System.nanoTime();
+  private long holdUntilNanos = System.nanoTime();
 
   SharedLease(Object issuingLock, Lease lease) {
     this(issuingLock, lease, false);
@@ -75,7 +75,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * @return false if every call that shared the lease has already left
    * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
    */
-  boolean tryNest(Supplier<? extends RuntimeException> lost) {
+  boolean tryAddNestedCall(Supplier<? extends RuntimeException> lost) {
     // Check validity first, so that a concurrent release is not mistaken for a loss.
     if (lease.isValid()) {
       return tryAddUser();
@@ -111,16 +111,17 @@ public final class SharedLease implements WorkScope.Sharing {
     boolean last;
     synchronized (this) {
       long now = System.nanoTime();
-      holdNanos = Math.max(holdEndNanos - now, hold.toNanos());
-      holdEndNanos = now + holdNanos;
+      holdNanos = Math.max(holdUntilNanos - now, hold.toNanos());
+      holdUntilNanos = now + holdNanos;
       last = --userCount <= 0;
     }
     if (!last) {
       return CompletableFuture.completedFuture(lease.outcome().orElse(LeaseOutcome.RELEASED));
     }
     var unused =
-        DirectCalls.releaseAfter(lease, Duration.ofNanos(holdNanos)).thenAccept(released::complete);
-    return released;
+        DirectCalls.releaseAfter(lease, Duration.ofNanos(holdNanos))
+            .thenAccept(releaseOutcome::complete);
+    return releaseOutcome;
   }
 
   /**

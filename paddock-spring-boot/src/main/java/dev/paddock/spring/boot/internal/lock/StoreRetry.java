@@ -59,7 +59,7 @@ public final class StoreRetry {
   }
 
   /** Repeats an extension until the store answers, for up to 10 seconds. */
-  public static ExtensionOutcome extend(Supplier<ExtensionOutcome> extension) {
+  public static ExtensionOutcome extendWithRetries(Supplier<ExtensionOutcome> extension) {
     StoreRetry retry = new StoreRetry();
     ExtensionOutcome outcome;
     do {

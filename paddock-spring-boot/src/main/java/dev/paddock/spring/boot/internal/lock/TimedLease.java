@@ -30,7 +30,7 @@ public final class TimedLease {
   private final Lease lease;
 
   // Guarded by this.
-  private long endNanos;
+  private long expiresAtNanos;
   private boolean ended;
   private @Nullable Future<?> timer;
 
@@ -39,35 +39,35 @@ public final class TimedLease {
     this.lease = sharedLease.lease;
   }
 
-  /** Starts the timer. The lease must have been acquired for {@code leaseTime(timeToLive)}. */
+  /** Starts the timer. The lease must have been acquired for {@code leaseTimeFor(timeToLive)}. */
   public static TimedLease start(SharedLease lease, Duration timeToLive) {
     TimedLease timed = new TimedLease(lease);
-    timed.scheduleExpiry(System.nanoTime() + capAtMax(timeToLive).toNanos());
+    timed.scheduleExpiry(System.nanoTime() + capLeaseTime(timeToLive).toNanos());
     return timed;
   }
 
-  public static Duration leaseTime(Duration timeToLive) {
-    return timeToLive.compareTo(MIN_LEASE_TIME) < 0 ? MIN_LEASE_TIME : capAtMax(timeToLive);
+  public static Duration leaseTimeFor(Duration timeToLive) {
+    return timeToLive.compareTo(MIN_LEASE_TIME) < 0 ? MIN_LEASE_TIME : capLeaseTime(timeToLive);
   }
 
-  public static Duration capAtMax(Duration duration) {
+  public static Duration capLeaseTime(Duration duration) {
     return duration.compareTo(MAX_LEASE_TIME) > 0 ? MAX_LEASE_TIME : duration;
   }
 
   /** Sets a new time to live from now, which may be shorter. Ignores interrupts. */
   public ExtensionOutcome extend(Duration timeToLive) {
-    long end = System.nanoTime() + capAtMax(timeToLive).toNanos();
+    long end = System.nanoTime() + capLeaseTime(timeToLive).toNanos();
     if (remaining().isZero()) {
       return ExtensionOutcome.LOST;
     }
-    ExtensionOutcome outcome = DirectCalls.extend(lease, leaseTime(timeToLive)).join();
+    ExtensionOutcome outcome = DirectCalls.extend(lease, leaseTimeFor(timeToLive)).join();
     return outcome != ExtensionOutcome.EXTENDED || scheduleExpiry(end)
         ? outcome
         : ExtensionOutcome.LOST;
   }
 
   synchronized Duration remaining() {
-    return Duration.ofNanos(ended ? 0 : Math.max(0, endNanos - System.nanoTime()));
+    return Duration.ofNanos(ended ? 0 : Math.max(0, expiresAtNanos - System.nanoTime()));
   }
 
   /** Releases the holder's share of the lease, but keeps other owners out for the given delay. */
@@ -87,7 +87,7 @@ public final class TimedLease {
       return false;
     }
     cancelTimer();
-    endNanos = nanos;
+    expiresAtNanos = nanos;
     timer = Timers.schedule(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
     return true;
   }

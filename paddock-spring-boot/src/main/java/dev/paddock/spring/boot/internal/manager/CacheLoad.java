@@ -19,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 final class CacheLoad {
   private final ValueTypes types;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
-  private final Supplier<@Nullable StalenessCheck> stalenessChecks;
+  private final Supplier<@Nullable StalenessCheck> stalenessCheckFactory;
   private volatile @Nullable Object originalResult;
   private volatile @Nullable Object resultForEngine;
 
   CacheLoad(
       ValueTypes types,
       Function<@Nullable Object, @Nullable Duration> timeToLive,
-      Supplier<@Nullable StalenessCheck> stalenessChecks) {
-    this.stalenessChecks = stalenessChecks;
+      Supplier<@Nullable StalenessCheck> stalenessCheckFactory) {
+    this.stalenessCheckFactory = stalenessCheckFactory;
     this.types = types;
     this.timeToLive = timeToLive;
   }
@@ -42,7 +42,7 @@ final class CacheLoad {
       context.skipCaching();
       return value;
     }
-    StalenessCheck check = stalenessChecks.get();
+    StalenessCheck check = stalenessCheckFactory.get();
     if (check != null && !check.isCurrent().join()) {
       context.skipCaching();
       originalResult = value;
@@ -72,7 +72,7 @@ final class CacheLoad {
   }
 
   /** Returns the loader's original if this caller loaded the answer, else applies {@code copy}. */
-  @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
+  @Nullable Object originalOrCopy(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
   }
 }

@@ -28,19 +28,19 @@ import org.springframework.util.ClassUtils;
 
 /** Records the value types and the cacheable methods of each cache. Thread-safe. */
 public final class CacheMethods {
-  private final Map<String, ValueTypes> types = new ConcurrentHashMap<>();
+  private final Map<String, ValueTypes> valueTypesByCache = new ConcurrentHashMap<>();
   private final Map<String, Set<String>> cacheableMethods = new ConcurrentHashMap<>();
 
-  public ValueTypes types(String cache) {
-    return types.computeIfAbsent(cache, ValueTypes::new);
+  public ValueTypes valueTypesOf(String cache) {
+    return valueTypesByCache.computeIfAbsent(cache, ValueTypes::new);
   }
 
   Set<String> cacheNames() {
-    return Set.copyOf(types.keySet());
+    return Set.copyOf(valueTypesByCache.keySet());
   }
 
   void createCodecs() {
-    types.values().forEach(ValueTypes::createCodecs);
+    valueTypesByCache.values().forEach(ValueTypes::createCodecs);
   }
 
   boolean isCacheableIn(String cache, String method) {
@@ -52,7 +52,7 @@ public final class CacheMethods {
     return names.isEmpty() ? "its loaders" : String.join(", ", names);
   }
 
-  void add(Method method, Class<?> target, Collection<CacheOperation> operations) {
+  void registerMethod(Method method, Class<?> target, Collection<CacheOperation> operations) {
     String name = ClassUtils.getUserClass(target).getName() + "." + method.getName();
     for (CacheOperation operation : operations) {
       boolean cacheable = operation instanceof CacheableOperation;
@@ -62,7 +62,7 @@ public final class CacheMethods {
       for (String cache : operation.getCacheNames()) {
         Type type = valueType(method, target);
         if (type != null) {
-          types(cache).declare(type, name);
+          valueTypesOf(cache).declare(type, name);
         }
         if (cacheable) {
           cacheableMethods(cache).add(name);
@@ -96,7 +96,7 @@ public final class CacheMethods {
     if (CompletionStage.class.isAssignableFrom(raw)) {
       declared = typeArgument(declared, CompletionStage.class);
     } else {
-      ReactiveAdapter adapter = adapter(raw);
+      ReactiveAdapter adapter = reactiveAdapterFor(raw);
       if (adapter != null && adapter.isNoValue()) {
         return null;
       }
@@ -127,7 +127,7 @@ public final class CacheMethods {
         : result;
   }
 
-  private static @Nullable ReactiveAdapter adapter(Class<?> raw) {
+  private static @Nullable ReactiveAdapter reactiveAdapterFor(Class<?> raw) {
     return ReactiveAdapterRegistry.getSharedInstance().hasAdapters()
         ? ReactiveAdapterRegistry.getSharedInstance().getAdapter(raw)
         : null;

@@ -15,19 +15,19 @@ final class CacheWarnings {
       "With spring.cache.type=redis and @EnableCaching, Paddock adopts Spring's RedisCacheManager,"
           + " which keeps its serializer and behavior";
 
-  private static final int MAX_SUBJECTS = 100;
+  private static final int MAX_WARNINGS = 100;
   private static final Log log = Logs.named("PaddockCacheManager");
 
-  private final String cache;
+  private final String cacheName;
   private final Set<Object> warnedSubjects = ConcurrentHashMap.newKeySet();
 
-  CacheWarnings(String cache) {
-    this.cache = cache;
+  CacheWarnings(String cacheName) {
+    this.cacheName = cacheName;
   }
 
   void warnOnce(Object subject, String message) {
-    if (warnedSubjects.size() < MAX_SUBJECTS && warnedSubjects.add(subject)) {
-      log.warn(Logs.escaped("cache \"" + cache + "\": " + message));
+    if (warnedSubjects.size() < MAX_WARNINGS && warnedSubjects.add(subject)) {
+      log.warn(Logs.escaped("cache \"" + cacheName + "\": " + message));
     }
   }
 }

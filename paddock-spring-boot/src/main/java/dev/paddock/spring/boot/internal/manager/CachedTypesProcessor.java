@@ -27,7 +27,7 @@ import org.springframework.util.ReflectionUtils;
  * and for record parameters, which become keys.
  */
 final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
-  private static final AnnotationCacheOperationSource OPERATIONS =
+  private static final AnnotationCacheOperationSource OPERATION_SOURCE =
       new AnnotationCacheOperationSource(false);
 
   CachedTypesProcessor() {}
@@ -37,7 +37,7 @@ final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
     Class<?> type = ClassUtils.getUserClass(bean.getBeanClass());
     Set<Type> types = new LinkedHashSet<>();
     for (Method method : ReflectionUtils.getUniqueDeclaredMethods(type)) {
-      if (storesResult(OPERATIONS.getCacheOperations(method, type))) {
+      if (storesResult(OPERATION_SOURCE.getCacheOperations(method, type))) {
         Type value = CacheMethods.valueType(method, type);
         if (value != null) {
           types.add(value);

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * Revokes the lease of one key in Paddock's own manager, by invalidating it. A key that has a fresh
  * value is skipped, so that a put by the evicting method survives.
  */
-record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitRevocations.Target {
+record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitRevocations.Revoker {
   private static final long MAX_WAIT_SECONDS = 1;
 
   private record PendingRevocation(CompletableFuture<Boolean> settled) implements Pending {
@@ -31,7 +31,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
 
   /** Schedules the revocation of this key for when the evicting method ends. */
   void schedule() {
-    CommitRevocations.add(this, KeyRange.ALL);
+    CommitRevocations.revokeAgainLater(this, KeyRange.ALL);
   }
 
   @Override
@@ -42,7 +42,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
 
   @Override
   public CompletableFuture<Boolean> revokeLeasesAsync(Collection<KeyRange> ranges) {
-    if (OpenLoad.find(NativeEntry.id(cache, key), OpenLoad.current()) != null) {
+    if (OpenLoad.findEnclosingLoad(NativeEntry.id(cache, key), OpenLoad.current()) != null) {
       // Revoke nothing, because the evicting method is itself loading the key and needs its lease.
       return completedFuture(true);
     }

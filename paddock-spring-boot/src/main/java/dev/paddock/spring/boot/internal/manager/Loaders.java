@@ -25,7 +25,7 @@ final class Loaders {
         : Caller.current(loader).claimant();
   }
 
-  record SpringBlocking(Supplier<@Nullable Object> method, Claimant claimant)
+  record SpringBlockingLoader(Supplier<@Nullable Object> method, Claimant claimant)
       implements Callable<@Nullable Object>, Claimant.Source {
     @Override
     public @Nullable Object call() {
@@ -33,7 +33,7 @@ final class Loaders {
     }
   }
 
-  record SpringAsync(Supplier<CompletableFuture<@Nullable Object>> method, Claimant claimant)
+  record SpringAsyncLoader(Supplier<CompletableFuture<@Nullable Object>> method, Claimant claimant)
       implements Supplier<CompletableFuture<@Nullable Object>>, Claimant.Source {
     @Override
     public CompletableFuture<@Nullable Object> get() {
@@ -41,7 +41,7 @@ final class Loaders {
     }
   }
 
-  record Blocking(Loader<Object, Object> loader, Claimant claimant)
+  record EngineBlockingLoader(Loader<Object, Object> loader, Claimant claimant)
       implements Loader<Object, Object>, Claimant.Source {
     @Override
     public @Nullable Object load(Object key, LoadContext<Object, Object> context) throws Exception {
@@ -49,7 +49,7 @@ final class Loaders {
     }
   }
 
-  record Async(AsyncLoader<Object, Object> loader, Claimant claimant)
+  record EngineAsyncLoader(AsyncLoader<Object, Object> loader, Claimant claimant)
       implements AsyncLoader<Object, Object>, Claimant.Source {
     @Override
     public CompletionStage<? extends @Nullable Object> loadAsync(

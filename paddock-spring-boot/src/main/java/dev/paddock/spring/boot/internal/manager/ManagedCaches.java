@@ -41,7 +41,7 @@ import org.springframework.context.ApplicationContext;
 public final class ManagedCaches implements CacheManager, NativeCaching {
   private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
   private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
-  private static final Duration TAG_LAG = Duration.ofSeconds(1);
+  private static final Duration DEFAULT_TAG_LAG = Duration.ofSeconds(1);
 
   private final Paddock paddock;
   private final PaddockProperties properties;
@@ -55,7 +55,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
   private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
   private volatile boolean hasDataSource;
-  private volatile List<String> packages = List.of();
+  private volatile List<String> applicationPackages = List.of();
 
   public ManagedCaches(
       Paddock paddock,
@@ -77,20 +77,20 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   }
 
   public void start(ApplicationContext context) {
-    springSettings = RedisCacheSettings.of(context);
+    springSettings = RedisCacheSettings.settingsByCacheName(context);
     hasDataSource = LoadLimits.hasDataSource(context);
     BeanFactory beans = context.getAutowireCapableBeanFactory();
     if (AutoConfigurationPackages.has(beans)) {
-      packages = AutoConfigurationPackages.get(beans);
+      applicationPackages = AutoConfigurationPackages.get(beans);
     }
     for (String name : properties.getCaches().keySet()) {
-      open(name);
+      getOrCreateCache(name);
     }
   }
 
   @Override
   public Cache getCache(String name) {
-    return open(name);
+    return getOrCreateCache(name);
   }
 
   public Paddock paddock() {
@@ -101,19 +101,19 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     outbox = recorder;
   }
 
-  private Cache open(String name) {
+  private Cache getOrCreateCache(String name) {
     Cache found = caches.get(name);
     if (found != null) {
       return found;
     }
     PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
-    ValueTypes types = methods.types(name);
+    ValueTypes types = methods.valueTypesOf(name);
     if (own != null) {
       declareTypes(name, own, types);
     }
-    types.configure(codecs, schemaVersion(name), classLoader, packages);
+    types.configure(codecs, schemaVersion(name), classLoader, applicationPackages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
-    CacheOptions.apply(name, properties, builder);
+    CacheOptions.applyToBuilder(name, properties, builder);
     // Run the customizers outside computeIfAbsent, because they may look up beans.
     customizers.forEach(each -> each.customize(name, builder));
     return caches.computeIfAbsent(name, absent -> buildCache(name, types, builder));
@@ -125,29 +125,29 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     PrefixedKeys keys = new PrefixedKeys(spring);
     boolean standardKeys = trySetDefault(() -> builder.keyFormat(keys));
     // Enable tags, because Spring's Cache.clear needs them.
-    trySetDefault(() -> builder.tagLag(TAG_LAG));
+    trySetDefault(() -> builder.tagLag(DEFAULT_TAG_LAG));
     trySetDefault(() -> builder.coolDown(Duration.ZERO));
     trySetDefault(() -> builder.adaptiveWaiting(true));
     // Turn off copying of values, because SpringCache makes its own copies.
     trySetDefault(() -> builder.copyValues(false));
     boolean background =
-        setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
+        settingOrDefault(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
     trySetDefault(() -> builder.refreshOnCaller(!background));
     boolean waitsForLoad =
         trySetDefault(
             () ->
                 builder.maxWait(
-                    setting(
+                    settingOrDefault(
                         name,
                         PaddockProperties.CacheSettings::getMaxLoadTime,
                         DEFAULT_MAX_LOAD_TIME)));
     dev.paddock.Cache<Object, Object> cache;
     Wording wording = new PropertyWording(() -> name, properties);
     try {
-      cache = wording.build(builder::build);
+      cache = wording.buildWithWording(builder::build);
     } catch (IllegalStateException e) {
       throw new InvalidPropertyException(
-          CacheOptions.property(name, "*"),
+          CacheOptions.propertyName(name, "*"),
           new IllegalStateException(wording.reword(String.valueOf(e.getMessage()))));
     }
     Coordinator.of(cache)
@@ -181,10 +181,10 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             waitsForLoad
                 ? cache.options().maxWait(cache.configuration().maxLoadTime())
                 : cache.options(),
-            standardKeys ? keys::bind : key -> key,
-            tagged ? keys::currentTag : () -> null,
+            standardKeys ? keys::bindPrefix : key -> key,
+            tagged ? keys::currentPrefixTag : () -> null,
             computedTtl ? spring : null,
-            setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
+            settingOrDefault(name, PaddockProperties.CacheSettings::getTransactionAware, true),
             () -> outbox,
             cachingDisabled);
     return new SpringCache(
@@ -209,7 +209,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     return spring.computesTimeToLive();
   }
 
-  private <T> T setting(
+  private <T> T settingOrDefault(
       String name, Function<PaddockProperties.CacheSettings, @Nullable T> getter, T otherwise) {
     return CacheOptions.<T>get(name, properties, getter).orElse(otherwise);
   }
@@ -217,7 +217,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   private void declareTypes(
       String name, PaddockProperties.NamedCacheSettings own, ValueTypes types) {
     for (int i = 0; i < own.getTypes().size(); i++) {
-      String property = CacheOptions.property(name, "types[" + i + "]");
+      String property = CacheOptions.propertyName(name, "types[" + i + "]");
       String text = own.getTypes().get(i);
       try {
         Type type = TypeNames.parse(text, classLoader);
@@ -235,7 +235,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     Function<PaddockProperties.CacheSettings, @Nullable Integer> setting =
         PaddockProperties.CacheSettings::getSchemaVersion;
     int version = CacheOptions.get(name, properties, setting).orElse(0);
-    String property = CacheOptions.source(name, properties, "schema-version", setting);
+    String property = CacheOptions.sourcePropertyName(name, properties, "schema-version", setting);
     if (version < 0 || version > 999_999_999) {
       throw new InvalidPropertyException(
           property, version, new IllegalArgumentException("it must be between 0 and 999999999"));

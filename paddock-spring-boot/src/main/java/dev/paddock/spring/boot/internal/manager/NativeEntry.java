@@ -34,7 +34,7 @@ public final class NativeEntry implements ProtectedEntry {
   private final CacheErrorHandler errorHandler;
   private Function<
           Supplier<CompletableFuture<@Nullable Object>>, CompletableFuture<@Nullable Object>>
-      retriever;
+      asyncRetriever;
 
   public NativeEntry(
       Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errorHandler) {
@@ -43,7 +43,7 @@ public final class NativeEntry implements ProtectedEntry {
     this.key = key;
     this.id = id(engine, cache instanceof SpringCache own ? own.bindPrefix(key) : key);
     this.errorHandler = errorHandler;
-    this.retriever = loader -> cache.retrieve(key, loader);
+    this.asyncRetriever = loader -> cache.retrieve(key, loader);
   }
 
   static Object id(dev.paddock.Cache<?, ?> engine, Object boundKey) {
@@ -51,9 +51,9 @@ public final class NativeEntry implements ProtectedEntry {
   }
 
   /** Captures this thread's key prefix and transaction, for a load that starts later. */
-  public void prepareAsync() {
+  public void captureCallerContext() {
     if (cache instanceof SpringCache own) {
-      retriever = own.retriever(key);
+      asyncRetriever = own.retrieverInCallerContext(key);
     }
   }
 
@@ -78,7 +78,7 @@ public final class NativeEntry implements ProtectedEntry {
   }
 
   @Override
-  public @Nullable Object get(
+  public @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent) {
@@ -93,43 +93,43 @@ public final class NativeEntry implements ProtectedEntry {
           }
         };
     try {
-      return read(method, caller.get(), own);
+      return readOrLoad(method, caller.get(), own);
     } catch (UnstoredResult vetoed) {
       return vetoed.result;
     }
   }
 
-  private @Nullable Object read(
+  private @Nullable Object readOrLoad(
       Supplier<@Nullable Object> method,
       Claimant caller,
       AtomicReference<@Nullable RuntimeException> own) {
     try {
-      return cache.get(key, new Loaders.SpringBlocking(method, caller));
+      return cache.get(key, new Loaders.SpringBlockingLoader(method, caller));
     } catch (RuntimeException e) {
       RuntimeException thrown = own.get();
       if (thrown != null || e instanceof PaddockInterruptedException) {
         throw thrown == null ? e : thrown;
       }
       if (e instanceof ValueRetrievalException) {
-        throw SharedLoad.unchecked(SharedLoad.unwrapFailure(e));
+        throw SharedLoad.toUnchecked(SharedLoad.unwrapFailure(e));
       }
       errorHandler.handleCacheGetError(e, cache, key);
-      return UnsharedEntry.<@Nullable Object>call(engine, method);
+      return UnsharedEntry.<@Nullable Object>callWithinLoadLimit(engine, method);
     }
   }
 
   @Override
   @SuppressWarnings("FutureReturnValueIgnored") // The cancellation callback cannot fail.
-  public CompletableFuture<@Nullable Object> retrieve(
+  public CompletableFuture<@Nullable Object> getOrLoadAsync(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
       CompletableFuture<?> left) {
-    Loaders.SpringAsync method =
-        new Loaders.SpringAsync(
+    Loaders.SpringAsyncLoader method =
+        new Loaders.SpringAsyncLoader(
             () -> loader.apply(OpenLoad.ofLoader(engine, id, parent)), caller.get());
     CompletableFuture<@Nullable Object> read =
-        OpenLoad.callInScope(OpenLoad.scopeOf(parent), () -> retriever.apply(method));
+        OpenLoad.callInScope(OpenLoad.permitScopeOf(parent), () -> asyncRetriever.apply(method));
     left.thenRun(() -> read.cancel(false));
     return read.exceptionallyCompose(
         failure ->
@@ -140,8 +140,8 @@ public final class NativeEntry implements ProtectedEntry {
 
   /** Ignores Spring's put, because the engine stores the loader's result itself. */
   @Override
-  public Store prepareStore(OpenLoad load) {
-    return new Store() {
+  public ResultStorer newResultStorer(OpenLoad load) {
+    return new ResultStorer() {
       @Override
       public CompletableFuture<?> put(Runnable put) {
         return completedFuture(true);

@@ -28,24 +28,24 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   PrefixedKeys(RedisCacheSettings settings) {
     this.settings = settings;
-    this.warnings = new CacheWarnings(settings.cache());
+    this.warnings = new CacheWarnings(settings.cacheName());
   }
 
   /** Binds a key to the calling thread's prefix, for use later or on another thread. */
-  Object bind(Object key) {
+  Object bindPrefix(Object key) {
     return settings.computesPrefix() ? new BoundKey(settings.computedPrefix(), key) : key;
   }
 
-  @Nullable String currentTag() {
-    return tag(settings.computedPrefix());
+  @Nullable String currentPrefixTag() {
+    return tagForPrefix(settings.computedPrefix());
   }
 
   @Nullable String tagOf(Object key) {
-    return key instanceof BoundKey bound ? tag(bound.prefix) : currentTag();
+    return key instanceof BoundKey bound ? tagForPrefix(bound.prefix) : currentPrefixTag();
   }
 
   /** Hashes a prefix, which may be too long for a tag. A collision only clears extra values. */
-  private static @Nullable String tag(@Nullable String prefix) {
+  private static @Nullable String tagForPrefix(@Nullable String prefix) {
     return prefix == null ? null : "prefix:" + DigestUtils.md5DigestAsHex(prefix.getBytes(UTF_8));
   }
 
@@ -69,7 +69,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   private byte[] formatUnprefixed(Object key) {
     try {
-      return SpringKeys.INSTANCE.format(convert(key));
+      return SpringKeys.INSTANCE.format(applyCustomConverter(key));
     } catch (IllegalArgumentException e) {
       if (!(key instanceof SimpleKey)) {
         throw e;
@@ -80,7 +80,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     }
   }
 
-  private Object convert(Object key) {
+  private Object applyCustomConverter(Object key) {
     Class<?> type = key.getClass();
     // Skip converters for these types, or the keys of values that are already stored would change.
     if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {

@@ -39,7 +39,7 @@ public final class RecordingCacheOperationSource implements CacheOperationSource
     Collection<CacheOperation> operations = source.getCacheOperations(method, targetClass);
     MethodClassKey key = new MethodClassKey(method, targetClass);
     if (operations != null && !recordedMethods.contains(key)) {
-      methods.add(
+      methods.registerMethod(
           method,
           targetClass == null ? method.getDeclaringClass() : targetClass,
           operations.stream().filter(operation -> usesPaddockManager(operation)).toList());

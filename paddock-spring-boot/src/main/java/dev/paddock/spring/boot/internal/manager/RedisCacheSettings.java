@@ -25,27 +25,27 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** The prefix, TTL and null handling that Spring Boot's RedisCacheManager would give one cache. */
-record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
-  private static final List<String> BUILDER_CUSTOMIZERS =
+record RedisCacheSettings(String cacheName, RedisCacheConfiguration configuration) {
+  private static final List<String> CUSTOMIZER_CLASS_NAMES =
       List.of(
           "org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer",
           "org.springframework.boot.autoconfigure.cache.RedisCacheManagerBuilderCustomizer");
   private static final String PROPERTY_PREFIX = "spring.cache.redis.";
-  private static final List<String> PROPERTIES =
+  private static final List<String> PROPERTY_NAMES =
       List.of(
           "time-to-live", "key-prefix", "use-key-prefix", "cache-null-values", "enable-statistics");
   private static final Duration MIN_TTL = Duration.ofMillis(1);
   private static final Duration MAX_TTL = Duration.ofDays(3650);
 
   /** Reads the settings of all caches. A configuration bean replaces Spring Boot's properties. */
-  static Function<String, RedisCacheSettings> of(ApplicationContext context) {
+  static Function<String, RedisCacheSettings> settingsByCacheName(ApplicationContext context) {
     RedisCacheManagerBuilder builder =
         RedisCacheManager.builder()
             .cacheDefaults(
                 context
                     .getBeanProvider(RedisCacheConfiguration.class)
                     .getIfUnique(() -> fromProperties(Binder.get(context.getEnvironment()))));
-    for (String name : BUILDER_CUSTOMIZERS) {
+    for (String name : CUSTOMIZER_CLASS_NAMES) {
       if (ClassUtils.isPresent(name, context.getClassLoader())) {
         Class<?> type = ClassUtils.resolveClassName(name, context.getClassLoader());
         Method customize = ClassUtils.getMethod(type, "customize", RedisCacheManagerBuilder.class);
@@ -64,13 +64,14 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   static List<String> configurationSources(ListableBeanFactory beans, Environment environment) {
     List<String> sources = new ArrayList<>();
     Binder binder = Binder.get(environment);
-    for (String name : PROPERTIES) {
+    for (String name : PROPERTY_NAMES) {
       binder
           .bind(PROPERTY_PREFIX + name, String.class)
           .ifBound(value -> sources.add(PROPERTY_PREFIX + name));
     }
     ClassLoader loader = RedisCacheSettings.class.getClassLoader();
-    Stream.concat(Stream.of(RedisCacheConfiguration.class.getName()), BUILDER_CUSTOMIZERS.stream())
+    Stream.concat(
+            Stream.of(RedisCacheConfiguration.class.getName()), CUSTOMIZER_CLASS_NAMES.stream())
         .filter(name -> ClassUtils.isPresent(name, loader))
         .map(name -> ClassUtils.resolveClassName(name, loader))
         // Ignore Paddock's own customizer bean.
@@ -85,17 +86,17 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
   private static RedisCacheConfiguration fromProperties(Binder binder) {
     RedisCacheConfiguration result =
         RedisCacheConfiguration.defaultCacheConfig()
-            .entryTtl(property(binder, "time-to-live", Duration.class, Duration.ZERO))
-            .prefixCacheNameWith(property(binder, "key-prefix", String.class, ""));
-    if (!property(binder, "use-key-prefix", Boolean.class, true)) {
+            .entryTtl(propertyOrDefault(binder, "time-to-live", Duration.class, Duration.ZERO))
+            .prefixCacheNameWith(propertyOrDefault(binder, "key-prefix", String.class, ""));
+    if (!propertyOrDefault(binder, "use-key-prefix", Boolean.class, true)) {
       result = result.disableKeyPrefix();
     }
-    return property(binder, "cache-null-values", Boolean.class, true)
+    return propertyOrDefault(binder, "cache-null-values", Boolean.class, true)
         ? result
         : result.disableCachingNullValues();
   }
 
-  private static <T> T property(Binder binder, String name, Class<T> type, T otherwise) {
+  private static <T> T propertyOrDefault(Binder binder, String name, Class<T> type, T otherwise) {
     return binder.bind(PROPERTY_PREFIX + name, type).orElseGet(() -> otherwise);
   }
 
@@ -123,8 +124,8 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     if (!computesPrefix()) {
       return null;
     }
-    String prefix = configuration.getKeyPrefixFor(cache);
-    return prefix.equals(cache + ":") || prefix.equals(cache + "::") ? null : prefix;
+    String prefix = configuration.getKeyPrefixFor(cacheName);
+    return prefix.equals(cacheName + ":") || prefix.equals(cacheName + "::") ? null : prefix;
   }
 
   /** Returns whether the TTL comes from the application's own function, so may differ by entry. */

@@ -18,7 +18,7 @@ public final class ReplacedManager {
    *
    * @param enablesCaching whether caching is on only because Paddock's manager has enabled it
    */
-  public static void warn(
+  public static void warnIfConfigured(
       ListableBeanFactory beans, Environment environment, boolean enablesCaching) {
     List<String> sources = RedisCacheSettings.configurationSources(beans, environment);
     if (sources.isEmpty()) {

@@ -67,7 +67,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * @param options the options of every call
    * @param keyBinder binds a key to the calling thread's prefix
    * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
-   * @param ttlFunction the source of each entry's TTL, if that is computed
+   * @param computedTtlSettings the source of each entry's TTL, if that is computed
    * @param transactionAware whether changes wait for the commit
    * @param outbox records changes in the caller's transaction
    * @param cachingDisabled whether caching must stop, because stored values may be those of another
@@ -77,7 +77,7 @@ public final class SpringCache implements Cache, NativeCaching {
       CallOptions<Object, Object> options,
       UnaryOperator<Object> keyBinder,
       Supplier<@Nullable String> prefixTag,
-      @Nullable RedisCacheSettings ttlFunction,
+      @Nullable RedisCacheSettings computedTtlSettings,
       boolean transactionAware,
       Supplier<OutboxRecorder> outbox,
       BooleanSupplier cachingDisabled) {}
@@ -113,7 +113,7 @@ public final class SpringCache implements Cache, NativeCaching {
     Object bound = bindPrefix(key);
     ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
     // Report the miss as unprotected, unless the interceptor is reading and will protect the load.
-    if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
+    if (found == null && cache.isEnabled() && Caller.InterceptedCall.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
     }
     return found;
@@ -143,7 +143,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @SuppressWarnings("unchecked") // The caller knows what its loader returns.
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
-    if (!mayStore()
+    if (!mayStoreLoad()
         && !(outbox().checksStaleness()
             && transactionalReads.mayStoreAfterOutboxCheck(cache.configuration()))) {
       ValueWrapper found = get(key);
@@ -168,8 +168,9 @@ public final class SpringCache implements Cache, NativeCaching {
       Object answer =
           cache.get(
               bound,
-              new Loaders.Blocking(
-                  (k, context) -> load.copyForStorage(call(valueLoader), context), claimant),
+              new Loaders.EngineBlockingLoader(
+                  (k, context) -> load.copyForStorage(callLoaderCatchingVeto(valueLoader), context),
+                  claimant),
               policy.options);
       if (answer instanceof UnstoredResult vetoed) {
         throw new ValueRetrievalException(key, valueLoader, vetoed);
@@ -184,7 +185,7 @@ public final class SpringCache implements Cache, NativeCaching {
     }
   }
 
-  private static @Nullable Object call(Callable<?> valueLoader) throws Exception {
+  private static @Nullable Object callLoaderCatchingVeto(Callable<?> valueLoader) throws Exception {
     try {
       return withoutNullMarker(valueLoader.call());
     } catch (UnstoredResult vetoed) {
@@ -211,7 +212,7 @@ public final class SpringCache implements Cache, NativeCaching {
     }
   }
 
-  private boolean mayStore() {
+  private boolean mayStoreLoad() {
     return !policy.transactionAware || transactionalReads.mayStoreLoad();
   }
 
@@ -221,7 +222,7 @@ public final class SpringCache implements Cache, NativeCaching {
         value -> timeToLive(key, value),
         () -> {
           outbox().onRollback(() -> invalidateInBackground(bound));
-          return outbox().checkOfLoad(cache.name(), cache, bound);
+          return outbox().newLoadCheck(cache.name(), cache, bound);
         });
   }
 
@@ -231,7 +232,10 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Returns the computed TTL of an entry, or null if the cache's TTL applies. */
   private @Nullable Duration timeToLive(Object key, @Nullable Object value) {
-    Duration ttl = policy.ttlFunction == null ? null : policy.ttlFunction.timeToLive(key, value);
+    Duration ttl =
+        policy.computedTtlSettings == null
+            ? null
+            : policy.computedTtlSettings.timeToLive(key, value);
     return value == null
             && ttl != null
             && ttl.compareTo(cache.configuration().negativeTimeToLive()) > 0
@@ -240,7 +244,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private @Nullable Object resultForCaller(CacheLoad load, @Nullable Object answer) {
-    return load.resultOf(answer, this::copyIfShared);
+    return load.originalOrCopy(answer, this::copyIfShared);
   }
 
   /** Copies a value that other callers may hold too, through a shared load or a near cache. */
@@ -252,7 +256,8 @@ public final class SpringCache implements Cache, NativeCaching {
 
   private <T> @Nullable T loadUnshared(Object key, Callable<T> valueLoader) {
     try {
-      return UnsharedEntry.<@Nullable T>call(cache, () -> callLoader(key, valueLoader));
+      return UnsharedEntry.<@Nullable T>callWithinLoadLimit(
+          cache, () -> callLoader(key, valueLoader));
     } catch (FillTimeoutException | TooManyLoadsException | PaddockInterruptedException e) {
       throw new ValueRetrievalException(key, valueLoader, e);
     }
@@ -312,9 +317,9 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   @SuppressWarnings("unchecked") // The caller knows what its loader returns.
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
-    var retriever = retriever(key);
+    var retriever = retrieverInCallerContext(key);
     Supplier<CompletableFuture<Object>> loader =
-        new Loaders.SpringAsync(
+        new Loaders.SpringAsyncLoader(
             () -> (CompletableFuture<Object>) valueLoader.get(), Loaders.claimantOf(valueLoader));
     CompletableFuture<?> subscribed = SubscriberContexts.whenSubscribed();
     return (CompletableFuture<T>)
@@ -324,11 +329,12 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Captures the calling thread's prefix and transaction for reads that start later. */
-  Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retriever(Object key) {
+  Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retrieverInCallerContext(
+      Object key) {
     Object bound = bindPrefix(key);
-    if (mayStore()) {
+    if (mayStoreLoad()) {
       return valueLoader ->
-          load(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
+          getOrLoadAsync(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
     }
     // Read synchronously, so that a miss runs the method on the transaction's thread.
     ValueWrapper found = get(key);
@@ -338,11 +344,11 @@ public final class SpringCache implements Cache, NativeCaching {
     transactionalReads.warnNotStored();
     return valueLoader ->
         CacheTransaction.isActive()
-            ? UnsharedEntry.call(cache, () -> startLoader(valueLoader))
-            : UnsharedEntry.start(cache, () -> startLoader(valueLoader));
+            ? UnsharedEntry.callWithinLoadLimit(cache, () -> startLoader(valueLoader))
+            : UnsharedEntry.startWithinLoadLimit(cache, () -> startLoader(valueLoader));
   }
 
-  private CompletableFuture<Object> load(
+  private CompletableFuture<Object> getOrLoadAsync(
       Object bound,
       CacheLoad load,
       Supplier<CompletableFuture<Object>> valueLoader,
@@ -359,7 +365,7 @@ public final class SpringCache implements Cache, NativeCaching {
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
       forwardOutcome(
-          cache.getAsync(bound, new Loaders.Async(loader, claimant), policy.options),
+          cache.getAsync(bound, new Loaders.EngineAsyncLoader(loader, claimant), policy.options),
           result,
           answer -> {
             if (answer instanceof UnstoredResult vetoed) {
@@ -421,7 +427,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * call.
    */
   private void storeUnlessLoading(Object key, @Nullable Object value) {
-    if (!mayStore()) {
+    if (!mayStoreLoad()) {
       transactionalReads.warnNotStored();
       return;
     }
@@ -443,11 +449,11 @@ public final class SpringCache implements Cache, NativeCaching {
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox().record(rows -> rows.invalidate(cache, bound));
-      markOutboxRow(key);
+      markChangedInTransaction(key);
     } else if (WriteIntent.current() == WriteIntent.OTHER && cache.isEnabled()) {
       Coordinator.of(cache).unprotectedLoads().onPut(formattedKey(bound).hashCode());
     }
-    StalenessCheck check = outbox().checkOfPut(cache.name(), cache, bound);
+    StalenessCheck check = outbox().newPutCheck(cache.name(), cache, bound);
     AtomicBoolean undone = new AtomicBoolean();
     if (!defersWrites()) {
       outbox()
@@ -456,7 +462,7 @@ public final class SpringCache implements Cache, NativeCaching {
                 undone.set(true);
                 invalidateInBackground(bound);
               });
-      store(bound, plain, ttl, check);
+      putOrInvalidate(bound, plain, ttl, check);
     }
     if (defersWrites()
         || (WriteIntent.current() != WriteIntent.FILL && isChangedInTransaction(bound))) {
@@ -467,7 +473,7 @@ public final class SpringCache implements Cache, NativeCaching {
               () -> {
                 try {
                   if (!undone.get()) {
-                    store(bound, plain, ttl, check);
+                    putOrInvalidate(bound, plain, ttl, check);
                   }
                 } catch (RuntimeException e) {
                   errorHandler.get().handleCachePutError(e, this, key, value);
@@ -481,7 +487,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * cache that is not transaction-aware: delivering the row evicts the transaction's later puts, so
    * {@link #put} repeats them after the commit. Changing the key again cancels the repeated put.
    */
-  private void markOutboxRow(@Nullable Object key) {
+  private void markChangedInTransaction(@Nullable Object key) {
     if (!policy.transactionAware
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
@@ -493,17 +499,17 @@ public final class SpringCache implements Cache, NativeCaching {
 
   private boolean isChangedInTransaction(Object bound) {
     CacheTransaction changes = CacheTransaction.current();
-    return changes != null && changes.hasTouched(cacheAndPrefixId(), formattedKey(bound));
+    return changes != null && changes.hasChanged(cacheAndPrefixId(), formattedKey(bound));
   }
 
-  private void store(
+  private void putOrInvalidate(
       Object bound,
       @Nullable Object value,
       @Nullable Duration ttl,
       @Nullable StalenessCheck check) {
     OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
-    if ((value != null && copy == null) || (check != null && !check.beforePut().join())) {
+    if ((value != null && copy == null) || (check != null && !check.shouldSendPut().join())) {
       // The new value cannot be stored or may be outdated, so only remove the previous one.
       cache.invalidate(bound);
       return;
@@ -520,7 +526,7 @@ public final class SpringCache implements Cache, NativeCaching {
     }
     if (check != null) {
       // Check again, because a commit during the put may have outdated the value.
-      check.afterPut(() -> invalidateInBackground(bound));
+      check.evictIfOutdated(() -> invalidateInBackground(bound));
     }
   }
 
@@ -542,7 +548,7 @@ public final class SpringCache implements Cache, NativeCaching {
     OutboxDeliveries.await();
     AtomicBoolean stored = new AtomicBoolean();
     Object bound = bindPrefix(key);
-    StalenessCheck check = outbox().checkOfPutIfAbsent(cache.name(), cache, bound);
+    StalenessCheck check = outbox().newConditionalPutCheck(cache.name(), cache, bound);
     CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
@@ -681,10 +687,10 @@ public final class SpringCache implements Cache, NativeCaching {
                 rows.clear(cache);
               }
             });
-    if (WriteIntent.current() == WriteIntent.RECORD) {
+    if (WriteIntent.current() == WriteIntent.OUTBOX_ONLY) {
       return true;
     }
-    markOutboxRow(key);
+    markChangedInTransaction(key);
     return false;
   }
 

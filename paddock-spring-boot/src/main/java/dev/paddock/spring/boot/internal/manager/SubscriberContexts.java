@@ -27,7 +27,8 @@ import reactor.util.context.ContextView;
  * thread, because they may read its thread-locals.
  */
 public final class SubscriberContexts implements MethodInterceptor {
-  private static final ThreadLocal<@Nullable CompletableFuture<?>> SUBSCRIBED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable CompletableFuture<?>> SUBSCRIPTION_FUTURE =
+      new ThreadLocal<>();
 
   private final MethodInterceptor cacheInterceptor;
 
@@ -37,7 +38,7 @@ public final class SubscriberContexts implements MethodInterceptor {
 
   /** Returns a future that completes once this call's publisher, if any, has a subscriber. */
   static CompletableFuture<?> whenSubscribed() {
-    CompletableFuture<?> subscribed = SUBSCRIBED.get();
+    CompletableFuture<?> subscribed = SUBSCRIPTION_FUTURE.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;
   }
 
@@ -45,16 +46,17 @@ public final class SubscriberContexts implements MethodInterceptor {
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
     Class<?> returned = call.getMethod().getReturnType();
     if (returned != Mono.class && returned != Flux.class) {
-      return invokeWith(null, cacheInterceptor, call);
+      return invokeWithSubscriptionFuture(null, cacheInterceptor, call);
     }
     CompletableFuture<ContextView> subscribed = new CompletableFuture<>();
     Object result =
-        invokeWith(subscribed, cacheInterceptor, new ContextInvocation(call, subscribed));
+        invokeWithSubscriptionFuture(
+            subscribed, cacheInterceptor, new ContextInvocation(call, subscribed));
     if (subscribed.getNumberOfDependents() == 0) {
       // Return the publisher unchanged, because no load is waiting for the subscriber's context.
       return result;
     }
-    return onSubscribe(
+    return contextWrite(
         result,
         context -> {
           subscribed.complete(Caller.withoutTransaction(context));
@@ -66,19 +68,19 @@ public final class SubscriberContexts implements MethodInterceptor {
    * Runs a call with its own subscription future, so that a nested cacheable method never waits for
    * the outer method's subscriber.
    */
-  private static @Nullable Object invokeWith(
+  private static @Nullable Object invokeWithSubscriptionFuture(
       @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)
       throws Throwable {
-    CompletableFuture<?> outer = SUBSCRIBED.get();
-    SUBSCRIBED.set(subscribed);
+    CompletableFuture<?> outer = SUBSCRIPTION_FUTURE.get();
+    SUBSCRIPTION_FUTURE.set(subscribed);
     try {
       return next.invoke(call);
     } finally {
-      SUBSCRIBED.set(outer);
+      SUBSCRIPTION_FUTURE.set(outer);
     }
   }
 
-  private static @Nullable Object onSubscribe(
+  private static @Nullable Object contextWrite(
       @Nullable Object publisher, UnaryOperator<Context> change) {
     if (publisher instanceof Mono<?> mono) {
       return mono.contextWrite(change);
@@ -90,9 +92,9 @@ public final class SubscriberContexts implements MethodInterceptor {
       implements MethodInvocation {
     @Override
     public @Nullable Object proceed() throws Throwable {
-      Object publisher = invokeWith(null, MethodInvocation::proceed, call);
+      Object publisher = invokeWithSubscriptionFuture(null, MethodInvocation::proceed, call);
       return subscribed.isDone()
-          ? onSubscribe(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
+          ? contextWrite(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
           : publisher;
     }
 

@@ -33,14 +33,14 @@ final class TransactionalReads {
           "org.springframework.jdbc.datasource.ConnectionHolder",
           TransactionalReads.class.getClassLoader());
 
-  private final String cache;
+  private final String cacheName;
   private final CacheMethods methods;
   private final CacheWarnings warnings;
 
-  TransactionalReads(String cache, CacheMethods methods) {
-    this.cache = cache;
+  TransactionalReads(String cacheName, CacheMethods methods) {
+    this.cacheName = cacheName;
     this.methods = methods;
-    this.warnings = new CacheWarnings(cache);
+    this.warnings = new CacheWarnings(cacheName);
   }
 
   void warnNotStored() {
@@ -50,12 +50,12 @@ final class TransactionalReads {
     warnings.warnOnce(
         transaction,
         "results of "
-            + methods.describeMethods(cache)
+            + methods.describeMethods(cacheName)
             + " are not stored or protected inside transaction "
             + transaction
             + ", because they may contain uncommitted or outdated data. Make the transaction"
             + " read-only at READ COMMITTED, or set "
-            + CacheOptions.bracketedPrefix(cache)
+            + CacheOptions.bracketedPrefix(cacheName)
             + ".transaction-aware=false if it never changes this data. "
             + CacheWarnings.ADOPTION_ADVICE);
   }
@@ -65,14 +65,14 @@ final class TransactionalReads {
       return true;
     }
     CacheTransaction changes = CacheTransaction.current();
-    if (changes != null && changes.hasTouchedAnything()) {
+    if (changes != null && changes.hasChangedAnything()) {
       return false;
     }
     String name = TransactionSynchronizationManager.getCurrentTransactionName();
-    if (name != null && methods.isCacheableIn(cache, name)) {
+    if (name != null && methods.isCacheableIn(cacheName, name)) {
       return true;
     }
-    return TransactionSynchronizationManager.isCurrentTransactionReadOnly() && readsCommitted();
+    return TransactionSynchronizationManager.isCurrentTransactionReadOnly() && isReadCommitted();
   }
 
   /**
@@ -83,11 +83,11 @@ final class TransactionalReads {
     CacheTransaction changes = CacheTransaction.current();
     return CacheTransaction.isActive()
         && TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-        && (changes == null || !changes.hasTouchedAnything())
+        && (changes == null || !changes.hasChangedAnything())
         && !NativeEntry.loadsOnOtherThread(configuration);
   }
 
-  private static boolean readsCommitted() {
+  private static boolean isReadCommitted() {
     Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
     if (declared != null && declared != TransactionDefinition.ISOLATION_DEFAULT) {
       return declared == TransactionDefinition.ISOLATION_READ_COMMITTED;

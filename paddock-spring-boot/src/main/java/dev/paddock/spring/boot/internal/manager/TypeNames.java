@@ -51,7 +51,7 @@ final class TypeNames {
     Parser parser = new Parser(text, loader);
     ResolvableType type = parser.parseType();
     if (parser.position < text.length()) {
-      throw parser.malformed();
+      throw parser.malformedTypeException();
     }
     return type.getType();
   }
@@ -71,7 +71,7 @@ final class TypeNames {
       while (position < text.length() && "<>,".indexOf(text.charAt(position)) < 0) {
         position++;
       }
-      Class<?> raw = load(text.substring(from, position).trim());
+      Class<?> raw = loadClass(text.substring(from, position).trim());
       List<ResolvableType> arguments = new ArrayList<>();
       if (position < text.length() && text.charAt(position) == '<') {
         do {
@@ -79,7 +79,7 @@ final class TypeNames {
           arguments.add(parseType());
         } while (position < text.length() && text.charAt(position) == ',');
         if (position == text.length() || text.charAt(position) != '>') {
-          throw malformed();
+          throw malformedTypeException();
         }
         position++;
       }
@@ -96,7 +96,7 @@ final class TypeNames {
           : ResolvableType.forClassWithGenerics(raw, arguments.toArray(new ResolvableType[0]));
     }
 
-    private Class<?> load(String name) {
+    private Class<?> loadClass(String name) {
       try {
         return ClassUtils.forName(name, loader);
       } catch (ClassNotFoundException | LinkageError e) {
@@ -104,7 +104,7 @@ final class TypeNames {
       }
     }
 
-    IllegalArgumentException malformed() {
+    IllegalArgumentException malformedTypeException() {
       return new IllegalArgumentException(
           "\"" + text + "\" is not a type such as java.util.List<com.example.Post>");
     }

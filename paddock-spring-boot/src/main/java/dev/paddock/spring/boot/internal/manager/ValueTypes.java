@@ -189,13 +189,13 @@ public final class ValueTypes implements Codec<Object> {
   /** Encodes a value, or throws if it would not be restored exactly. */
   byte[] encodeExactly(Object value) {
     if (value instanceof Optional<?> optional) {
-      byte[] inner = optional.isPresent() ? encodePlain(optional.get()) : new byte[0];
+      byte[] inner = optional.isPresent() ? encodeNonOptional(optional.get()) : new byte[0];
       return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL_MARKER).put(inner).array();
     }
-    return encodePlain(value);
+    return encodeNonOptional(value);
   }
 
-  private byte[] encodePlain(Object value) {
+  private byte[] encodeNonOptional(Object value) {
     if (!usesJson()) {
       return encodeWithCustomCodec(value);
     }
@@ -214,7 +214,7 @@ public final class ValueTypes implements Codec<Object> {
         }
       }
     }
-    return fieldsEncoding.payload(fieldsEncoding.codec().encode(tree));
+    return fieldsEncoding.prependTypeName(fieldsEncoding.codec().encode(tree));
   }
 
   /**
@@ -298,14 +298,14 @@ public final class ValueTypes implements Codec<Object> {
   @Override
   public Object decode(byte[] payload) {
     if (payload.length == 0 || payload[0] != OPTIONAL_MARKER) {
-      return decodePlain(payload);
+      return decodeNonOptional(payload);
     }
     return payload.length == 1
         ? Optional.empty()
-        : Optional.of(decodePlain(Arrays.copyOfRange(payload, 1, payload.length)));
+        : Optional.of(decodeNonOptional(Arrays.copyOfRange(payload, 1, payload.length)));
   }
 
-  private Object decodePlain(byte[] payload) {
+  private Object decodeNonOptional(byte[] payload) {
     int end = 0;
     while (end < payload.length && end < MAX_TYPE_NAME_BYTES && payload[end] != '\n') {
       end++;
@@ -377,13 +377,13 @@ public final class ValueTypes implements Codec<Object> {
     byte @Nullable [] tryEncode(Object value, Predicate<Object> isExact) {
       try {
         byte[] body = codec().encode(value);
-        return isExact.test(codec().decode(body)) ? payload(body) : null;
+        return isExact.test(codec().decode(body)) ? prependTypeName(body) : null;
       } catch (RuntimeException | LinkageError | StackOverflowError e) {
         return null;
       }
     }
 
-    byte[] payload(byte[] body) {
+    byte[] prependTypeName(byte[] body) {
       byte[] head = (name + "\n").getBytes(UTF_8);
       return ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
     }

@@ -16,7 +16,7 @@ import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import dev.paddock.spring.boot.internal.writer.AdoptedPut;
 import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
-import dev.paddock.spring.boot.internal.writer.WriteDecorator;
+import dev.paddock.spring.boot.internal.writer.WriteHooks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -24,14 +24,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Records the writes of adopted caches in the outbox, and turns outdated puts into evictions. */
-record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implements WriteDecorator {
+record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implements WriteHooks {
   AdoptedOutbox(OutboxRecorder recorder) {
     this(recorder, new DelayedPuts());
   }
 
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
-    OutboxRows transaction = OutboxRows.current();
+    OutboxRows transaction = OutboxRows.currentIfWritable();
     Refill refill = transaction == null ? null : transaction.refillRepeatingClear;
     if (refill != null && refill.tryDeferClear(writes, range)) {
       return;
@@ -42,14 +42,14 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
         cache.engine(),
         range.isPattern() ? null : range::bytes,
         rows -> {
-          if (writes.writer().isDirect() && !range.isPattern()) {
+          if (writes.writer().allowsDirectAccess() && !range.isPattern()) {
             rows.invalidate(cache.engine(), range.bytes());
           } else {
             AdoptedRow.insert(rows, cache, range, null);
           }
         });
-    OwnPuts.drop(cache, range);
-    if (WriteIntent.current() != WriteIntent.RECORD) {
+    OwnPuts.forgetEvicted(cache, range);
+    if (WriteIntent.current() != WriteIntent.OUTBOX_ONLY) {
       delayedPuts.drop(range);
     }
   }
@@ -74,7 +74,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
     AdoptedCache cache = writes.cache();
     beforeStore(writes, key);
     OwnPuts.add(cache, key, value);
-    StalenessCheck check = recorder.checkOfPutIfAbsent(cache.name(), cache.engine(), key);
+    StalenessCheck check = recorder.newConditionalPutCheck(cache.name(), cache.engine(), key);
     if (check != null && !check.isCurrent().join()) {
       writes.evictInBackground(key);
     }
@@ -86,7 +86,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
     if (!put.isFill()) {
       OutboxCall.beforePut(put.writes().cache());
     }
-    boolean background = put.writes().isBackground();
+    boolean background = put.writes().sendsWritesInBackground();
     OutboxDeliveries unfinished = background ? OutboxDeliveries.awaitUnlessInTransaction() : null;
     if (!background) {
       OutboxDeliveries.await();
@@ -100,7 +100,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       recorder.record(rows -> AdoptedRow.insert(rows, cache, key, put.value()));
     }
-    StalenessCheck check = recorder.checkOfPut(cache.name(), cache.engine(), put.key());
+    StalenessCheck check = recorder.newPutCheck(cache.name(), cache.engine(), put.key());
     boolean fill = put.isFill();
     if (!fill) {
       delayedPuts.drop(key);
@@ -109,28 +109,28 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
     if (check == null && (fill || unfinished == null)) {
       put.send();
     } else if (check != null && !background) {
-      sendChecked(put, check);
+      putIfCurrent(put, check);
     } else {
       put.countInStatistics();
       Supplier<CompletionStage<?>> send =
-          check == null ? put::store : () -> storeChecked(put, check, fill);
+          check == null ? put::storeAsync : () -> putIfCurrentAsync(put, check, fill);
       if (fill) {
         CompletionStage<?> sent = send.get();
         // The put of a loaded value is not ordered with other writes, so a rollback must evict
         // again once that put has ended.
-        recorder.onRollback(() -> sent.whenComplete((stored, failure) -> undo(put)));
+        recorder.onRollback(() -> sent.whenComplete((stored, failure) -> undoByEvicting(put)));
       } else if (unfinished == null) {
         put.enqueue(send);
       } else {
         put.enqueueEviction();
         delayedPuts.delayUntilDelivered(
-            key, unfinished, executor(put), () -> put.enqueue(send), () -> undo(put));
+            key, unfinished, executor(put), () -> put.enqueue(send), () -> undoByEvicting(put));
       }
     }
   }
 
-  private static void sendChecked(AdoptedPut put, StalenessCheck check) throws Throwable {
-    CompletableFuture<Boolean> due = check.beforePut();
+  private static void putIfCurrent(AdoptedPut put, StalenessCheck check) throws Throwable {
+    CompletableFuture<Boolean> due = check.shouldSendPut();
     try {
       if (!put.isFill()) {
         put.sendOrEvict(due);
@@ -139,31 +139,31 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
       }
     } finally {
       if (due.getNow(false)) {
-        check.afterPut(() -> undo(put));
+        check.evictIfOutdated(() -> undoByEvicting(put));
       }
     }
   }
 
-  private static CompletionStage<?> storeChecked(
+  private static CompletionStage<?> putIfCurrentAsync(
       AdoptedPut put, StalenessCheck check, boolean fill) {
-    CompletableFuture<Boolean> due = check.beforePut();
+    CompletableFuture<Boolean> due = check.shouldSendPut();
     return due.thenComposeAsync(
         current -> {
           if (!current) {
             if (!fill) {
-              undo(put);
+              undoByEvicting(put);
             }
             return completedFuture(false);
           }
-          return put.store()
-              .whenComplete((stored, failure) -> check.afterPut(() -> undo(put)))
+          return put.storeAsync()
+              .whenComplete((stored, failure) -> check.evictIfOutdated(() -> undoByEvicting(put)))
               .thenApply(stored -> true);
         },
         // The put may block while it connects, so it must not run on a Redis I/O thread.
         due.isDone() ? Runnable::run : executor(put));
   }
 
-  private static void undo(AdoptedPut put) {
+  private static void undoByEvicting(AdoptedPut put) {
     put.writes().evictInBackground(put.key());
   }
 

@@ -44,11 +44,11 @@ import org.springframework.data.redis.util.ByteUtils;
  *
  * @param keptDigests the SHA-256 of each value that the delivery must not delete, by key
  */
-record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigests) {
-  private static final byte KEY = 'K';
-  private static final byte PATTERN = 'C';
-  private static final byte PUT = 'P';
-  private static final byte PATTERN_WITH_KEPT_KEYS = 'S';
+record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDigests) {
+  private static final byte KIND_EVICT = 'K';
+  private static final byte KIND_CLEAR = 'C';
+  private static final byte KIND_PUT = 'P';
+  private static final byte KIND_CLEAR_KEEPING_KEYS = 'S';
   private static final int DIGEST_BYTES = 32;
   private static final int READ_BATCH_SIZE = 250;
 
@@ -65,11 +65,11 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   byte[] payload() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     if (range.isPattern()) {
-      out.write(keptDigests.isEmpty() ? PATTERN : PATTERN_WITH_KEPT_KEYS);
+      out.write(keptDigests.isEmpty() ? KIND_CLEAR : KIND_CLEAR_KEEPING_KEYS);
     } else {
-      out.write(keptDigests.isEmpty() ? KEY : PUT);
+      out.write(keptDigests.isEmpty() ? KIND_EVICT : KIND_PUT);
     }
-    byte[] name = cache.getBytes(UTF_8);
+    byte[] name = cacheName.getBytes(UTF_8);
     out.writeBytes(intBytes(name.length));
     out.writeBytes(name);
     if (range.isPattern() && !keptDigests.isEmpty()) {
@@ -87,33 +87,34 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
     return out.toByteArray();
   }
 
-  static AdoptedRow of(byte[] bytes) {
+  static AdoptedRow fromPayload(byte[] bytes) {
     ByteBuffer payload = ByteBuffer.wrap(bytes);
     byte kind = payload.get();
     String name = new String(readBytes(payload, payload.getInt()), UTF_8);
     Map<KeyRange, byte[]> kept = new HashMap<>();
-    for (int left = kind == PATTERN_WITH_KEPT_KEYS ? payload.getInt() : 0; left > 0; left--) {
+    for (int left = kind == KIND_CLEAR_KEEPING_KEYS ? payload.getInt() : 0; left > 0; left--) {
       kept.put(
           KeyRange.key(readBytes(payload, payload.getInt())), readBytes(payload, DIGEST_BYTES));
     }
-    byte[] digest = readBytes(payload, kind == PUT ? DIGEST_BYTES : 0);
+    byte[] digest = readBytes(payload, kind == KIND_PUT ? DIGEST_BYTES : 0);
     byte[] rest = readBytes(payload, payload.remaining());
-    KeyRange range = kind == KEY || kind == PUT ? KeyRange.key(rest) : KeyRange.pattern(rest);
-    return new AdoptedRow(name, range, kind == PUT ? Map.of(range, digest) : kept);
+    KeyRange range =
+        kind == KIND_EVICT || kind == KIND_PUT ? KeyRange.key(rest) : KeyRange.pattern(rest);
+    return new AdoptedRow(name, range, kind == KIND_PUT ? Map.of(range, digest) : kept);
   }
 
   void deliver(AdoptedStore store) {
     StoreWriters writers = StoreWriters.of(store);
-    for (AdoptedWrites writes : writers.of(cache)) {
+    for (AdoptedWrites writes : writers.of(cacheName)) {
       if (!range.isPattern()) {
         if (keptDigests.isEmpty() || !isKeptValue(range, writes.readStoredValue(range.bytes()))) {
           writes.deleteNow(range);
         }
-      } else if (keptDigests.isEmpty() || !writes.writer().isDirect()) {
+      } else if (keptDigests.isEmpty() || !writes.writer().allowsDirectAccess()) {
         // Clear everything: there is nothing to keep, or a custom writer's clear cannot skip keys.
         writes.deleteNow(range);
       } else {
-        clear(writers, store.route(), () -> intactKeys(writes, store.route()));
+        clearExcept(writers, store.route(), () -> keysHoldingKeptValues(writes, store.route()));
       }
     }
   }
@@ -121,9 +122,9 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   /** Delivers this row on a spare connection, without calling any custom cache writer. */
   void deliver(StoreWriters writers, FactoryRoute spare) {
     if (range.isPattern()) {
-      clear(writers, spare, Set::of);
+      clearExcept(writers, spare, Set::of);
     } else if (keptDigests.isEmpty() || !holdsKeptValue(spare, range).join()) {
-      writers.standardWriterDeleter(spare, cache).evict(range).toCompletableFuture().join();
+      writers.standardWriterDeleter(spare, cacheName).evict(range).toCompletableFuture().join();
     }
   }
 
@@ -131,8 +132,9 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
    * Clears the range, apart from the keys that {@code sparing} returns. Leases are revoked before
    * those keys are determined, so that no earlier load can still overwrite them.
    */
-  private void clear(StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
-    Deleter deleter = writers.standardWriterDeleter(route, cache);
+  private void clearExcept(
+      StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
+    Deleter deleter = writers.standardWriterDeleter(route, cacheName);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
     Set<KeyRange> spared = sparing.get();
     Deleter.Sweep sweep =
@@ -146,7 +148,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> keptDigest
   }
 
   /** Waits for pending puts, and returns the kept keys that still hold their expected values. */
-  private Set<KeyRange> intactKeys(AdoptedWrites writes, FactoryRoute route) {
+  private Set<KeyRange> keysHoldingKeptValues(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intactKeys = new HashSet<>();
     for (Iterator<KeyRange> keys = keptDigests.keySet().iterator(); keys.hasNext(); ) {
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();

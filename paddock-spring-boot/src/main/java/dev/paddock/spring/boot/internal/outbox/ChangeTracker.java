@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeTracker {
 
-  private static final Duration START_WAIT = Duration.ofSeconds(2);
+  private static final Duration LOG_INIT_TIMEOUT = Duration.ofSeconds(2);
 
   private final Invalidator invalidator;
-  private final ChangeLog log;
+  private final ChangeLog changeLog;
   private final boolean mayBeCluster;
 
   /**
@@ -54,7 +54,7 @@ final class ChangeTracker {
     this.invalidator = paddock.invalidator();
     this.mayBeCluster =
         adoptedDeleter != null && FactoryStores.mayBeCluster(adoptedDeleter.route.factory());
-    this.log = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::refusesScripts);
+    this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::refusesScripts);
     this.adoptedDeleter = adoptedDeleter;
   }
 
@@ -64,30 +64,32 @@ final class ChangeTracker {
 
   /** Creates the change log and finds out whether Redis permits it, before any value is checked. */
   void initializeLog() {
-    Workers.awaitQuietly(keepLogAlive(), START_WAIT);
+    Workers.awaitQuietly(keepLogAlive(), LOG_INIT_TIMEOUT);
   }
 
   /** Keeps the change log from expiring, because values older than the log count as outdated. */
   CompletableFuture<?> keepLogAlive() {
-    return log.isUnchanged(List.of(cacheSubject("")), 0, ChangeLog.ANONYMOUS_WRITER, null);
+    return changeLog.isUnchanged(List.of(cacheSubject("")), 0, ChangeLog.ANONYMOUS_WRITER, null);
   }
 
-  boolean isAvailable() {
-    return log.isAvailable();
+  boolean isLogAvailable() {
+    return changeLog.isAvailable();
   }
 
   /** Adds an outbox row's key or cache to the change log. A tag counts as the whole cache. */
-  CompletableFuture<?> record(Invalidation invalidation, byte @Nullable [] custom, long writer) {
+  CompletableFuture<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer) {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
-      return log.record(
+      return changeLog.record(
           oneKey ? keySubject(invalidation) : cacheSubject(invalidation.cache()),
           writer,
           invalidation);
     }
-    AdoptedRow row = AdoptedRow.of(custom);
-    return log.record(
-        row.range().isPattern() ? cacheSubject(row.cache()) : subject('K', row.range().bytes()),
+    AdoptedRow row = AdoptedRow.fromPayload(custom);
+    return changeLog.record(
+        row.range().isPattern()
+            ? cacheSubject(row.cacheName())
+            : encodeSubject('K', row.range().bytes()),
         writer,
         invalidation);
   }
@@ -97,7 +99,8 @@ final class ChangeTracker {
    * deletes the value and revokes its leases. If that fails, it also calls {@code byEngine}, so
    * that the engine queues a retry.
    */
-  CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
+  CompletionStage<?> sendInvalidation(
+      Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
     if (adoptedDeleter == null) {
       return byEngine.get();
     }
@@ -105,7 +108,7 @@ final class ChangeTracker {
     // If a cluster's change log is unavailable, a shard may be down. Avoid evict() then, because it
     // also revokes the separate lease that custom writers use, which may be on that shard.
     CompletionStage<?> evicted =
-        mayBeCluster && !log.isAvailable()
+        mayBeCluster && !changeLog.isAvailable()
             ? adoptedDeleter
                 .revoke(List.of(key))
                 .thenCompose(done -> adoptedDeleter.delete(key.bytes(), null))
@@ -117,16 +120,16 @@ final class ChangeTracker {
   }
 
   /** Returns the log's identifier for a key, or for the whole cache if the key is null. */
-  ByteBuffer subjectOf(String name, Cache<Object, ?> engine, @Nullable Object key) {
+  ByteBuffer changeLogSubject(String name, Cache<Object, ?> engine, @Nullable Object key) {
     return ByteBuffer.wrap(
         key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
   /** Logs a change without waiting. If that fails, this process treats values as outdated. */
-  void recordInBackground(ByteBuffer subject, long writer) {
+  void logChangeInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
-    var unused = log.record(bytes, writer, null);
+    var unused = changeLog.record(bytes, writer, null);
   }
 
   /**
@@ -135,7 +138,7 @@ final class ChangeTracker {
    * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
    * @param writer the ID of the thread whose commits do not outdate the value
    */
-  StalenessCheck newCheck(
+  StalenessCheck newStalenessCheck(
       String name,
       Cache<Object, ?> engine,
       Object key,
@@ -148,29 +151,30 @@ final class ChangeTracker {
     return new StalenessCheck() {
       @Override
       public CompletableFuture<Boolean> isCurrent() {
-        CompletableFuture<Boolean> unchanged = log.isUnchanged(subjects, since, writer, target);
+        CompletableFuture<Boolean> unchanged =
+            changeLog.isUnchanged(subjects, since, writer, target);
         // Without the change log, Paddock's own manager must not store what a transaction loads.
         return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && aged
-            ? unchanged.thenApply(current -> current && log.isAvailable())
+            ? unchanged.thenApply(current -> current && changeLog.isAvailable())
             : unchanged;
       }
 
       @Override
-      public boolean predatesCall() {
+      public boolean valueMayPredatePut() {
         return aged;
       }
     };
   }
 
   private byte[] keySubject(Invalidation key) {
-    return subject('K', adoptedDeleter != null ? key.subject() : key.target().bytes());
+    return encodeSubject('K', adoptedDeleter != null ? key.subject() : key.target().bytes());
   }
 
   private static byte[] cacheSubject(String name) {
-    return subject('C', name.getBytes(UTF_8));
+    return encodeSubject('C', name.getBytes(UTF_8));
   }
 
-  private static byte[] subject(char kind, byte[] name) {
+  private static byte[] encodeSubject(char kind, byte[] name) {
     return ByteBuffer.allocate(1 + name.length).put((byte) kind).put(name).array();
   }
 }

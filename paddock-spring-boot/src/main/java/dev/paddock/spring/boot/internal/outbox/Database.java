@@ -24,7 +24,8 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  * @param label names it in warnings and meters, where a URL could reveal a password
  * @param url may contain a password, so it is only ever compared
  * @param defaultSchema the schema in which its connections start
- * @param schemas the schemas that have an outbox table; empty if the table's name includes a schema
+ * @param outboxSchemas the schemas that have an outbox table; empty if the table's name includes a
+ *     schema
  */
 record Database(
     String label,
@@ -32,10 +33,10 @@ record Database(
     String url,
     String user,
     String defaultSchema,
-    Set<String> schemas) {
+    Set<String> outboxSchemas) {
 
   /** Returns the data sources by label, with each routing data source replaced by its targets. */
-  static Map<String, DataSource> targets(Map<String, DataSource> sources) {
+  static Map<String, DataSource> expandRoutingDataSources(Map<String, DataSource> sources) {
     Map<String, DataSource> targets = new LinkedHashMap<>();
     sources.forEach((label, source) -> collectTargets(label, source, targets));
     return targets;
@@ -129,31 +130,32 @@ record Database(
   String tableSchemaOf(Connection connection) throws SQLException {
     String schema = schemaOf(connection);
 
-    return schemas.contains(schema) ? schema : defaultSchema;
+    return outboxSchemas.contains(schema) ? schema : defaultSchema;
   }
 
   /** Returns whether the table exists and is writable. It is not writable on a replica. */
-  boolean canWrite(String table) throws SQLException {
-    return succeeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
+  boolean canUpdate(String table) throws SQLException {
+    return statementSucceeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
   }
 
   boolean canInsert(String table) throws SQLException {
-    return succeeds("INSERT INTO " + table + " SELECT * FROM " + table + " WHERE 1 = 0", null);
+    return statementSucceeds(
+        "INSERT INTO " + table + " SELECT * FROM " + table + " WHERE 1 = 0", null);
   }
 
   boolean canRead(String table) throws SQLException {
-    return succeeds("SELECT COUNT(*) FROM " + table + " WHERE 1 = 0", null);
+    return statementSucceeds("SELECT COUNT(*) FROM " + table + " WHERE 1 = 0", null);
   }
 
   boolean hasRows(String table, String outbox) throws SQLException {
-    return succeeds("SELECT 1 FROM " + table + " WHERE outbox_name = ? LIMIT 1", outbox);
+    return statementSucceeds("SELECT 1 FROM " + table + " WHERE outbox_name = ? LIMIT 1", outbox);
   }
 
   /**
    * Returns whether a statement succeeds and, if it is a query, finds a row. Throws only if the
    * connection fails.
    */
-  private boolean succeeds(String sql, @Nullable String parameter) throws SQLException {
+  private boolean statementSucceeds(String sql, @Nullable String parameter) throws SQLException {
     try (Connection connection = source.getConnection()) {
       try (PreparedStatement statement = connection.prepareStatement(sql)) {
         if (parameter != null) {

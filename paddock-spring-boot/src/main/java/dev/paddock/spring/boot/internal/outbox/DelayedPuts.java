@@ -18,24 +18,24 @@ import java.util.concurrent.Executor;
 final class DelayedPuts {
   private static final int MAX_DELAYED_PUTS = 10_000;
 
-  private final Map<KeyRange, Object> tokenByKey = new ConcurrentHashMap<>();
+  private final Map<KeyRange, Object> latestPutTokens = new ConcurrentHashMap<>();
 
   void delayUntilDelivered(
       KeyRange key, OutboxDeliveries until, Executor executor, Runnable put, Runnable undo) {
-    if (tokenByKey.size() >= MAX_DELAYED_PUTS) {
+    if (latestPutTokens.size() >= MAX_DELAYED_PUTS) {
       return;
     }
     Object token = new Object();
-    tokenByKey.put(key, token);
+    latestPutTokens.put(key, token);
     until.runAfterDeliveries(
         () -> {
-          if (!token.equals(tokenByKey.get(key))) {
+          if (!token.equals(latestPutTokens.get(key))) {
             return;
           }
           try {
             put.run();
           } finally {
-            if (!tokenByKey.remove(key, token)) {
+            if (!latestPutTokens.remove(key, token)) {
               // Undo the put, because it may have overwritten a newer write of this key.
               undo.run();
             }
@@ -47,9 +47,9 @@ final class DelayedPuts {
   /** Discards the delayed puts in a range. Call it before a write of that range begins. */
   void drop(KeyRange range) {
     if (!range.isPattern()) {
-      tokenByKey.remove(range);
-    } else if (!tokenByKey.isEmpty()) {
-      tokenByKey.keySet().removeIf(range.matcher());
+      latestPutTokens.remove(range);
+    } else if (!latestPutTokens.isEmpty()) {
+      latestPutTokens.keySet().removeIf(range.matcher());
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /** Stops deliveries before the connection factories stop. Undelivered rows stay in the table. */
 final class DeliveryGate {
-  private static final Duration STOP_WAIT = Duration.ofSeconds(1);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
 
   private final Map<Object, CompletableFuture<?>> runningBatches = new ConcurrentHashMap<>();
   private volatile boolean stopped;
@@ -40,6 +40,6 @@ final class DeliveryGate {
     stopped = true;
     Workers.awaitQuietly(
         CompletableFuture.allOf(runningBatches.values().toArray(CompletableFuture[]::new)),
-        STOP_WAIT);
+        STOP_TIMEOUT);
   }
 }

@@ -20,20 +20,20 @@ final class EngineDelivery implements DeliveryRoute {
 
   private final ChangeTracker changeTracker;
   private final @Nullable AdoptedStore adoptedStore;
-  private final @Nullable SpareDelivery spare;
-  private final @Nullable ScriptlessDelivery scriptless;
+  private final @Nullable SpareDelivery spareDelivery;
+  private final @Nullable ScriptlessDelivery scriptlessDelivery;
   private final DeliveryGate gate;
 
   EngineDelivery(
       ChangeTracker changeTracker,
       @Nullable AdoptedStore adoptedStore,
-      @Nullable SpareDelivery spare,
+      @Nullable SpareDelivery spareDelivery,
       DeliveryGate gate) {
     this.gate = gate;
     this.changeTracker = changeTracker;
     this.adoptedStore = adoptedStore;
-    this.spare = spare;
-    this.scriptless = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
+    this.spareDelivery = spareDelivery;
+    this.scriptlessDelivery = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
   }
 
   @Override
@@ -49,32 +49,33 @@ final class EngineDelivery implements DeliveryRoute {
   public boolean spansShards(byte[] custom) {
     return adoptedStore == null
         || StoreWriters.of(adoptedStore).hasCustomWriter()
-        || AdoptedRow.of(custom).range().isPattern();
+        || AdoptedRow.fromPayload(custom).range().isPattern();
   }
 
   @Override
-  public CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
-    return scriptless == null
+  public CompletionStage<Generation> generationWithFallback(
+      CompletionStage<Generation> byInvalidator) {
+    return scriptlessDelivery == null
         ? byInvalidator
-        : scriptless.generationWithInfoFallback(byInvalidator);
+        : scriptlessDelivery.generationWithInfoFallback(byInvalidator);
   }
 
   @Override
   public CompletionStage<?> send(Invalidation invalidation) {
-    return scriptless != null && scriptless.isNeeded()
-        ? scriptless.evict(invalidation.subject())
+    return scriptlessDelivery != null && scriptlessDelivery.isNeeded()
+        ? scriptlessDelivery.evict(invalidation.subject())
         : invalidator().send(invalidation);
   }
 
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return changeTracker.record(invalidation, custom, writer);
+    return changeTracker.logChange(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return changeTracker.send(invalidation, () -> send(invalidation));
+    return changeTracker.sendInvalidation(invalidation, () -> send(invalidation));
   }
 
   @Override
@@ -82,7 +83,7 @@ final class EngineDelivery implements DeliveryRoute {
     if (adoptedStore == null) {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
-    AdoptedRow.of(payload).deliver(adoptedStore);
+    AdoptedRow.fromPayload(payload).deliver(adoptedStore);
   }
 
   @Override
@@ -94,7 +95,7 @@ final class EngineDelivery implements DeliveryRoute {
 
   @Override
   public boolean hasPutsAfterClear() {
-    OutboxRows rows = OutboxRows.current();
+    OutboxRows rows = OutboxRows.currentIfWritable();
     return rows != null && rows.puts.hasPutsAfterClear();
   }
 
@@ -110,6 +111,6 @@ final class EngineDelivery implements DeliveryRoute {
 
   @Override
   public DeliveryRoute forRelay() {
-    return spare != null && spare.activateIfNeeded() ? spare : this;
+    return spareDelivery != null && spareDelivery.activateIfNeeded() ? spareDelivery : this;
   }
 }

@@ -15,25 +15,26 @@ import org.jspecify.annotations.Nullable;
  * read since the commit would then count as outdated.
  */
 final class ExpectedEvictions {
-  private static final ThreadLocal<@Nullable Set<ByteBuffer>> SUBJECTS = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Set<ByteBuffer>> CHANGE_LOG_SUBJECTS =
+      new ThreadLocal<>();
 
   private ExpectedEvictions() {}
 
   static void add(ByteBuffer subject) {
-    Set<ByteBuffer> subjects = SUBJECTS.get();
+    Set<ByteBuffer> subjects = CHANGE_LOG_SUBJECTS.get();
     if (subjects == null) {
       subjects = new HashSet<>();
-      SUBJECTS.set(subjects);
+      CHANGE_LOG_SUBJECTS.set(subjects);
     }
     subjects.add(subject);
   }
 
   static boolean contains(ByteBuffer subject) {
-    Set<ByteBuffer> subjects = SUBJECTS.get();
+    Set<ByteBuffer> subjects = CHANGE_LOG_SUBJECTS.get();
     return subjects != null && subjects.contains(subject);
   }
 
   static void clear() {
-    SUBJECTS.remove();
+    CHANGE_LOG_SUBJECTS.remove();
   }
 }

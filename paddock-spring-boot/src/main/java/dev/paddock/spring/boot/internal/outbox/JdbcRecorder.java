@@ -44,7 +44,7 @@ final class JdbcRecorder implements OutboxRecorder {
   private final Relays relays;
   private final List<DataSource> sources;
   private final ChangeTracker changeTracker;
-  private final long startNanos = System.nanoTime();
+  private final long outboxStartNanos = System.nanoTime();
 
   /** The names of the transactions that have already caused a warning, shared by all recorders. */
   private final Set<String> warnedTransactions;
@@ -70,15 +70,16 @@ final class JdbcRecorder implements OutboxRecorder {
   public void recordEviction(
       String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
     boolean inserted = insert(row);
-    boolean early = WriteIntent.current() == WriteIntent.RECORD;
+    boolean early = WriteIntent.current() == WriteIntent.OUTBOX_ONLY;
     if (inserted != early || !checksStaleness()) {
       return;
     }
-    ByteBuffer subject = changeTracker.subjectOf(name, engine, key == null ? null : key.get());
+    ByteBuffer subject =
+        changeTracker.changeLogSubject(name, engine, key == null ? null : key.get());
     if (early) {
       ExpectedEvictions.add(subject);
     } else if (!ExpectedEvictions.contains(subject)) {
-      changeTracker.recordInBackground(subject, Thread.currentThread().getId());
+      changeTracker.logChangeInBackground(subject, Thread.currentThread().getId());
     }
   }
 
@@ -89,7 +90,7 @@ final class JdbcRecorder implements OutboxRecorder {
 
   /** Adds the row to each database transaction of this thread. Returns whether any accepted it. */
   private boolean insert(Row row) {
-    if (relays.isClosed()) {
+    if (relays.isClosedWithoutReplacement()) {
       return false;
     }
     OutboxRows.markCachesChanged();
@@ -118,7 +119,7 @@ final class JdbcRecorder implements OutboxRecorder {
         throw rows.preventCommit(e);
       }
     }
-    if (!inserted && !readOnly && OutboxRows.current() != null) {
+    if (!inserted && !readOnly && OutboxRows.currentIfWritable() != null) {
       warnOfNoRow(reason);
     }
     return inserted;
@@ -149,29 +150,32 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public boolean checksStaleness() {
-    return changeTracker.isAvailable() && !relays.isClosed();
+    return changeTracker.isLogAvailable() && !relays.isClosedWithoutReplacement();
   }
 
   @Override
-  public @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
-    Long began = checksStaleness() ? TransactionStart.earliestStartNanos(startNanos, true) : null;
+  public @Nullable StalenessCheck newLoadCheck(String name, Cache<Object, ?> engine, Object key) {
+    Long began =
+        checksStaleness() ? TransactionStart.earliestStartNanos(outboxStartNanos, true) : null;
     return began == null
         ? null
-        : changeTracker.newCheck(name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
+        : changeTracker.newStalenessCheck(
+            name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
   }
 
   @Override
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
-  public @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+  public @Nullable StalenessCheck newPutCheck(String name, Cache<Object, ?> engine, Object key) {
     if (!checksStaleness()) {
       return null;
     }
     WriteIntent intent = WriteIntent.current();
-    OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.ownerOfCurrentPut();
+    OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.callOfCurrentPut();
     Long began =
-        TransactionStart.earliestStartNanos(startNanos, intent == WriteIntent.FILL && call != null);
+        TransactionStart.earliestStartNanos(
+            outboxStartNanos, intent == WriteIntent.FILL && call != null);
     if (call != null) {
-      began = TransactionStart.earlier(began, call.startNanos);
+      began = TransactionStart.earlierNanos(began, call.startNanos);
     }
     // A put's value normally reflects its own thread's commits, so the check ignores those commits.
     // A loaded value, or a direct put after an inner transaction, may have been read before them.
@@ -180,7 +184,7 @@ final class JdbcRecorder implements OutboxRecorder {
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER
             : (call == null ? Thread.currentThread() : call.thread).getId();
-    return changeTracker.newCheck(
+    return changeTracker.newStalenessCheck(
         name, engine, key, began == null ? System.nanoTime() : began, writer, began != null);
   }
 }

@@ -30,7 +30,7 @@ final class JpaSessions {
 
   /** Records when sessions are opened, if the bean is Spring's FactoryBean for JPA. */
   static void trackSessions(Object bean) {
-    SpringInternals.onEntityManager(
+    SpringInternals.addEntityManagerListener(
         bean, session -> OPENED_AT_NANOS.put(session, System.nanoTime()));
   }
 
@@ -47,7 +47,7 @@ final class JpaSessions {
       }
       Long opened = session == resource ? null : OPENED_AT_NANOS.get(session);
       if (opened != null) {
-        earliest = TransactionStart.earlier(earliest, opened);
+        earliest = TransactionStart.earlierNanos(earliest, opened);
       }
     }
     return earliest;
@@ -56,14 +56,15 @@ final class JpaSessions {
   private static List<Method> findSessionGetters() {
     try {
       return List.of(
-          method("EntityManagerHolder", "getEntityManager"),
-          method("EntityManagerProxy", "getTargetEntityManager"));
+          findSpringJpaMethod("EntityManagerHolder", "getEntityManager"),
+          findSpringJpaMethod("EntityManagerProxy", "getTargetEntityManager"));
     } catch (ReflectiveOperationException | LinkageError noJpa) {
       return List.of();
     }
   }
 
-  private static Method method(String type, String name) throws ReflectiveOperationException {
+  private static Method findSpringJpaMethod(String type, String name)
+      throws ReflectiveOperationException {
     return ClassUtils.forName(
             "org.springframework.orm.jpa." + type, JpaSessions.class.getClassLoader())
         .getMethod(name);

@@ -19,12 +19,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * another's completion callback.
  */
 abstract class OncePerTransaction implements TransactionSynchronization {
-  private OncePerTransaction registered = this;
+  private OncePerTransaction registeredInstance = this;
 
   /** Returns the transaction's instance of this class, registering this one if there is none. */
-  final OncePerTransaction register() {
+  final OncePerTransaction getOrRegister() {
     TransactionSynchronizationManager.registerSynchronization(this);
-    return registered;
+    return registeredInstance;
   }
 
   @Override
@@ -33,7 +33,7 @@ abstract class OncePerTransaction implements TransactionSynchronization {
     if (!(other instanceof OncePerTransaction first) || first.getClass() != getClass()) {
       return false;
     }
-    registered = first;
+    registeredInstance = first;
     return true;
   }
 

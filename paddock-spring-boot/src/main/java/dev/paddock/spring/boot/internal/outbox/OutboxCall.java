@@ -47,7 +47,8 @@ import org.springframework.util.ObjectUtils;
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
-  private static final ThreadLocal<@Nullable OutboxCall> CURRENT_PUT_OWNER = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable OutboxCall> CURRENT_CACHE_PUT_CALL =
+      new ThreadLocal<>();
   private static final Set<Method> WARNED_METHODS =
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
   private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
@@ -57,24 +58,24 @@ final class OutboxCall {
   static final CallObserver OBSERVER =
       new CallObserver() {
         @Override
-        public @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+        public @Nullable Object aroundCall(CachedCall call, CacheOperationInvoker execution) {
           return OutboxCall.run(call, execution);
         }
 
         @Override
-        public void runCachePut(CachedCall call, Cache cache, Object key, Runnable put) {
-          OutboxRows rows = OutboxRows.current();
+        public void aroundCachePut(CachedCall call, Cache cache, Object key, Runnable put) {
+          OutboxRows rows = OutboxRows.currentIfWritable();
           int before = rows == null ? 0 : rows.rowCount();
-          OutboxCall outer = CURRENT_PUT_OWNER.get();
-          CURRENT_PUT_OWNER.set((OutboxCall) call.observerState());
+          OutboxCall outer = CURRENT_CACHE_PUT_CALL.get();
+          CURRENT_CACHE_PUT_CALL.set((OutboxCall) call.observerState());
           try {
             put.run();
           } finally {
-            CURRENT_PUT_OWNER.set(outer);
+            CURRENT_CACHE_PUT_CALL.set(outer);
           }
           if (rows != null && rows.rowCount() == before) {
             // Record the outbox row here, because a transaction-aware cache has deferred the put.
-            record(cache, key);
+            recordEviction(cache, key);
           }
         }
       };
@@ -82,7 +83,7 @@ final class OutboxCall {
   final long startNanos = System.nanoTime();
   final Thread thread = Thread.currentThread();
   private final CachedCall call;
-  private final @Nullable OutboxCall outer = CURRENT.get();
+  private final @Nullable OutboxCall enclosingCall = CURRENT.get();
 
   /** Committed clears that wait to be delivered together, at the latest when the call ends. */
   private final List<OutboxTransaction> postponedClears = new ArrayList<>();
@@ -106,10 +107,10 @@ final class OutboxCall {
     call.observerState(frame);
     try {
       Object returned = execution.invoke();
-      frame.finish();
+      frame.afterReturning();
       return returned;
     } finally {
-      CURRENT.set(frame.outer);
+      CURRENT.set(frame.enclosingCall);
       if (!CacheTransaction.isActive()) {
         ExpectedEvictions.clear();
       } else if (frame.evictsOrPuts()) {
@@ -130,7 +131,7 @@ final class OutboxCall {
   static boolean isInsideEvictOrPut() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.evictsOrPuts()) {
-      frame = frame.outer;
+      frame = frame.enclosingCall;
     }
     return frame != null;
   }
@@ -140,9 +141,9 @@ final class OutboxCall {
   }
 
   /** Returns a {@link Refill} for each method on this thread's stack that began with a clear. */
-  static List<Refill> refills() {
+  static List<Refill> refillsOfThisThread() {
     List<Refill> refills = new ArrayList<>(0);
-    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
       Refill refill = frame.getOrCreateRefill();
       if (refill != null) {
         refills.add(refill);
@@ -152,13 +153,13 @@ final class OutboxCall {
   }
 
   private @Nullable Refill getOrCreateRefill() {
-    if (refill == null && call.operations().stream().anyMatch(OutboxCall::clearsFirst)) {
+    if (refill == null && call.operations().stream().anyMatch(OutboxCall::clearsBeforeInvocation)) {
       refill = new Refill();
     }
     return refill;
   }
 
-  private static boolean clearsFirst(Operation operation) {
+  private static boolean clearsBeforeInvocation(Operation operation) {
     return operation.getOperation() instanceof CacheEvictOperation evict
         && evict.isCacheWide()
         && evict.isBeforeInvocation();
@@ -166,22 +167,22 @@ final class OutboxCall {
 
   /** Delivers a {@link Refill}'s postponed clears before its first put, so the put survives. */
   static void beforePut(AdoptedCache cache) {
-    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
       Refill refill = frame.getOrCreateRefill();
       if (refill != null && !refill.hasPutsIn(cache)) {
-        frame.deliverPostponed();
+        frame.deliverPostponedClears();
       }
     }
   }
 
   /** Returns the call whose result this thread is putting, even if that call has returned. */
-  static @Nullable OutboxCall ownerOfCurrentPut() {
-    OutboxCall updating = CURRENT_PUT_OWNER.get();
+  static @Nullable OutboxCall callOfCurrentPut() {
+    OutboxCall updating = CURRENT_CACHE_PUT_CALL.get();
     return updating != null ? updating : CURRENT.get();
   }
 
-  private void finish() {
-    OutboxRows rows = isBlocking() ? null : OutboxRows.current();
+  private void afterReturning() {
+    OutboxRows rows = isBlocking() ? null : OutboxRows.currentIfWritable();
     if (rows != null) {
       // Record an async method's evictions now, as Spring may run them later on another thread.
       recordOperations(rows, false);
@@ -193,8 +194,8 @@ final class OutboxCall {
               + ", because a transaction commits before its cache key is known. Make the method @Transactional, or use a key without #result.");
     }
     if (!sawCommit
-        && changesCoveredCache()
-        && OutboxRows.current() == null
+        && changesOutboxCoveredCache()
+        && OutboxRows.currentIfWritable() == null
         && WARNED_METHODS.add(call.method())) {
       log.warn(
           "The outbox has no row for a call of "
@@ -203,7 +204,7 @@ final class OutboxCall {
     }
   }
 
-  private boolean changesCoveredCache() {
+  private boolean changesOutboxCoveredCache() {
     for (Operation operation : call.operations()) {
       if (!operation.isCacheable()
           && !WARNED_METHODS.contains(call.method())
@@ -234,8 +235,8 @@ final class OutboxCall {
     }
   }
 
-  static void recordAll(OutboxRows rows) {
-    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+  static void recordRunningCalls(OutboxRows rows) {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
       // From the second commit on, postpone clears, so that not every commit has to scan Redis.
       frame.recordOperations(rows, frame.sawCommit && !frame.hasCachePut());
       frame.sawCommit = true;
@@ -247,14 +248,14 @@ final class OutboxCall {
         .anyMatch(operation -> operation.getOperation() instanceof CachePutOperation);
   }
 
-  private void postpone(OutboxTransaction committed) {
+  private void postponeClear(OutboxTransaction committed) {
     postponedClears.add(committed);
     if (postponedClears.size() >= MAX_POSTPONED_CLEARS) {
-      deliverPostponed();
+      deliverPostponedClears();
     }
   }
 
-  private void deliverPostponed() {
+  private void deliverPostponedClears() {
     OutboxDeliveries.start(postponedClears);
     postponedClears.clear();
   }
@@ -265,17 +266,17 @@ final class OutboxCall {
       if (operation.getOperation() instanceof CacheEvictOperation evict) {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
-        rows.recordsEarlierEviction = evict.isBeforeInvocation();
+        rows.recordingBeforeInvocationEviction = evict.isBeforeInvocation();
         rows.refillRepeatingClear =
-            postponeClears && clearsFirst(operation) ? getOrCreateRefill() : null;
+            postponeClears && clearsBeforeInvocation(operation) ? getOrCreateRefill() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
-            rows.postpone(recording, this::postpone);
+            rows.recordWithPostponedDelivery(recording, this::postponeClear);
           } else {
             recording.run();
           }
         } finally {
-          rows.recordsEarlierEviction = false;
+          rows.recordingBeforeInvocationEviction = false;
           rows.refillRepeatingClear = null;
         }
       } else if (!operation.isCacheable()) {
@@ -285,18 +286,18 @@ final class OutboxCall {
   }
 
   private void recordOperation(Operation operation, @Nullable Object value, boolean allEntries) {
-    if (!mayApply(operation, value)) {
+    if (!conditionsMayPass(operation, value)) {
       return;
     }
     Object key = allEntries ? null : keyOf(operation, value);
     if (key == null && !allEntries) {
       keyUnknownAtCommit = true;
     } else {
-      operation.caches().forEach(cache -> record(cache, key));
+      operation.caches().forEach(cache -> recordEviction(cache, key));
     }
   }
 
-  private boolean mayApply(Operation operation, @Nullable Object value) {
+  private boolean conditionsMayPass(Operation operation, @Nullable Object value) {
     try {
       return (!canEvaluate(operation.getOperation().getCondition())
               || operation.isConditionPassing(value))
@@ -321,10 +322,11 @@ final class OutboxCall {
   }
 
   /** Records an eviction or a clear by calling the cache, since its decorators may change keys. */
-  static void record(Cache cache, @Nullable Object key) {
+  static void recordEviction(Cache cache, @Nullable Object key) {
     if (isCoveredByOutbox(cache)) {
       try {
-        WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
+        WriteIntent.OUTBOX_ONLY.run(
+            key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
       } catch (RuntimeException e) {
         // Do not rethrow. Spring's own eviction reports a bad key to the error handler, and a
         // failed insert already prevents the commit.
@@ -344,7 +346,7 @@ final class OutboxCall {
     return backend instanceof dev.paddock.Cache
         || AdoptedWriter.isAdopted(backend)
         || new CacheGraph(cache)
-            .all(Object.class)
+            .nodesOfType(Object.class)
             .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isAdopted(node));
   }
 }

@@ -35,7 +35,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBean {
   public OutboxHooks() {
-    DeferredWrite.requireReadable();
+    DeferredWrite.requireReadableSpringCallbacks();
   }
 
   @Override
@@ -57,7 +57,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
         }
       }
     }
-    listenTo(bean);
+    addTransactionListener(bean);
     JpaSessions.trackSessions(bean);
     return bean;
   }
@@ -75,7 +75,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
     }
   }
 
-  static void listenTo(Object bean) {
+  static void addTransactionListener(Object bean) {
     if (SpringInternals.unproxied(bean) instanceof ConfigurableTransactionManager manager
         && manager instanceof PlatformTransactionManager
         && !manager.getTransactionExecutionListeners().contains(Listener.INSTANCE)) {
@@ -97,19 +97,19 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       }
       OutboxRows rows = OutboxRows.active();
       if (rows != null) {
-        rows.start.onBegin();
+        rows.transactionStart.onBegin();
         rows.deferInserts();
       }
     }
 
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-      OutboxRows rows = transaction.isNewTransaction() ? OutboxRows.current() : null;
+      OutboxRows rows = transaction.isNewTransaction() ? OutboxRows.currentIfWritable() : null;
       if (rows != null) {
-        OutboxCall.recordAll(rows);
-        for (DeferredWrite write : DeferredWrite.all()) {
+        OutboxCall.recordRunningCalls(rows);
+        for (DeferredWrite write : DeferredWrite.allInCurrentTransaction()) {
           if (!write.isPut()) {
-            OutboxCall.record(write.cache, write.key());
+            OutboxCall.recordEviction(write.cache, write.key());
           }
         }
         rows.insertDeferred();
@@ -122,7 +122,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
    * captured the cache and the arguments: none for a clear, one for an eviction and two for a put.
    */
   private record DeferredWrite(Cache cache, List<@Nullable Object> arguments) {
-    static List<DeferredWrite> all() {
+    static List<DeferredWrite> allInCurrentTransaction() {
       List<DeferredWrite> writes = new ArrayList<>();
       for (TransactionSynchronization callback :
           TransactionSynchronizationManager.getSynchronizations()) {
@@ -146,8 +146,11 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       return writes;
     }
 
-    /** Fails at startup if {@link #all} cannot read the callbacks of this version of Spring. */
-    static void requireReadable() {
+    /**
+     * Fails at startup if {@link #allInCurrentTransaction} cannot read the callbacks of this
+     * version of Spring.
+     */
+    static void requireReadableSpringCallbacks() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
         // Skip the check, because it would leave callbacks in the application's transaction.
         return;
@@ -158,7 +161,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
         probe.clear();
         probe.evict("key");
         probe.put("same", "same");
-        if (!all().stream()
+        if (!allInCurrentTransaction().stream()
             .map(DeferredWrite::arguments)
             .toList()
             .equals(List.of(List.of(), List.of("key"), List.of("same", "same")))) {

@@ -35,28 +35,28 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * transaction-aware cache still puts at the commit.
  */
 final class OutboxRows extends OncePerTransaction {
-  private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable OutboxRows> INNERMOST_SUSPENDED = new ThreadLocal<>();
 
-  final TransactionStart start = new TransactionStart();
+  final TransactionStart transactionStart = new TransactionStart();
   final OwnPuts puts = new OwnPuts();
 
-  boolean recordsEarlierEviction;
+  boolean recordingBeforeInvocationEviction;
 
   /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
   @Nullable Refill refillRepeatingClear;
 
-  private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
-  private final List<PostponedRows> postponed = new ArrayList<>();
-  private final List<Runnable> rollbackSteps = new ArrayList<>();
+  private final Map<Destination, OutboxTransaction> rowsByDestination = new LinkedHashMap<>();
+  private final List<PostponedRows> postponedRows = new ArrayList<>();
+  private final List<Runnable> rollbackActions = new ArrayList<>();
 
   /** The number of rollback actions registered before each savepoint; absent means 0. */
-  private final Map<Object, Integer> stepCountBySavepoint = new WeakHashMap<>();
+  private final Map<Object, Integer> actionCountBySavepoint = new WeakHashMap<>();
 
-  private Map<Destination, OutboxTransaction> insertTargets = transactions;
+  private Map<Destination, OutboxTransaction> insertTargets = rowsByDestination;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
-  private @Nullable OutboxRows outer;
+  private @Nullable OutboxRows outerSuspended;
   private @Nullable List<Object> resourcesAtSuspension;
-  private @Nullable RuntimeException failure;
+  private @Nullable RuntimeException insertFailure;
   private int rowCount;
 
   private boolean defersInserts;
@@ -64,7 +64,7 @@ final class OutboxRows extends OncePerTransaction {
   /** Whether the commit is done. Spring still reports an active transaction in its callbacks. */
   private boolean committed;
 
-  private boolean delivering;
+  private boolean startingDelivery;
 
   /** Whether the transaction has evicted or put, so later loads may read its uncommitted data. */
   private boolean hasChangedCaches;
@@ -80,19 +80,21 @@ final class OutboxRows extends OncePerTransaction {
   private OutboxRows() {}
 
   /** Returns the rows of this thread's uncommitted read-write transaction, or null. */
-  static @Nullable OutboxRows current() {
+  static @Nullable OutboxRows currentIfWritable() {
     OutboxRows rows = active();
-    return rows == null ? null : rows.ifWritable();
+    return rows == null ? null : rows.thisIfWritable();
   }
 
-  /** Like {@link #current}, but also for a transaction that is read-only or has committed. */
+  /**
+   * Like {@link #currentIfWritable}, but also for a transaction that is read-only or has committed.
+   */
   static @Nullable OutboxRows active() {
-    return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().register() : null;
+    return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().getOrRegister() : null;
   }
 
   static @Nullable OutboxRows currentIfDelivering() {
     OutboxRows rows = active();
-    return rows != null && rows.delivering ? rows : null;
+    return rows != null && rows.startingDelivery ? rows : null;
   }
 
   /** Returns this thread's transaction and those that it has suspended, innermost first. */
@@ -102,15 +104,15 @@ final class OutboxRows extends OncePerTransaction {
     if (active != null) {
       open.add(active);
     }
-    for (OutboxRows each = SUSPENDED.get(); each != null; each = each.outer) {
+    for (OutboxRows each = INNERMOST_SUSPENDED.get(); each != null; each = each.outerSuspended) {
       open.add(each);
     }
     return open;
   }
 
-  static List<OutboxRows> usableTransactions() {
+  static List<OutboxRows> boundTransactions() {
     List<OutboxRows> open = activeAndSuspended();
-    open.removeIf(each -> !each.isUsable());
+    open.removeIf(each -> !each.isBoundToThread());
     return open;
   }
 
@@ -118,7 +120,7 @@ final class OutboxRows extends OncePerTransaction {
    * Returns whether the transaction is active, or suspended with its connection still bound. Only
    * JDBC connections count, because other resources may stay bound across transactions.
    */
-  private boolean isUsable() {
+  private boolean isBoundToThread() {
     return resourcesAtSuspension == null
         || TransactionSynchronizationManager.getResourceMap().values().stream()
             .filter(ConnectionHolder.class::isInstance)
@@ -126,17 +128,20 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Like {@link #current}, but for the transaction that owns a bound resource. The owner may be
-   * suspended, because an inner transaction on another database leaves the outer connection bound.
+   * Like {@link #currentIfWritable}, but for the transaction that owns a bound resource. The owner
+   * may be suspended, because an inner transaction on another database leaves the outer connection
+   * bound.
    */
   static @Nullable OutboxRows ownerOf(@Nullable Object resource) {
     OutboxRows owner = null;
-    for (OutboxRows each = SUSPENDED.get(); each != null && resource != null; each = each.outer) {
+    for (OutboxRows each = INNERMOST_SUSPENDED.get();
+        each != null && resource != null;
+        each = each.outerSuspended) {
       if (requireNonNull(each.resourcesAtSuspension).contains(resource)) {
         owner = each;
       }
     }
-    return owner == null ? current() : owner.ifWritable();
+    return owner == null ? currentIfWritable() : owner.thisIfWritable();
   }
 
   static boolean hasInnerCommit() {
@@ -144,7 +149,7 @@ final class OutboxRows extends OncePerTransaction {
     return rows != null && rows.innerCommitSeen;
   }
 
-  private @Nullable OutboxRows ifWritable() {
+  private @Nullable OutboxRows thisIfWritable() {
     return readOnly || committed ? null : this;
   }
 
@@ -170,31 +175,33 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   static void markCachesChanged() {
-    usableTransactions().forEach(rows -> rows.hasChangedCaches = true);
+    boundTransactions().forEach(rows -> rows.hasChangedCaches = true);
   }
 
   static void onRollback(Runnable step) {
-    for (OutboxRows rows : usableTransactions()) {
-      if (rows.ifWritable() != null && (rows.hasChangedCaches || OutboxCall.isInsideEvictOrPut())) {
-        rows.rollbackSteps.add(step);
+    for (OutboxRows rows : boundTransactions()) {
+      if (rows.thisIfWritable() != null
+          && (rows.hasChangedCaches || OutboxCall.isInsideEvictOrPut())) {
+        rows.rollbackActions.add(step);
       }
     }
   }
 
   @Override
   public void savepoint(Object savepoint) {
-    if (!rollbackSteps.isEmpty()) {
-      stepCountBySavepoint.put(savepoint, rollbackSteps.size());
+    if (!rollbackActions.isEmpty()) {
+      actionCountBySavepoint.put(savepoint, rollbackActions.size());
     }
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
-    rollBackTo(Math.min(stepCountBySavepoint.getOrDefault(savepoint, 0), rollbackSteps.size()));
+    runRollbackActionsFrom(
+        Math.min(actionCountBySavepoint.getOrDefault(savepoint, 0), rollbackActions.size()));
   }
 
-  private void rollBackTo(int kept) {
-    List<Runnable> undone = rollbackSteps.subList(kept, rollbackSteps.size());
+  private void runRollbackActionsFrom(int kept) {
+    List<Runnable> undone = rollbackActions.subList(kept, rollbackActions.size());
     undone.forEach(Runnable::run);
     undone.clear();
   }
@@ -207,7 +214,7 @@ final class OutboxRows extends OncePerTransaction {
     // Treat STATUS_UNKNOWN as a rollback, because Spring reports it for most failed commits, for
     // example with JPA.
     if (status != STATUS_COMMITTED) {
-      rollBackTo(0);
+      runRollbackActionsFrom(0);
     }
     TransactionStart.onEnd();
   }
@@ -227,10 +234,10 @@ final class OutboxRows extends OncePerTransaction {
     beforeCommit(false);
     defersInserts = false;
     try {
-      for (OutboxTransaction transaction : transactions.values()) {
+      for (OutboxTransaction transaction : rowsByDestination.values()) {
         transaction.flush();
       }
-      for (PostponedRows each : postponed) {
+      for (PostponedRows each : postponedRows) {
         for (OutboxTransaction transaction : each.rows.values()) {
           transaction.flush();
         }
@@ -244,13 +251,13 @@ final class OutboxRows extends OncePerTransaction {
    * Runs {@code recording}, and holds back the rows that it adds. After the commit, those rows are
    * passed to {@code receiver} instead of being delivered.
    */
-  void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
+  void recordWithPostponedDelivery(Runnable recording, Consumer<OutboxTransaction> receiver) {
     insertTargets = new LinkedHashMap<>();
-    postponed.add(new PostponedRows(insertTargets, receiver));
+    postponedRows.add(new PostponedRows(insertTargets, receiver));
     try {
       recording.run();
     } finally {
-      insertTargets = transactions;
+      insertTargets = rowsByDestination;
     }
   }
 
@@ -258,7 +265,7 @@ final class OutboxRows extends OncePerTransaction {
   static void awaitDeliveriesIfNoConnectionHeld() {
     if (OutboxDeliveries.anyStarted()
         && TransactionSynchronizationManager.getResourceMap().isEmpty()
-        && SUSPENDED.get() == null) {
+        && INNERMOST_SUSPENDED.get() == null) {
       OutboxDeliveries.await();
     }
   }
@@ -271,8 +278,8 @@ final class OutboxRows extends OncePerTransaction {
   RuntimeException preventCommit(SQLException cause) {
     RuntimeException error =
         new UncategorizedSQLException("Recording a cache eviction in the outbox", null, cause);
-    if (failure == null) {
-      failure = error;
+    if (insertFailure == null) {
+      insertFailure = error;
     }
     return error;
   }
@@ -281,35 +288,37 @@ final class OutboxRows extends OncePerTransaction {
   public void suspend() {
     resourcesAtSuspension =
         List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
-    outer = SUSPENDED.get();
-    SUSPENDED.set(this);
+    outerSuspended = INNERMOST_SUSPENDED.get();
+    INNERMOST_SUSPENDED.set(this);
   }
 
   @Override
   public void resume() {
     resourcesAtSuspension = null;
-    SUSPENDED.set(outer);
+    INNERMOST_SUSPENDED.set(outerSuspended);
   }
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    if (failure != null) {
-      throw failure;
+    if (insertFailure != null) {
+      throw insertFailure;
     }
   }
 
   @Override
   public void afterCommit() {
     committed = true;
-    for (OutboxRows each = SUSPENDED.get(); each != null && rowCount > 0; each = each.outer) {
+    for (OutboxRows each = INNERMOST_SUSPENDED.get();
+        each != null && rowCount > 0;
+        each = each.outerSuspended) {
       each.innerCommitSeen = true;
     }
-    postponed.forEach(each -> each.rows.values().forEach(each.receiver));
-    delivering = true;
+    postponedRows.forEach(each -> each.rows.values().forEach(each.receiver));
+    startingDelivery = true;
     try {
-      OutboxDeliveries.start(transactions.values());
+      OutboxDeliveries.start(rowsByDestination.values());
     } finally {
-      delivering = false;
+      startingDelivery = false;
     }
   }
 

@@ -27,7 +27,7 @@ import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import dev.paddock.spring.boot.internal.writer.StoreWriters;
-import dev.paddock.spring.boot.internal.writer.WriteDecorator;
+import dev.paddock.spring.boot.internal.writer.WriteHooks;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,11 +59,12 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private static final Log log = Logs.of(Outboxes.class);
 
-  private record Group(Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
+  private record OutboxResources(
+      Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spareDelivery) {
     void close() {
       relays.close();
-      if (spare != null) {
-        spare.close();
+      if (spareDelivery != null) {
+        spareDelivery.close();
       }
     }
   }
@@ -72,10 +73,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final Protection protection;
   private final OutboxSettings settings;
   private final String baseName;
-  private final Relays.Tables tables;
+  private final Relays.TableSettings tables;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
-  private final Map<String, Group> groups = new ConcurrentHashMap<>();
+  private final Map<String, OutboxResources> resourcesByOutboxName = new ConcurrentHashMap<>();
   private final List<AdoptedStore> replacedStores = new CopyOnWriteArrayList<>();
   private final Set<String> warnedTransactions = ConcurrentHashMap.newKeySet();
   private final DeliveryGate gate = new DeliveryGate();
@@ -94,7 +95,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     Map<String, DataSource> sources = new LinkedHashMap<>();
     sources.put(
         Objects.requireNonNullElse(settings.getDataSource(), "(default)"),
-        dataSource(beans, settings.getDataSource()));
+        resolveDataSource(beans, settings.getDataSource()));
     for (String name : settings.getOtherDataSources()) {
       if (!beans.containsBean(name) || !(beans.getBean(name) instanceof DataSource other)) {
         throw new InvalidPropertyException(
@@ -112,14 +113,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
           new IllegalArgumentException("it may have only letters, digits, _, $ and dots"));
     }
     this.tables =
-        new Relays.Tables(
+        new Relays.TableSettings(
             sources,
             settings.getSchemas(),
             Objects.requireNonNullElse(settings.getTable(), "paddock_outbox"));
     this.listeners = beans.getBeanProvider(PaddockListener.class).orderedStream().toList();
   }
 
-  private static DataSource dataSource(
+  private static DataSource resolveDataSource(
       ConfigurableListableBeanFactory beans, @Nullable String chosen) {
     List<String> names = List.of(beans.getBeanNamesForType(DataSource.class));
     names.forEach(name -> beans.registerDependentBean(name, BEAN_NAME));
@@ -159,10 +160,11 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               beans.registerDependentBean(name, BEAN_NAME);
               protection.adoption().adopt(manager);
             });
-    ownManagers().forEach(own -> own.useOutbox(open(baseName, own.paddock(), null, null)));
-    protection.adoption().forEveryStore(this::opener);
-    Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
-    for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
+    nativeCacheManagers().forEach(own -> own.useOutbox(open(baseName, own.paddock(), null, null)));
+    protection.adoption().forEveryStore(this::outboxOpenerFor);
+    Beans.existingSingletons(beans, ConfigurableTransactionManager.class)
+        .forEach(OutboxHooks::addTransactionListener);
+    for (CacheAspectSupport aspect : Beans.existingSingletons(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
         interceptor.setObserver(OutboxCall.OBSERVER);
       } else {
@@ -177,14 +179,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private Stream<ManagedCaches> ownManagers() {
-    return Beans.existing(beans, CacheManager.class).stream()
-        .flatMap(manager -> new CacheGraph(manager).all(ManagedCaches.class))
+  private Stream<ManagedCaches> nativeCacheManagers() {
+    return Beans.existingSingletons(beans, CacheManager.class).stream()
+        .flatMap(manager -> new CacheGraph(manager).nodesOfType(ManagedCaches.class))
         .distinct();
   }
 
-  private Consumer<AdoptedStore> opener(RedisConnectionFactory factory) {
-    String name = baseName + ":" + nameOf(factory);
+  private Consumer<AdoptedStore> outboxOpenerFor(RedisConnectionFactory factory) {
+    String name = baseName + ":" + stableFactoryName(factory);
     return store -> open(name, store);
   }
 
@@ -192,7 +194,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     StoreWriters writers = StoreWriters.of(store);
     SpareDelivery spare = SpareRoute.isSupported(store.factory()) ? new SpareDelivery(store) : null;
     closeReplacedOutbox(name, store);
-    writers.setOutboxHooks(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
+    writers.setWriteHooks(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
     if (writers.hasCustomWriter()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
@@ -201,12 +203,12 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   /** Closes the outbox of a connection factory that the application has replaced at runtime. */
   private void closeReplacedOutbox(String name, AdoptedStore store) {
-    Group earlier = groups.get(name);
+    OutboxResources earlier = resourcesByOutboxName.get(name);
     AdoptedStore old = earlier == null ? null : earlier.store;
     if (earlier != null
         && old != null
         && (FactoryStores.isStopped(old.factory()) || (running && store.readsOnePrimary()))) {
-      groups.remove(name);
+      resourcesByOutboxName.remove(name);
       earlier.relays.stopForReplacement();
       earlier.close();
       replacedStores.add(old);
@@ -214,14 +216,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     for (AdoptedStore each : List.copyOf(replacedStores)) {
       if (FactoryStores.isStopped(each.factory())) {
         // Detach the outbox, so that it does not keep the store of a stopped factory open.
-        StoreWriters.of(each).setOutboxHooks(WriteDecorator.NONE);
+        StoreWriters.of(each).setWriteHooks(WriteHooks.NONE);
         replacedStores.remove(each);
       }
     }
   }
 
   /** Returns a name that is the same in every instance of the application. */
-  private String nameOf(RedisConnectionFactory factory) {
+  private String stableFactoryName(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)
           && SpringInternals.unproxied(beans.getBean(name)) == SpringInternals.unproxied(factory)) {
@@ -238,7 +240,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private OutboxRecorder open(
       String name, Paddock paddock, @Nullable AdoptedStore adopted, @Nullable SpareDelivery spare) {
-    if (groups.containsKey(name)) {
+    if (resourcesByOutboxName.containsKey(name)) {
       throw configurationError(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
@@ -263,7 +265,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw new InvalidPropertyException("paddock.outbox", e);
     }
-    groups.put(name, new Group(relays, adopted, spare));
+    resourcesByOutboxName.put(name, new OutboxResources(relays, adopted, spare));
     changes.initializeLog();
     return new JdbcRecorder(
         relays, List.copyOf(tables.sources().values()), changes, warnedTransactions);
@@ -282,13 +284,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     if (closed) {
       outbox.close();
     }
-    SpringMeters.monitor(listeners, name, () -> openOutboxes.getOrDefault(name, outbox).state());
+    SpringMeters.registerGauges(
+        listeners, name, () -> openOutboxes.getOrDefault(name, outbox).state());
     return outbox;
   }
 
   public static Map<String, OutboxState> states(ConfigurableListableBeanFactory beans) {
     Map<String, OutboxState> states = new TreeMap<>();
-    Beans.existing(beans, Outboxes.class)
+    Beans.existingSingletons(beans, Outboxes.class)
         .forEach(
             each -> each.openOutboxes.forEach((name, outbox) -> states.put(name, outbox.state())));
     return states;
@@ -320,7 +323,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   @Override
   public void destroy() {
     closed = true;
-    groups.values().forEach(Group::close);
+    resourcesByOutboxName.values().forEach(OutboxResources::close);
     List<Outbox> all = List.copyOf(openOutboxes.values());
     openOutboxes.clear();
     all.forEach(Outbox::close);

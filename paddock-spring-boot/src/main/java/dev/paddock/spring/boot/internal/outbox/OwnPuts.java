@@ -28,23 +28,23 @@ import org.jspecify.annotations.Nullable;
  * The digests stay out of the outbox table, because older versions must be able to read every row.
  */
 final class OwnPuts {
-  private static final int MAX_PER_CACHE = 100_000;
+  private static final int MAX_PUTS_PER_CACHE = 100_000;
 
   /** The SHA-256 digest of each value that was put, by cache engine and key. */
-  private final Map<Object, Map<KeyRange, byte[]>> digests = new HashMap<>();
+  private final Map<Object, Map<KeyRange, byte[]>> valueDigestsByEngine = new HashMap<>();
 
   private final Set<Object> clearedEngines = new HashSet<>();
 
   static void add(AdoptedCache cache, byte[] key, byte[] value) {
     List<OwnPuts> owners = Refill.putsOfThisThread();
-    OutboxRows rows = OutboxRows.current();
+    OutboxRows rows = OutboxRows.currentIfWritable();
     if (rows != null) {
       owners.add(rows.puts);
     }
     for (OwnPuts puts : owners) {
       Map<KeyRange, byte[]> own = puts.digestsOf(cache);
       own.remove(KeyRange.key(key));
-      if (own.size() < MAX_PER_CACHE) {
+      if (own.size() < MAX_PUTS_PER_CACHE) {
         own.put(KeyRange.key(key), AdoptedRow.digest(value));
       }
     }
@@ -54,15 +54,15 @@ final class OwnPuts {
    * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction is recorded at
    * the commit but ran earlier, so it does not affect the committing transaction's puts.
    */
-  static void drop(AdoptedCache cache, KeyRange range) {
-    OutboxRows current = OutboxRows.current();
+  static void forgetEvicted(AdoptedCache cache, KeyRange range) {
+    OutboxRows current = OutboxRows.currentIfWritable();
     if (current != null && range.isPattern()) {
       current.puts.clearedEngines.add(cache.engine());
     }
-    boolean earlier = current != null && current.recordsEarlierEviction;
+    boolean earlier = current != null && current.recordingBeforeInvocationEviction;
     List<OwnPuts> owners = earlier ? new ArrayList<>() : Refill.putsOfThisThread();
     OutboxRows.activeAndSuspended().stream()
-        .filter(rows -> !rows.recordsEarlierEviction)
+        .filter(rows -> !rows.recordingBeforeInvocationEviction)
         .forEach(rows -> owners.add(rows.puts));
     for (OwnPuts puts : owners) {
       if (range.isPattern()) {
@@ -74,26 +74,28 @@ final class OwnPuts {
   }
 
   Map<KeyRange, byte[]> digestsOf(AdoptedCache cache) {
-    return digests.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
+    return valueDigestsByEngine.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
   }
 
   boolean hasPutsAfterClear() {
     return clearedEngines.stream()
-        .anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
+        .anyMatch(engine -> !valueDigestsByEngine.getOrDefault(engine, Map.of()).isEmpty());
   }
 
   /** Rewrites a row's payload to skip the transaction's own puts. Returns null if none match. */
   static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.currentIfDelivering();
-    AdoptedCache cache = rows == null ? null : store.cache(invalidation.cache());
+    AdoptedCache cache = rows == null ? null : store.getOrOpenAdopted(invalidation.cache());
     Map<KeyRange, byte[]> own =
-        rows == null || cache == null ? null : rows.puts.digests.get(cache.engine());
+        rows == null || cache == null ? null : rows.puts.valueDigestsByEngine.get(cache.engine());
     if (own == null) {
       return null;
     }
     KeyRange range =
-        custom == null ? KeyRange.key(invalidation.subject()) : AdoptedRow.of(custom).range();
+        custom == null
+            ? KeyRange.key(invalidation.subject())
+            : AdoptedRow.fromPayload(custom).range();
     Map<KeyRange, byte[]> kept = new HashMap<>();
     if (range.isPattern()) {
       Predicate<KeyRange> covered = range.matcher();

@@ -24,14 +24,14 @@ import org.apache.commons.logging.Log;
 final class Refill {
   private static final Log log = Logs.of(OutboxCall.class);
 
-  private record Clear(AdoptedWrites writes, KeyRange range) {}
+  private record DeferredClear(AdoptedWrites writes, KeyRange range) {}
 
   private final OwnPuts puts = new OwnPuts();
-  private final Set<Clear> deferredClears = new LinkedHashSet<>();
+  private final Set<DeferredClear> deferredClears = new LinkedHashSet<>();
 
   static List<OwnPuts> putsOfThisThread() {
     List<OwnPuts> all = new ArrayList<>(1);
-    OutboxCall.refills().forEach(refill -> all.add(refill.puts));
+    OutboxCall.refillsOfThisThread().forEach(refill -> all.add(refill.puts));
     return all;
   }
 
@@ -44,15 +44,15 @@ final class Refill {
    * this cache, or if the cache has a custom writer, whose clear cannot skip them.
    */
   boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
-    boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
+    boolean keeps = writes.writer().allowsDirectAccess() && hasPutsIn(writes.cache());
     if (keeps) {
-      deferredClears.add(new Clear(writes, range));
+      deferredClears.add(new DeferredClear(writes, range));
     }
     return keeps;
   }
 
   void runDeferredClears() {
-    for (Clear clear : deferredClears) {
+    for (DeferredClear clear : deferredClears) {
       // Wait for this thread's outbox deliveries, and for the background puts queued behind them.
       OutboxDeliveries.await();
       AdoptedCache cache = clear.writes.cache();

@@ -35,37 +35,37 @@ final class Relays {
   private static final int MAX_TABLES = 1_000;
 
   /** Builds the outbox of one table. The label is null for the first table that is opened. */
-  interface Opener {
+  interface OutboxOpener {
     Outbox open(DataSource source, String table, @Nullable String label);
   }
 
   /** The configured places to look for outbox tables. The data sources are keyed by bean name. */
-  record Tables(Map<String, DataSource> sources, List<String> schemas, String table) {}
+  record TableSettings(Map<String, DataSource> sources, List<String> schemas, String table) {}
 
   /**
    * Identifies a table by a connection's metadata. Two data sources with equal locations may still
    * connect to different databases, if their other settings differ.
    */
-  private record Location(String url, String user, String schema) {
-    Location(Database database, String schema) {
+  private record TableLocation(String url, String user, String schema) {
+    TableLocation(Database database, String schema) {
       this(database.url(), database.user(), schema);
     }
   }
 
-  private final String name;
-  private final Tables tables;
+  private final String outboxName;
+  private final TableSettings tableSettings;
   private final Environment env;
-  private final Opener opener;
+  private final OutboxOpener opener;
   private final Runnable periodicTask;
 
   /** Guards table discovery. That can be slow, so a transaction must never take this lock. */
   private final ReentrantLock discoveryLock = new ReentrantLock();
 
-  private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
+  private final Map<TableLocation, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
   private final Set<List<Object>> unwritableTables = ConcurrentHashMap.newKeySet();
-  private final Set<Location> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
-  private final Set<Location> writtenLocations = ConcurrentHashMap.newKeySet();
+  private final Set<TableLocation> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
+  private final Set<TableLocation> writtenLocations = ConcurrentHashMap.newKeySet();
   private final Set<Object> warnedSubjects = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox firstOutbox;
@@ -75,11 +75,16 @@ final class Relays {
 
   private volatile boolean closed;
   private volatile boolean replaced;
-  private volatile Environment.Timer timer = () -> {};
+  private volatile Environment.Timer discoveryTimer = () -> {};
 
-  Relays(String name, Tables tables, Environment env, Opener opener, Runnable periodicTask) {
-    this.name = name;
-    this.tables = tables;
+  Relays(
+      String outboxName,
+      TableSettings tableSettings,
+      Environment env,
+      OutboxOpener opener,
+      Runnable periodicTask) {
+    this.outboxName = outboxName;
+    this.tableSettings = tableSettings;
     this.env = env;
     this.opener = opener;
     this.periodicTask = periodicTask;
@@ -87,15 +92,15 @@ final class Relays {
 
   /** Starts the relays. Throws if there is no usable table. */
   void start() {
-    Map<String, DataSource> targets = Database.targets(tables.sources);
-    if (targets.size() == 1 && tables.schemas.isEmpty()) {
-      firstOutbox = opener.open(targets.values().iterator().next(), tables.table, null);
+    Map<String, DataSource> targets = Database.expandRoutingDataSources(tableSettings.sources);
+    if (targets.size() == 1 && tableSettings.schemas.isEmpty()) {
+      firstOutbox = opener.open(targets.values().iterator().next(), tableSettings.table, null);
       unqualifiedOutbox = firstOutbox;
     }
     discoverTables();
     if (firstOutbox == null) {
       // No table was found. Open one anyway, to get the exception that says what is missing.
-      firstOutbox = opener.open(targets.values().iterator().next(), tables.table, null);
+      firstOutbox = opener.open(targets.values().iterator().next(), tableSettings.table, null);
     }
     scheduleDiscovery();
   }
@@ -108,13 +113,14 @@ final class Relays {
     String url = Database.urlOf(connection);
     List<Database> known =
         databases.values().stream().filter(each -> each.url().equals(url)).toList();
-    Location location = known.isEmpty() ? new Location(url, "", "") : locate(connection, known);
+    TableLocation location =
+        known.isEmpty() ? new TableLocation(url, "", "") : locateTable(connection, known);
     Outbox outbox = outboxes.get(location);
     if (outbox != null) {
       return outbox;
     }
     if (writtenLocations.size() < 2 * MAX_TABLES && writtenLocations.add(location)) {
-      inBackground(() -> onUnknownLocation(location));
+      runInBackground(() -> onUnknownLocation(location));
     }
     if (locationsRejectingInserts.contains(location)) {
       return null;
@@ -124,19 +130,20 @@ final class Relays {
     return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
 
-  private static Location locate(Connection connection, List<Database> sameUrl)
+  private static TableLocation locateTable(Connection connection, List<Database> sameUrl)
       throws SQLException {
     String user = sameUrl.size() > 1 ? Database.userOf(connection) : "";
     Database database =
         sameUrl.stream().filter(each -> each.user().equals(user)).findAny().orElse(sameUrl.get(0));
     boolean several =
         sameUrl.size() > 1
-            || database.schemas().stream().anyMatch(each -> !each.equals(database.defaultSchema()));
-    return new Location(
+            || database.outboxSchemas().stream()
+                .anyMatch(each -> !each.equals(database.defaultSchema()));
+    return new TableLocation(
         database, several ? database.tableSchemaOf(connection) : database.defaultSchema());
   }
 
-  private void onUnknownLocation(Location written) {
+  private void onUnknownLocation(TableLocation written) {
     discoverTables();
     if (databases.values().stream().noneMatch(each -> each.url().equals(written.url))) {
       warnOnce(
@@ -149,10 +156,10 @@ final class Relays {
 
   private void scheduleDiscovery() {
     try {
-      timer =
+      discoveryTimer =
           env.schedule(
               () ->
-                  inBackground(
+                  runInBackground(
                       () -> {
                         periodicTask.run();
                         discoverTables();
@@ -164,7 +171,7 @@ final class Relays {
     }
   }
 
-  private void inBackground(Runnable task) {
+  private void runInBackground(Runnable task) {
     try {
       if (!closed) {
         env.executor().execute(task);
@@ -181,13 +188,13 @@ final class Relays {
   private void discoverTables() {
     discoveryLock.lock();
     try {
-      Map<String, DataSource> targets = Database.targets(tables.sources);
+      Map<String, DataSource> targets = Database.expandRoutingDataSources(tableSettings.sources);
       databases.keySet().retainAll(targets.values());
       for (Map.Entry<String, DataSource> target : targets.entrySet()) {
         try {
           if (!closed) {
             discoverTables(
-                Database.inspect(target.getKey(), target.getValue(), tables.table),
+                Database.inspect(target.getKey(), target.getValue(), tableSettings.table),
                 targets.size() == 1);
           }
         } catch (SQLException | RuntimeException e) {
@@ -198,12 +205,12 @@ final class Relays {
           }
         }
       }
-      for (String schema : tables.schemas) {
+      for (String schema : tableSettings.schemas) {
         if (outboxes.keySet().stream().noneMatch(each -> each.schema.equalsIgnoreCase(schema))) {
           warnOnce(
               schema,
               "finds no writable table "
-                  + tables.table
+                  + tableSettings.table
                   + " in schema "
                   + schema
                   + " of paddock.outbox.schemas.");
@@ -215,24 +222,24 @@ final class Relays {
   }
 
   private void discoverTables(Database database, boolean alone) throws SQLException {
-    Location home = new Location(database, database.defaultSchema());
+    TableLocation home = new TableLocation(database, database.defaultSchema());
     Outbox opened = firstOutbox;
     if (alone && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
       relayedTables.put(List.of(database.source(), home), opened);
     }
     databases.put(database.source(), database);
-    open(database, home, tables.table, database.label());
-    for (String schema : database.schemas()) {
-      Location location = new Location(database, schema);
+    startRelayIfWritable(database, home, tableSettings.table, database.label());
+    for (String schema : database.outboxSchemas()) {
+      TableLocation location = new TableLocation(database, schema);
       if (location.equals(home)
           || relayedTables.containsKey(List.of(database.source(), location))) {
         continue;
       }
       String label = database.label() + "." + schema;
       // Skip a schema whose name needs quotes, because the outbox never quotes identifiers.
-      String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tables.table : null;
-      boolean listed = tables.schemas.stream().anyMatch(schema::equalsIgnoreCase);
+      String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tableSettings.table : null;
+      boolean listed = tableSettings.schemas.stream().anyMatch(schema::equalsIgnoreCase);
       if (table == null) {
         if (writtenLocations.contains(location)) {
           warnOnce(
@@ -242,7 +249,7 @@ final class Relays {
                   + ", whose name needs quotes, so no relay redelivers or deletes them. Use one table for all tenants, with its schema in paddock.outbox.table.");
         }
       } else if (listed || writtenLocations.contains(location)) {
-        open(database, location, table, label);
+        startRelayIfWritable(database, location, table, label);
         if (!listed && outboxes.containsKey(location)) {
           warnOnce(
               location,
@@ -252,7 +259,7 @@ final class Relays {
         }
       } else if (!warnedSubjects.contains(location)
           && !isDefaultSchema(database, schema)
-          && database.hasRows(table, name)) {
+          && database.hasRows(table, outboxName)) {
         warnOnce(
             location,
             "has rows in "
@@ -271,26 +278,28 @@ final class Relays {
    * Starts a table's relay, unless the table is unwritable, as on a replica, or {@link #MAX_TABLES}
    * tables have relays. A skipped table is retried only after a transaction tries to write to it.
    */
-  private void open(Database database, Location location, String table, String label)
-      throws SQLException {
+  private void startRelayIfWritable(
+      Database database, TableLocation location, String table, String label) throws SQLException {
     boolean written = writtenLocations.contains(location);
     List<Object> id = List.of(database.source(), location);
     if (relayedTables.containsKey(id) || (unwritableTables.contains(id) && !written)) {
       return;
     }
-    if (relayedTables.size() < MAX_TABLES && database.canWrite(table)) {
+    if (relayedTables.size() < MAX_TABLES && database.canUpdate(table)) {
       Outbox outbox = opener.open(database.source(), table, firstOutbox == null ? null : label);
       relayedTables.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
       firstOutbox = firstOutbox == null ? outbox : firstOutbox;
       unqualifiedOutbox =
-          unqualifiedOutbox == null && table.equals(tables.table) ? outbox : unqualifiedOutbox;
+          unqualifiedOutbox == null && table.equals(tableSettings.table)
+              ? outbox
+              : unqualifiedOutbox;
       return;
     }
     unwritableTables.add(id);
     if (!database.canInsert(table)) {
       locationsRejectingInserts.add(location);
-      if (database.schemas().isEmpty() && !database.canRead(table)) {
+      if (database.outboxSchemas().isEmpty() && !database.canRead(table)) {
         warnOnce(
             List.of(location, table),
             "finds no table " + table + " in " + label + ", whose transactions get no rows.");
@@ -309,11 +318,11 @@ final class Relays {
 
   private void warnOnce(Object subject, String text) {
     if (warnedSubjects.size() < 2 * MAX_TABLES && warnedSubjects.add(subject)) {
-      log.warn("Outbox " + name + " " + text);
+      log.warn("Outbox " + outboxName + " " + text);
     }
   }
 
-  boolean isClosed() {
+  boolean isClosedWithoutReplacement() {
     return closed && !replaced;
   }
 
@@ -327,6 +336,6 @@ final class Relays {
 
   void close() {
     closed = true;
-    timer.cancel();
+    discoveryTimer.cancel();
   }
 }

@@ -39,28 +39,28 @@ final class SpareDelivery implements DeliveryRoute {
 
   private static final Log log = Logs.of(SpareDelivery.class);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration CONNECT_WAIT = Duration.ofSeconds(2);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-  private record Spare(
-      SpareRoute connection, Paddock engine, ChangeTracker changeTracker, Probe probe) {}
+  private record SpareConnection(
+      SpareRoute connection, Paddock engine, ChangeTracker changeTracker, ConnectionProbe probe) {}
 
   /** Checks whether a connection responds, with at most one command in flight. */
-  private static final class Probe {
+  private static final class ConnectionProbe {
     private final FactoryTransport transport;
     private CompletableFuture<?> reply = CompletableFuture.completedFuture(true);
     private long sentNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
-    private boolean failed;
+    private boolean lastProbeFailed;
 
-    Probe(FactoryRoute route) {
+    ConnectionProbe(FactoryRoute route) {
       this.transport = new FactoryTransport(route, false);
     }
 
     boolean isUnresponsive() {
       boolean due = System.nanoTime() - sentNanos >= PROBE_TIMEOUT.toNanos();
       if (!reply.isDone()) {
-        return due || failed;
+        return due || lastProbeFailed;
       }
-      failed = reply.isCompletedExceptionally();
+      lastProbeFailed = reply.isCompletedExceptionally();
       if (due) {
         sentNanos = System.nanoTime();
         reply =
@@ -73,20 +73,20 @@ final class SpareDelivery implements DeliveryRoute {
                             : CompletableFuture.failedFuture(failure))
                 .toCompletableFuture();
       }
-      return failed;
+      return lastProbeFailed;
     }
   }
 
   private final AdoptedStore store;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Probe applicationProbe;
-  private volatile @Nullable Spare spare;
+  private final ConnectionProbe applicationConnectionProbe;
+  private volatile @Nullable SpareConnection spareConnection;
   private volatile boolean closed;
   private long lastConnectAttemptNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
 
   SpareDelivery(AdoptedStore store) {
     this.store = store;
-    this.applicationProbe = new Probe(store.route());
+    this.applicationConnectionProbe = new ConnectionProbe(store.route());
   }
 
   /**
@@ -101,15 +101,15 @@ final class SpareDelivery implements DeliveryRoute {
         boolean needed =
             !closed
                 && !StoreWriters.of(store).hasCustomWriter()
-                && applicationProbe.isUnresponsive();
-        Spare open = spare;
+                && applicationConnectionProbe.isUnresponsive();
+        SpareConnection open = spareConnection;
         if (open != null && (!needed || open.probe.isUnresponsive())) {
           disconnect();
         }
         if (needed
-            && spare == null
+            && spareConnection == null
             && System.nanoTime() - lastConnectAttemptNanos >= PROBE_TIMEOUT.toNanos()) {
-          spare = connect();
+          spareConnection = connect();
           lastConnectAttemptNanos = System.nanoTime();
         }
       } finally {
@@ -119,10 +119,10 @@ final class SpareDelivery implements DeliveryRoute {
     if (closed) {
       disconnect();
     }
-    return spare != null;
+    return spareConnection != null;
   }
 
-  private @Nullable Spare connect() {
+  private @Nullable SpareConnection connect() {
     SpareRoute connection = SpareRoute.of(store.factory());
     if (connection == null) {
       return null;
@@ -132,16 +132,16 @@ final class SpareDelivery implements DeliveryRoute {
       Paddock engine =
           Paddock.newBuilder()
               .closeOnShutdown(false)
-              .connectTimeout(CONNECT_WAIT)
+              .connectTimeout(CONNECT_TIMEOUT)
               .store((environment, options) -> AdoptedForm.open(transport, environment, options))
               .build();
       log.warn(
           "The application's Redis connection does not answer, so the outbox relay uses a new one.");
-      return new Spare(
+      return new SpareConnection(
           connection,
           engine,
           new ChangeTracker(engine, new KeyDeleter(store, connection.route())),
-          new Probe(connection.route()));
+          new ConnectionProbe(connection.route()));
     } catch (StoreException e) {
       // No need to log this, because the relay logs its failed deliveries.
       connection.close();
@@ -150,8 +150,8 @@ final class SpareDelivery implements DeliveryRoute {
   }
 
   private void disconnect() {
-    Spare open = spare;
-    spare = null;
+    SpareConnection open = spareConnection;
+    spareConnection = null;
     if (open != null) {
       open.engine.close();
       open.connection.close();
@@ -163,8 +163,8 @@ final class SpareDelivery implements DeliveryRoute {
     disconnect();
   }
 
-  private Spare spare() {
-    Spare open = spare;
+  private SpareConnection requireSpareConnection() {
+    SpareConnection open = spareConnection;
     if (open == null) {
       throw new IllegalStateException("the spare connection has been closed");
     }
@@ -173,23 +173,26 @@ final class SpareDelivery implements DeliveryRoute {
 
   @Override
   public Invalidator invalidator() {
-    return spare().changeTracker.invalidator();
+    return requireSpareConnection().changeTracker.invalidator();
   }
 
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return spare().changeTracker.record(invalidation, custom, writer);
+    return requireSpareConnection().changeTracker.logChange(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return spare().changeTracker.send(invalidation, () -> send(invalidation));
+    return requireSpareConnection()
+        .changeTracker
+        .sendInvalidation(invalidation, () -> send(invalidation));
   }
 
   @Override
   public void deliver(String cache, byte[] payload) {
-    AdoptedRow.of(payload).deliver(StoreWriters.of(store), spare().connection.route());
+    AdoptedRow.fromPayload(payload)
+        .deliver(StoreWriters.of(store), requireSpareConnection().connection.route());
   }
 
   @Override

@@ -16,24 +16,24 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Records when a transaction began, which bounds the age of the data that it can see. */
 final class TransactionStart {
-  private static final ThreadLocal<@Nullable Long> LAST_END_NANOS = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Long> LAST_TRANSACTION_END_NANOS = new ThreadLocal<>();
 
   /**
    * When the transaction began, or null if that is unknown. Only transaction managers that are
    * beans call {@link #onBegin}. With any other manager, this stays at the end of the thread's
    * previous transaction, which is the earliest possible start.
    */
-  private @Nullable Long startNanos = LAST_END_NANOS.get();
+  private @Nullable Long startNanos = LAST_TRANSACTION_END_NANOS.get();
 
   /** Caches whether each connection is at READ COMMITTED, because asking may cost a round trip. */
-  private final Map<ConnectionHolder, Boolean> readsCommitted = new HashMap<>();
+  private final Map<ConnectionHolder, Boolean> readCommittedByConnection = new HashMap<>();
 
   void onBegin() {
     startNanos = System.nanoTime();
   }
 
   static void onEnd() {
-    LAST_END_NANOS.set(System.nanoTime());
+    LAST_TRANSACTION_END_NANOS.set(System.nanoTime());
   }
 
   /**
@@ -45,17 +45,21 @@ final class TransactionStart {
    */
   static @Nullable Long earliestStartNanos(long origin, boolean forLoad) {
     Long earliest = JpaSessions.earliestOpenNanos();
-    List<OutboxRows> transactions = OutboxRows.usableTransactions();
+    List<OutboxRows> transactions = OutboxRows.boundTransactions();
     for (OutboxRows each : transactions) {
-      if (!forLoad || !each.start.seesLatestCommits()) {
+      if (!forLoad || !each.transactionStart.seesLatestCommits()) {
         earliest =
-            earlier(earliest, each.start.startNanos == null ? origin : each.start.startNanos);
+            earlierNanos(
+                earliest,
+                each.transactionStart.startNanos == null
+                    ? origin
+                    : each.transactionStart.startNanos);
       }
     }
     return earliest;
   }
 
-  static long earlier(@Nullable Long one, long other) {
+  static long earlierNanos(@Nullable Long one, long other) {
     return one != null && one - other < 0 ? one : other;
   }
 
@@ -73,7 +77,7 @@ final class TransactionStart {
         && resources.stream()
             .allMatch(
                 each ->
-                    readsCommitted.computeIfAbsent(
+                    readCommittedByConnection.computeIfAbsent(
                         (ConnectionHolder) each, TransactionStart::isReadCommitted));
   }
 

@@ -14,7 +14,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.settings.NamedSettings.Variable;
+import dev.paddock.spring.boot.internal.settings.NamedSettings.EnvironmentVariable;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -224,15 +224,15 @@ public final class CacheOptions {
    *
    * @throws InvalidPropertyException if a value is out of range
    */
-  public static void apply(
+  public static void applyToBuilder(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
     applyLoadLimit(cache, properties, builder);
     for (Option<?> option : ALL_OPTIONS) {
-      option.apply(cache, properties, builder, false);
+      option.applyToBuilder(cache, properties, builder, false);
     }
   }
 
-  public static void apply(
+  public static void applyToBuilder(
       String cache,
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
@@ -242,19 +242,19 @@ public final class CacheOptions {
     }
     for (Option<?> option : ALL_OPTIONS) {
       if (names.contains(option.name)) {
-        option.apply(cache, properties, builder, false);
+        option.applyToBuilder(cache, properties, builder, false);
       }
     }
   }
 
-  public static void applyPerCache(
+  public static void applyIgnoringDefaults(
       String cache,
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
       Set<String> names) {
     for (Option<?> option : ALL_OPTIONS) {
       if (names.contains(option.name)) {
-        option.apply(cache, properties, builder, true);
+        option.applyToBuilder(cache, properties, builder, true);
       }
     }
   }
@@ -312,50 +312,51 @@ public final class CacheOptions {
   /** Returns a cache's value of a property, falling back to {@code paddock.defaults}. */
   public static <T> Optional<T> get(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
-    return getPerCache(cache, properties, setting)
+    return getIgnoringDefaults(cache, properties, setting)
         .or(() -> Optional.ofNullable(setting.apply(properties.getDefaults())));
   }
 
-  public static <T> Optional<T> getPerCache(
+  public static <T> Optional<T> getIgnoringDefaults(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return findEnvironmentVariable(cache, properties, setting)
-        .map(Variable::settings)
+        .map(EnvironmentVariable::settings)
         .or(() -> Optional.ofNullable(properties.getCaches().get(cache)))
         .map(setting);
   }
 
-  private static Optional<Variable> findEnvironmentVariable(
+  private static Optional<EnvironmentVariable> findEnvironmentVariable(
       String cache,
       PaddockProperties properties,
       Function<CacheSettings, ? extends @Nullable Object> setting) {
-    return NamedSettings.variables(cache, properties).stream()
+    return NamedSettings.environmentVariables(cache, properties).stream()
         .filter(each -> setting.apply(each.settings()) != null)
         .findFirst();
   }
 
   public static boolean isConfigured(String cache, PaddockProperties properties) {
     return properties.getCaches().containsKey(cache)
-        || !NamedSettings.variables(cache, properties).isEmpty();
+        || !NamedSettings.environmentVariables(cache, properties).isEmpty();
   }
 
   /** Returns the names of the configured caches, preceded by "" for the defaults. */
   public static Set<String> cacheNames(PaddockProperties properties) {
     Set<String> names = new LinkedHashSet<>(List.of(""));
     names.addAll(properties.getCaches().keySet());
-    NamedSettings.variables(properties).forEach(each -> names.add(each.cache()));
+    NamedSettings.environmentVariables(properties)
+        .forEach(each -> names.add(each.normalizedCacheName()));
     return names;
   }
 
   /** Returns the name of the property or environment variable whose value {@link #get} returns. */
-  public static <T> String source(
+  public static <T> String sourcePropertyName(
       String cache,
       PaddockProperties properties,
       String name,
       Function<CacheSettings, @Nullable T> setting) {
-    boolean own = getPerCache(cache, properties, setting).isPresent();
+    boolean own = getIgnoringDefaults(cache, properties, setting).isPresent();
     return findEnvironmentVariable(cache, properties, setting)
-        .map(Variable::name)
-        .orElse(own ? property(cache, name) : "paddock.defaults." + name);
+        .map(EnvironmentVariable::name)
+        .orElse(own ? propertyName(cache, name) : "paddock.defaults." + name);
   }
 
   /**
@@ -372,16 +373,16 @@ public final class CacheOptions {
       IllegalArgumentException reason) {
     var invalid =
         new InvalidPropertyException(
-            source(cache, properties, name, setting),
+            sourcePropertyName(cache, properties, name, setting),
             // Allow for a missing value, because another thread may have dropped it already.
             get(cache, properties, setting).map(String::valueOf).orElse(""),
             reason);
-    Optional<Variable> variable = findEnvironmentVariable(cache, properties, setting);
+    Optional<EnvironmentVariable> variable = findEnvironmentVariable(cache, properties, setting);
     if (variable.isPresent()) {
-      NamedSettings.variables(properties).remove(variable.get());
-    } else if (NamedSettings.of(properties).refreshed) {
+      NamedSettings.environmentVariables(properties).remove(variable.get());
+    } else if (NamedSettings.of(properties).refreshedBySpringCloud) {
       CacheSettings holder =
-          getPerCache(cache, properties, setting).isPresent()
+          getIgnoringDefaults(cache, properties, setting).isPresent()
               ? requireNonNull(properties.getCaches().get(cache))
               : properties.getDefaults();
       new BeanWrapperImpl(holder)
@@ -393,7 +394,7 @@ public final class CacheOptions {
   }
 
   /** Returns the name of a cache's property, as it has to be written in a properties file. */
-  public static String property(String cache, String name) {
+  public static String propertyName(String cache, String name) {
     return mapEntryPrefix("paddock.caches", cache) + "." + name;
   }
 
@@ -411,15 +412,15 @@ public final class CacheOptions {
               ALL_OPTIONS.stream()
                   .filter(option -> option.name.equals(name))
                   .findAny()
-                  .map(Option::value)
+                  .map(Option::propertyGetter)
                   .orElse(null);
         };
     if (setting == null) {
       return null;
     }
     return findEnvironmentVariable(cache, properties, setting)
-        .map(Variable::name)
-        .orElseGet(() -> cache.isEmpty() ? "paddock.defaults." + name : property(cache, name));
+        .map(EnvironmentVariable::name)
+        .orElseGet(() -> cache.isEmpty() ? "paddock.defaults." + name : propertyName(cache, name));
   }
 
   /** Returns the prefix of a cache's properties in bracket notation, which works for any name. */
@@ -450,26 +451,28 @@ public final class CacheOptions {
 
   private record Option<T>(
       String name,
-      Function<CacheSettings, @Nullable T> value,
-      BiConsumer<CacheBuilder<Object, Object>, T> setter,
+      Function<CacheSettings, @Nullable T> propertyGetter,
+      BiConsumer<CacheBuilder<Object, Object>, T> builderSetter,
       Function<CacheConfiguration<?, ?>, @Nullable Object> effectiveValue) {
 
-    void apply(
+    void applyToBuilder(
         String cache,
         PaddockProperties properties,
         CacheBuilder<Object, Object> builder,
         boolean ownOnly) {
       T chosen =
-          (ownOnly ? getPerCache(cache, properties, value) : get(cache, properties, value))
+          (ownOnly
+                  ? getIgnoringDefaults(cache, properties, propertyGetter)
+                  : get(cache, properties, propertyGetter))
               .orElse(null);
       if (chosen == null) {
         return;
       }
       try {
-        setter.accept(builder, chosen);
+        builderSetter.accept(builder, chosen);
       } catch (IllegalArgumentException e) {
-        dropInvalidOrThrow(cache, properties, name, value, e);
-        apply(cache, properties, builder, ownOnly);
+        dropInvalidOrThrow(cache, properties, name, propertyGetter, e);
+        applyToBuilder(cache, properties, builder, ownOnly);
       }
     }
   }

@@ -33,12 +33,13 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
 
   private final Environment environment;
   private final ConfigurableListableBeanFactory beans;
-  private final boolean hasRedis;
+  private final boolean hasSpringDataRedis;
 
   public InactiveAutoConfiguration(Environment environment, ConfigurableListableBeanFactory beans) {
     this.environment = environment;
     this.beans = beans;
-    this.hasRedis = ClassUtils.isPresent(CONNECTION_FACTORY_CLASS, beans.getBeanClassLoader());
+    this.hasSpringDataRedis =
+        ClassUtils.isPresent(CONNECTION_FACTORY_CLASS, beans.getBeanClassLoader());
   }
 
   @Override
@@ -51,7 +52,7 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
                 + String.join("\n  ", losses)
                 + "\nTo keep these, set paddock.defaults.protection=off instead.");
       }
-    } else if (!hasRedis) {
+    } else if (!hasSpringDataRedis) {
       log.warn(
           "Paddock is inactive, because Spring Data Redis is not on the class path."
               + " No cache is protected, and @Leased takes no lock.");
@@ -69,10 +70,12 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
     for (String cache : CacheOptions.cacheNames(properties)) {
       if (CacheOptions.get(cache, properties, CacheSettings::getTimeToLive).isPresent()) {
         expiry.add(
-            CacheOptions.source(cache, properties, "time-to-live", CacheSettings::getTimeToLive));
+            CacheOptions.sourcePropertyName(
+                cache, properties, "time-to-live", CacheSettings::getTimeToLive));
       }
       if (CacheOptions.get(cache, properties, CacheSettings::getJitter).isPresent()) {
-        expiry.add(CacheOptions.source(cache, properties, "jitter", CacheSettings::getJitter));
+        expiry.add(
+            CacheOptions.sourcePropertyName(cache, properties, "jitter", CacheSettings::getJitter));
       }
     }
     if (!expiry.isEmpty()) {

@@ -19,30 +19,32 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   private static final long serialVersionUID = 1;
 
   /** An environment variable that sets one property of one cache. */
-  public record Variable(String name, String cache, CacheSettings settings) {}
+  public record EnvironmentVariable(
+      String name, String normalizedCacheName, CacheSettings settings) {}
 
-  final transient List<Variable> variables = new CopyOnWriteArrayList<>();
+  final transient List<EnvironmentVariable> environmentVariables = new CopyOnWriteArrayList<>();
   transient boolean variablesRead;
 
   /** Whether a Spring Cloud refresh has rebound the properties, which may then be invalid. */
-  transient volatile boolean refreshed;
+  transient volatile boolean refreshedBySpringCloud;
 
   static NamedSettings of(PaddockProperties properties) {
     return (NamedSettings) properties.getCaches();
   }
 
   /** Returns the environment variables of all caches, highest precedence first. */
-  public static List<Variable> variables(PaddockProperties properties) {
-    return of(properties).variables;
+  public static List<EnvironmentVariable> environmentVariables(PaddockProperties properties) {
+    return of(properties).environmentVariables;
   }
 
-  public static List<Variable> variables(String cache, PaddockProperties properties) {
-    List<Variable> all = variables(properties);
+  public static List<EnvironmentVariable> environmentVariables(
+      String cache, PaddockProperties properties) {
+    List<EnvironmentVariable> all = environmentVariables(properties);
     if (all.isEmpty()) {
       return all;
     }
     String letters = normalize(cache);
-    return all.stream().filter(each -> each.cache.equals(letters)).toList();
+    return all.stream().filter(each -> each.normalizedCacheName.equals(letters)).toList();
   }
 
   public static String normalize(String name) {

@@ -75,8 +75,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
   @Override
   public BindHandler apply(BindHandler parent) {
-    Handler handler =
-        new Handler(parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
+    LenientBindHandler handler =
+        new LenientBindHandler(
+            parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
     handler.boundBefore = propertiesBeanBound;
     return handler;
   }
@@ -97,7 +98,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         .bind(
             "paddock",
             Bindable.ofInstance(properties),
-            new Handler(parent, environment, warning -> {}));
+            new LenientBindHandler(parent, environment, warning -> {}));
     return properties;
   }
 
@@ -115,12 +116,12 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   }
 
   /** Handles the binding of {@link PaddockProperties}, and ignores all other properties beans. */
-  private static final class Handler extends AbstractBindHandler {
+  private static final class LenientBindHandler extends AbstractBindHandler {
     private final Environment environment;
     private final Consumer<String> log;
     private final Set<String> warnings = new LinkedHashSet<>();
 
-    private final Set<String> queriedVariables = new HashSet<>();
+    private final Set<String> variablesQueriedBySpring = new HashSet<>();
 
     private @Nullable PaddockProperties properties;
 
@@ -128,9 +129,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private AtomicBoolean boundBefore = new AtomicBoolean();
 
     /** The name of the environment variable, if this handler binds a single variable. */
-    private @Nullable String variable;
+    private @Nullable String environmentVariableName;
 
-    Handler(BindHandler parent, Environment environment, Consumer<String> log) {
+    LenientBindHandler(BindHandler parent, Environment environment, Consumer<String> log) {
       super(parent);
       this.environment = environment;
       this.log = log;
@@ -142,23 +143,23 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       var instance = context.getDepth() == 0 ? target.getValue() : null;
       if (instance != null && instance.get() instanceof PaddockProperties root) {
         properties = root;
-        NamedSettings.of(root).refreshed = isRefresh();
+        NamedSettings.of(root).refreshedBySpringCloud = isSpringCloudRefresh();
       }
       if (properties != null) {
-        queriedVariables.add(asVariable(name, Form.UNIFORM));
-        queriedVariables.add(asVariable(name, Form.ORIGINAL));
+        variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.UNIFORM));
+        variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.ORIGINAL));
       }
       return super.onStart(name, target, context);
     }
 
-    private static String asVariable(ConfigurationPropertyName name, Form form) {
+    private static String toEnvironmentVariableName(ConfigurationPropertyName name, Form form) {
       return IntStream.range(0, name.getNumberOfElements())
           .mapToObj(i -> name.getElement(i, form).replace('-', '_').toUpperCase(Locale.ROOT))
           .collect(Collectors.joining("_"));
     }
 
     private boolean isBindingPaddockProperties() {
-      return properties != null || variable != null;
+      return properties != null || environmentVariableName != null;
     }
 
     private String currentPropertyText(BindContext context) {
@@ -173,7 +174,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
       if (isBindingPaddockProperties()
           && (result instanceof Duration || result instanceof DataSize)) {
-        String shown = variable == null ? name.toString() : variable;
+        String shown = environmentVariableName == null ? name.toString() : environmentVariableName;
         String warning = missingUnitWarning(shown, currentPropertyText(context), result.getClass());
         if (warning != null) {
           warnings.add(warning);
@@ -205,7 +206,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       if (beta != null) {
         return super.onSuccess(name, target, context, beta);
       }
-      if (!isRefresh()) {
+      if (!isSpringCloudRefresh()) {
         return super.onFailure(name, target, context, error);
       }
       warn(name + " is invalid, and will keep the application from starting. Correct it.");
@@ -217,7 +218,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      * Returns whether Spring Cloud is rebinding the bean. Errors are then only logged, because an
      * exception would stop the whole refresh.
      */
-    private boolean isRefresh() {
+    private boolean isSpringCloudRefresh() {
       return properties != null && boundBefore.get();
     }
 
@@ -257,7 +258,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       try {
         super.onFinish(name, target, context, result);
       } catch (UnboundConfigurationPropertiesException e) {
-        if (!isRefresh()) {
+        if (!isSpringCloudRefresh()) {
           throw e;
         }
         e.getUnboundProperties()
@@ -272,13 +273,13 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         properties = null;
         if (!boundBefore.getAndSet(true)) {
           caches.variablesRead = true;
-          readVariables(caches, context.getSources());
+          readEnvironmentVariables(caches, context.getSources());
           warnings.forEach(log);
         }
       }
     }
 
-    private void readVariables(
+    private void readEnvironmentVariables(
         NamedSettings caches, Iterable<ConfigurationPropertySource> sources) {
       List<ConfigurationPropertySource> above = new ArrayList<>();
       for (ConfigurationPropertySource source : sources) {
@@ -286,7 +287,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
             if (name.startsWith("PADDOCK_")
                 && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
-                && !queriedVariables.contains(name.replaceFirst("_\\d+_?$", ""))
+                && !variablesQueriedBySpring.contains(name.replaceFirst("_\\d+_?$", ""))
                 && !UNRELATED_VARIABLES.matcher(name).matches()
                 && !isUsedInPlaceholder(name, sources)) {
               warnings.add(
@@ -316,8 +317,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           end = name.indexOf('_', end + 1)) {
         String cache = normalize(name.substring(CACHE_VARIABLE_PREFIX.length(), end));
         String property = normalize(name.substring(end));
-        Handler handler = new Handler(BindHandler.DEFAULT, environment, log);
-        handler.variable = name;
+        LenientBindHandler handler = new LenientBindHandler(BindHandler.DEFAULT, environment, log);
+        handler.environmentVariableName = name;
         try {
           var alone = Map.of("cache." + property, environment.resolvePlaceholders(value));
           var bound =
@@ -327,8 +328,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
             continue;
           }
           if (!isOverridden(cache, property, caches, above)) {
-            caches.variables.add(new NamedSettings.Variable(name, cache, bound.get()));
-            warnings.addAll(queriedVariables.contains(name) ? Set.of() : handler.warnings);
+            caches.environmentVariables.add(
+                new NamedSettings.EnvironmentVariable(name, cache, bound.get()));
+            warnings.addAll(variablesQueriedBySpring.contains(name) ? Set.of() : handler.warnings);
           }
         } catch (BindException e) {
           warnings.add(name + " has no effect, because its value has the wrong type. Correct it.");

@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
 /** Replaces the builder option names in a cache's messages with its Spring property names. */
 public class PropertyWording extends Wording {
-  private static final Map<String, String> ENGINE_PROPERTIES =
+  private static final Map<String, String> PROPERTY_BY_ENGINE_OPTION =
       Map.of(
           "commandTimeout", "paddock.command-timeout",
           "connectTimeout", "paddock.connect-timeout",
@@ -24,21 +24,22 @@ public class PropertyWording extends Wording {
   /** Uses property names in the messages of the {@code Paddock} and {@code LeaseLock} beans. */
   public static class OfEngine extends Wording {
     @Override
-    protected String name(String term) {
-      return ENGINE_PROPERTIES.getOrDefault(term, term);
+    protected String userFacingName(String term) {
+      return PROPERTY_BY_ENGINE_OPTION.getOrDefault(term, term);
     }
   }
 
-  private final Supplier<String> cache;
+  private final Supplier<String> cacheName;
   private final PaddockProperties properties;
 
   /**
    * Creates the wording of a cache's messages.
    *
-   * @param cache supplies the cache's name in {@code paddock.caches}, or "" if only defaults apply
+   * @param cacheName supplies the cache's name in {@code paddock.caches}, or "" if only defaults
+   *     apply
    */
-  public PropertyWording(Supplier<String> cache, PaddockProperties properties) {
-    this.cache = cache;
+  public PropertyWording(Supplier<String> cacheName, PaddockProperties properties) {
+    this.cacheName = cacheName;
     this.properties = properties;
   }
 
@@ -48,15 +49,15 @@ public class PropertyWording extends Wording {
   }
 
   @Override
-  protected @Nullable String name(String term) {
+  protected @Nullable String userFacingName(String term) {
     return switch (term) {
-      case PERMITS ->
-          CacheOptions.get(cache.get(), properties, CacheSettings::getLoadLimit)
+      case PERMITS_TERM ->
+          CacheOptions.get(cacheName.get(), properties, CacheSettings::getLoadLimit)
               .map(limit -> CacheOptions.mapEntryPrefix("paddock.load-limits", limit) + ".permits")
               .orElse(term);
-      case FALLBACK -> FALLBACK + " in a PaddockCacheCustomizer";
-      case OUTBOX -> OUTBOX + " (paddock.outbox.enabled=true)";
-      case CODEC -> null;
+      case FALLBACK_TERM -> FALLBACK_TERM + " in a PaddockCacheCustomizer";
+      case OUTBOX_TERM -> OUTBOX_TERM + " (paddock.outbox.enabled=true)";
+      case CODEC_TERM -> null;
       case "loadLimit" -> "the load limit";
       case "maxValueBytes" -> propertyIfSupported("max-value-size", term);
       default -> propertyIfSupported(DataObjectPropertyName.toDashedForm(term), term);
@@ -64,7 +65,7 @@ public class PropertyWording extends Wording {
   }
 
   private @Nullable String propertyIfSupported(String name, String term) {
-    String target = CacheOptions.propertyToSet(cache.get(), properties, name);
+    String target = CacheOptions.propertyToSet(cacheName.get(), properties, name);
     if (target == null) {
       return term;
     }
@@ -75,11 +76,11 @@ public class PropertyWording extends Wording {
   public String outageDescription() {
     return super.outageDescription()
         + " Calls run their method, and its result is not stored in Redis."
-        + ifFailedWritesThrow(" Puts and evictions fail, and go to the CacheErrorHandler.");
+        + textIfWritesThrow(" Puts and evictions fail, and go to the CacheErrorHandler.");
   }
 
-  protected final String ifFailedWritesThrow(String text) {
-    return CacheOptions.get(cache.get(), properties, CacheSettings::getReturnWhenQueued)
+  protected final String textIfWritesThrow(String text) {
+    return CacheOptions.get(cacheName.get(), properties, CacheSettings::getReturnWhenQueued)
             .orElse(false)
         ? ""
         : text;

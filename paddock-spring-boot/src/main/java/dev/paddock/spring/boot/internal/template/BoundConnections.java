@@ -15,12 +15,12 @@ final class BoundConnections {
   private BoundConnections() {}
 
   /** Returns the connection holder of this thread's session or transaction, or null. */
-  static @Nullable Object holder(RedisTemplate<?, ?> template) {
+  static @Nullable Object connectionHolder(RedisTemplate<?, ?> template) {
     return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
   }
 
   /** Returns whether the connection belongs to a read-write Spring transaction. */
-  static boolean isManaged(@Nullable Object holder) {
+  static boolean isTransactionManaged(@Nullable Object holder) {
     return CacheTransaction.isReadWrite()
         && holder instanceof ResourceHolderSupport support
         && support.isSynchronizedWithTransaction();

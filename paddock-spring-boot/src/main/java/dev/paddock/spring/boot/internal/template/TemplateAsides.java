@@ -27,7 +27,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /** Creates cache-asides, which share their connection factory's engine with adopted caches. */
 public final class TemplateAsides implements CacheAsideFactory, SmartInitializingSingleton {
-  private static final String INTERCEPTION_WARNING =
+  private static final String CUSTOM_TEMPLATE_WARNING =
       "its cache-asides have no early refresh, no shared load in an outage, and no replay of"
           + " failed writes";
 
@@ -43,7 +43,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
    * Whether engines may open during startup. It is false if opening one would create a bean too
    * early. Calls during startup then run unprotected.
    */
-  private final boolean mayOpenDuringStartup;
+  private final boolean mayOpenEnginesEarly;
 
   /**
    * The cache-asides created during startup. Their engines open once all singletons exist, or at
@@ -59,14 +59,14 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       @Nullable Adoption adoption,
       PaddockProperties properties,
       Supplier<CallTrace> traces,
-      boolean mayOpenDuringStartup) {
-    this.mayOpenDuringStartup = mayOpenDuringStartup;
+      boolean mayOpenEnginesEarly) {
+    this.mayOpenEnginesEarly = mayOpenEnginesEarly;
     this.properties = properties;
     this.traces = traces;
     this.adoption = adoption;
   }
 
-  public static TemplateAsides plain(PaddockProperties properties) {
+  public static TemplateAsides unprotected(PaddockProperties properties) {
     return new TemplateAsides(null, properties, () -> CallTrace.NONE, false);
   }
 
@@ -88,11 +88,11 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private <K, V> TemplateKey<K, V> keyOf(
       String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
-    if (adoption == null || !(mayOpenDuringStartup || started)) {
+    if (adoption == null || !(mayOpenEnginesEarly || started)) {
       return new TemplateKey<>(given, false, null, name, ttl, key, traces);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);
-    boolean plain = adoption.interception().isPlain(template, INTERCEPTION_WARNING);
+    boolean plain = adoption.interception().isPlain(template, CUSTOM_TEMPLATE_WARNING);
     return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traces);
   }
 
@@ -112,7 +112,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     for (StartupAside aside : new ArrayList<>(createdDuringStartup)) {
       // Skip a proxied or subclassed template, which may choose its factory per request.
       boolean plain =
-          adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
+          adoption != null
+              && adoption.interception().isPlain(aside.template, CUSTOM_TEMPLATE_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;
       if (store != null) {
         store.getOrOpenCacheAside(aside.name);

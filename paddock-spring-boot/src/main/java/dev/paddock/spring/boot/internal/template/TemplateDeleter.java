@@ -18,19 +18,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Deletes a cache-aside's keys and lease records through its template's connection factory. */
 class TemplateDeleter extends KeyDeleter {
-  private final boolean direct;
+  private final boolean plainTemplateAndFactory;
   private final List<byte[]> batchedKeys = new ArrayList<>();
   private final CompletableFuture<Boolean> batchReply = new CompletableFuture<>();
   private volatile @Nullable Thread batchingThread;
 
-  TemplateDeleter(AdoptedStore store, boolean direct) {
+  TemplateDeleter(AdoptedStore store, boolean plainTemplateAndFactory) {
     super(store, store.route());
-    this.direct = direct;
+    this.plainTemplateAndFactory = plainTemplateAndFactory;
   }
 
   @Override
-  public boolean isDirect() {
-    return direct;
+  public boolean storesUnderEngineKeys() {
+    return plainTemplateAndFactory;
   }
 
   /**
@@ -90,7 +90,8 @@ class TemplateDeleter extends KeyDeleter {
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
     return fallBackOnErrorReply(
-        FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),
-        refusal -> FactoryDeleter.sweep(route, pattern, 0, sweep, count -> {}));
+        FactoryDeleter.deleteInBatches(
+            route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),
+        refusal -> FactoryDeleter.deleteInBatches(route, pattern, 0, sweep, count -> {}));
   }
 }

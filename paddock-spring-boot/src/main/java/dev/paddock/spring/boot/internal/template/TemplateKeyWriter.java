@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.template;
 
-import static dev.paddock.spring.boot.internal.template.BoundConnections.holder;
-import static dev.paddock.spring.boot.internal.template.BoundConnections.isManaged;
+import static dev.paddock.spring.boot.internal.template.BoundConnections.connectionHolder;
+import static dev.paddock.spring.boot.internal.template.BoundConnections.isTransactionManaged;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.aside.KeyWriter;
@@ -58,7 +58,8 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public void deleteMatching() {
-    new TemplateSweep(template, serializedKey).run(() -> isManaged(holder(template)));
+    new TemplateSweep(template, serializedKey)
+        .deleteMatching(() -> isTransactionManaged(connectionHolder(template)));
   }
 
   @Override
@@ -84,13 +85,13 @@ record TemplateKeyWriter<K, V>(
   }
 
   @Override
-  public boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
+  public boolean revokeIfReplayUnsafe(List<KeyRange> ranges, boolean revokes) {
     if (CacheTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().onCacheAsideWrite();
-      ranges.forEach(range -> CommitRevocations.add(revoker(), range));
+      ranges.forEach(range -> CommitRevocations.revokeAgainLater(revoker(), range));
     }
-    Object holder = holder(template);
-    if (holder == null && revoker().direct()) {
+    Object holder = connectionHolder(template);
+    if (holder == null && revoker().plainTemplateAndFactory()) {
       return false;
     }
     if (!revokes) {
@@ -104,7 +105,7 @@ record TemplateKeyWriter<K, V>(
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
           // Do not revoke here in a MULTI that Spring manages: the commit does so before EXEC.
-          if (deferred && !(connection.isQueueing() && isManaged(holder))) {
+          if (deferred && !(connection.isQueueing() && isTransactionManaged(holder))) {
             revoker().revokeInPipeline(ranges, connection);
           }
           return deferred;

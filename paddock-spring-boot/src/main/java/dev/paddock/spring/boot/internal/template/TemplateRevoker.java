@@ -33,30 +33,32 @@ import org.springframework.data.redis.connection.RedisConnection;
  * MULTI, where an extra command would change the reply of EXEC. Another process can then store a
  * value between the write and the revocation, as it could without Paddock.
  */
-record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
-    implements CommitRevocations.Target {
+record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemplateAndFactory)
+    implements CommitRevocations.Revoker {
 
   TemplateDeleter deleter() {
-    return new TemplateDeleter(store, direct);
+    return new TemplateDeleter(store, plainTemplateAndFactory);
   }
 
   @Override
   public Pending revokeLeases(Collection<KeyRange> keys) {
-    return cache.writes().revokeLeases(keys, deleter(), OpenLoad.grants());
+    return cache.writes().revokeLeases(keys, deleter(), OpenLoad.grantsOfCurrentThread());
   }
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
   void revokeMatching(KeyRange pattern) {
     Pending fence = revokeLeases(List.of(pattern));
     Duration pingTimeout = store.commandTimeout().dividedBy(2);
-    while (!fence.isDone() && !store.isClosed() && store.route().answersWithin(pingTimeout)) {
+    while (!fence.isDone() && !store.isClosed() && store.route().answersPingWithin(pingTimeout)) {
       fence.settled().join();
     }
   }
 
   /** Revokes leases without waiting, if possible in the caller's pipeline ahead of its write. */
   void revokeInPipeline(List<KeyRange> keys, RedisConnection connection) {
-    if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
+    if (!plainTemplateAndFactory
+        || connection.isQueueing()
+        || !Pipelines.areSupported(store.factory())) {
       revokeLeases(keys);
       return;
     }
@@ -71,6 +73,6 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
             return completedFuture(true);
           }
         };
-    cache.writes().revokeLeases(keys, pipelined, OpenLoad.grants());
+    cache.writes().revokeLeases(keys, pipelined, OpenLoad.grantsOfCurrentThread());
   }
 }

@@ -21,7 +21,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 /** Deletes the keys that match a pattern on a template's own connection. */
 record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
   /** Deletes the keys. If Spring manages the open MULTI, the scan uses a second connection. */
-  void run(BooleanSupplier managed) {
+  void deleteMatching(BooleanSupplier managed) {
     RedisCallback<Boolean> sweep =
         connection -> {
           if (!connection.isQueueing() && !connection.isPipelined()) {
@@ -50,7 +50,7 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
       // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.
       keys = FactoryDeleter.listKeys(lister, pattern.get(), 0);
     }
-    FactoryDeleter.sweep(
+    FactoryDeleter.deleteInBatches(
         keys,
         deleter,
         new Sweep() {

@@ -29,15 +29,15 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    */
   public static final int MAX_DEFERRED_LOADS = 5_000;
 
-  private final Map<Change, Runnable> pendingWrites = new LinkedHashMap<>();
+  private final Map<WriteTarget, Runnable> pendingWrites = new LinkedHashMap<>();
 
-  private final Set<Change> touched = new HashSet<>();
+  private final Set<WriteTarget> changedKeysAndCaches = new HashSet<>();
 
   private boolean hasCacheAsideWrites;
 
-  private final Map<Object, Fill> fills = new LinkedHashMap<>();
+  private final Map<Object, DeferredFill> deferredFills = new LinkedHashMap<>();
 
-  private final Map<Object, Runnable> rollbackSteps = new LinkedHashMap<>();
+  private final Map<Object, Runnable> rollbackActions = new LinkedHashMap<>();
 
   final CommitRevocations revocations = new CommitRevocations();
   final DeferredWrites deferredWrites = new DeferredWrites();
@@ -82,7 +82,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   public static int deferredFillCount() {
     CacheTransaction transaction = current();
-    return transaction == null ? 0 : transaction.fills.size();
+    return transaction == null ? 0 : transaction.deferredFills.size();
   }
 
   /**
@@ -91,16 +91,16 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    */
   public static void onRollback(Object key, Runnable step) {
     if (isReadWrite()) {
-      getOrRegister().rollbackSteps.put(key, step);
+      getOrRegister().rollbackActions.put(key, step);
     }
   }
 
   /** Defers a write of one key, or of the whole cache if the key is null, until the commit. */
   public void afterCommit(String cache, @Nullable Object key, Runnable action) {
-    Change change = new Change(cache, key);
-    touched.add(change);
+    WriteTarget change = new WriteTarget(cache, key);
+    changedKeysAndCaches.add(change);
     if (key == null) {
-      pendingWrites.keySet().removeIf(each -> each.cache.equals(cache));
+      pendingWrites.keySet().removeIf(each -> each.cacheName.equals(cache));
     } else {
       // Remove the earlier write, so that the new one moves to the end of the order.
       pendingWrites.remove(change);
@@ -108,12 +108,13 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     pendingWrites.put(change, action);
   }
 
-  public boolean hasTouched(String cache, Object key) {
-    return touched.contains(new Change(cache, key)) || touched.contains(new Change(cache, null));
+  public boolean hasChanged(String cache, Object key) {
+    return changedKeysAndCaches.contains(new WriteTarget(cache, key))
+        || changedKeysAndCaches.contains(new WriteTarget(cache, null));
   }
 
-  public boolean hasTouchedAnything() {
-    return !touched.isEmpty();
+  public boolean hasChangedAnything() {
+    return !changedKeysAndCaches.isEmpty();
   }
 
   public void onCacheAsideWrite() {
@@ -122,11 +123,11 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   public void fillAtCommit(Object id, OpenLoad load, Runnable store) {
     dropFill(id);
-    fills.put(id, new Fill(load, store));
+    deferredFills.put(id, new DeferredFill(load, store));
   }
 
   public void dropFill(Object id) {
-    Fill fill = fills.remove(id);
+    DeferredFill fill = deferredFills.remove(id);
     if (fill != null) {
       var unused = fill.load.skip();
     }
@@ -173,16 +174,16 @@ public final class CacheTransaction implements TransactionSynchronization, Order
       }
       runWritesAndFills();
     } else {
-      List.copyOf(fills.keySet()).forEach(this::dropFill);
-      runAll(rollbackSteps.values());
+      List.copyOf(deferredFills.keySet()).forEach(this::dropFill);
+      runAll(rollbackActions.values());
     }
   }
 
   private void runWritesAndFills() {
     List<Runnable> actions = new ArrayList<>(pendingWrites.values());
-    fills.values().forEach(fill -> actions.add(fill.store));
+    deferredFills.values().forEach(fill -> actions.add(fill.storeAction));
     pendingWrites.clear();
-    fills.clear();
+    deferredFills.clear();
     runAll(actions);
   }
 
@@ -211,7 +212,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return Ordered.HIGHEST_PRECEDENCE + 1_000;
   }
 
-  private record Fill(OpenLoad load, Runnable store) {}
+  private record DeferredFill(OpenLoad load, Runnable storeAction) {}
 
-  private record Change(String cache, @Nullable Object key) {}
+  private record WriteTarget(String cacheName, @Nullable Object key) {}
 }

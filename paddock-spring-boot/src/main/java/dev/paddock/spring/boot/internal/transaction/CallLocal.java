@@ -41,7 +41,7 @@ public final class CallLocal<V> {
    * Sets the value, and returns a task that restores the previous one. Unlike {@link #callWith},
    * this adds no stack frames around the work.
    */
-  public Runnable enter(@Nullable V value) {
+  public Runnable setUntilRestored(@Nullable V value) {
     V outer = current.get();
     WriteIntent intent = WriteIntent.current();
     current.set(value);
@@ -51,7 +51,7 @@ public final class CallLocal<V> {
     };
   }
 
-  public void run(V value, Runnable task) {
+  public void runWith(V value, Runnable task) {
     callWith(
         value,
         () -> {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * when its method ends.
  */
 public final class CommitRevocations {
-  public interface Target {
+  public interface Revoker {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
@@ -38,18 +38,18 @@ public final class CommitRevocations {
     default void onRevocationTimeout() {}
   }
 
-  private record BackgroundTarget(Target cache) implements Target {
+  private record BackgroundRevoker(Revoker delegate) implements Revoker {
     @Override
     public @Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
-      cache.revokeLeases(ranges);
+      delegate.revokeLeases(ranges);
       return null;
     }
   }
 
   /** Collects the {@code beforeInvocation} evictions of the current annotated method. */
-  private static final CallLocal<CommitRevocations> COLLECTOR = new CallLocal<>();
+  private static final CallLocal<CommitRevocations> CURRENT_METHOD_REVOCATIONS = new CallLocal<>();
 
-  private final Map<Target, Set<KeyRange>> evictions = new LinkedHashMap<>();
+  private final Map<Revoker, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
   private final Map<KeyRange, Predicate<KeyRange>> clearMatchers = new HashMap<>();
 
@@ -57,8 +57,8 @@ public final class CommitRevocations {
    * Runs an eviction, and remembers its keys for a second revocation. In a read-write transaction,
    * the transaction remembers them instead.
    */
-  public void collect(Runnable eviction) {
-    COLLECTOR.run(this, eviction);
+  public void collectEvictedKeys(Runnable eviction) {
+    CURRENT_METHOD_REVOCATIONS.runWith(this, eviction);
   }
 
   public boolean isEmpty() {
@@ -66,21 +66,21 @@ public final class CommitRevocations {
   }
 
   /** Revokes leases now and again at the commit, without waiting either time. */
-  public static void revokeInBackground(Target cache, List<KeyRange> ranges) {
-    Target unawaited = new BackgroundTarget(cache);
+  public static void revokeInBackground(Revoker cache, List<KeyRange> ranges) {
+    Revoker unawaited = new BackgroundRevoker(cache);
     unawaited.revokeLeases(ranges);
-    ranges.forEach(range -> add(unawaited, range));
+    ranges.forEach(range -> revokeAgainLater(unawaited, range));
   }
 
   /**
    * Remembers evicted keys for a second revocation. They go to this thread's read-write transaction
-   * or, if there is none, to the instance whose {@link #collect} is running.
+   * or, if there is none, to the instance whose {@link #collectEvictedKeys} is running.
    */
-  public static void add(Target cache, KeyRange range) {
+  public static void revokeAgainLater(Revoker cache, KeyRange range) {
     CommitRevocations own =
         CacheTransaction.isReadWrite()
             ? CacheTransaction.getOrRegister().revocations
-            : COLLECTOR.get();
+            : CURRENT_METHOD_REVOCATIONS.get();
     if (own != null) {
       own.evictions.computeIfAbsent(cache, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
@@ -100,7 +100,7 @@ public final class CommitRevocations {
     }
     KeyRange key = KeyRange.key(engineKey);
     CommitRevocations own = transaction.revocations;
-    for (Map.Entry<Target, Set<KeyRange>> each : own.evictions.entrySet()) {
+    for (Map.Entry<Revoker, Set<KeyRange>> each : own.evictions.entrySet()) {
       Set<KeyRange> ranges = each.getValue();
       if (ranges.contains(key)
           || own.clearMatchers.entrySet().stream()
@@ -126,10 +126,10 @@ public final class CommitRevocations {
 
   /** Revokes the leases, and waits for as long as Redis keeps answering. */
   public void revokeAndWait() {
-    Map<Target, @Nullable Pending> fences = new LinkedHashMap<>();
+    Map<Revoker, @Nullable Pending> fences = new LinkedHashMap<>();
     evictions.forEach((cache, ranges) -> fences.put(cache, cache.revokeLeases(ranges)));
     evictions.clear();
-    for (Map.Entry<Target, @Nullable Pending> each : fences.entrySet()) {
+    for (Map.Entry<Revoker, @Nullable Pending> each : fences.entrySet()) {
       Pending fence = each.getValue();
       if (fence != null && fence.settled().join() && !fence.isDone()) {
         each.getKey().onRevocationTimeout();

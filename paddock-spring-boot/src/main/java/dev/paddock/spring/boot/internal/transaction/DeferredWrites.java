@@ -17,7 +17,7 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
  * changed already.
  */
 public final class DeferredWrites {
-  private record Write(String cache, @Nullable Object key) {
+  private record Write(String cacheName, @Nullable Object key) {
     static Write of(Cache cache, @Nullable Object key) {
       // Compare numbers and UUIDs as text, because 42 and "42" are the same key in Redis.
       boolean plain = key instanceof Number || key instanceof UUID;

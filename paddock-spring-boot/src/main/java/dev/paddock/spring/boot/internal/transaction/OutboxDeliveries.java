@@ -25,20 +25,21 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class OutboxDeliveries {
   private static final long MAX_WAIT_SECONDS = 30;
-  private static final ThreadLocal<@Nullable OutboxDeliveries> STARTED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable OutboxDeliveries> STARTED_BY_THREAD =
+      new ThreadLocal<>();
 
   private volatile CompletableFuture<?> deliveries = CompletableFuture.allOf();
-  private CompletableFuture<?> laterWrites = CompletableFuture.allOf();
+  private CompletableFuture<?> writesAfterDeliveries = CompletableFuture.allOf();
 
   private OutboxDeliveries() {}
 
   /** Starts delivering the outbox rows of committed transactions, without blocking. */
   public static void start(Collection<OutboxTransaction> committed) {
     for (OutboxTransaction transaction : committed) {
-      OutboxDeliveries started = STARTED.get();
+      OutboxDeliveries started = STARTED_BY_THREAD.get();
       if (started == null) {
         started = new OutboxDeliveries();
-        STARTED.set(started);
+        STARTED_BY_THREAD.set(started);
       }
       started.deliveries =
           CompletableFuture.allOf(started.deliveries, transaction.afterCommitAsync());
@@ -50,7 +51,7 @@ public final class OutboxDeliveries {
    * connection, it does not wait, and returns the deliveries if they are unfinished.
    */
   public static @Nullable OutboxDeliveries awaitUnlessInTransaction() {
-    OutboxDeliveries started = STARTED.get();
+    OutboxDeliveries started = STARTED_BY_THREAD.get();
     if (started != null
         && (TransactionSynchronizationManager.isSynchronizationActive()
             || !TransactionSynchronizationManager.getResourceMap().isEmpty())) {
@@ -64,24 +65,25 @@ public final class OutboxDeliveries {
   public void runAfterDeliveries(Runnable write, Executor executor) {
     // Read the deliveries field again after waiting, because the write's own transaction may have
     // committed meanwhile and started another delivery.
-    laterWrites =
+    writesAfterDeliveries =
         CompletableFuture.allOf(
-            laterWrites, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
+            writesAfterDeliveries,
+            deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
   }
 
   public static boolean anyStarted() {
-    return STARTED.get() != null;
+    return STARTED_BY_THREAD.get() != null;
   }
 
   /** Waits for the deliveries, so that they precede this thread's next read or put. */
   public static void await() {
-    OutboxDeliveries started = STARTED.get();
+    OutboxDeliveries started = STARTED_BY_THREAD.get();
     if (started == null) {
       return;
     }
-    STARTED.remove();
+    STARTED_BY_THREAD.remove();
     try {
-      CompletableFuture.allOf(started.deliveries, started.laterWrites)
+      CompletableFuture.allOf(started.deliveries, started.writesAfterDeliveries)
           .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -43,18 +43,18 @@ public interface OutboxRecorder {
   }
 
   /** Returns a staleness check for a load, or null if none is needed or possible. */
-  default @Nullable StalenessCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
+  default @Nullable StalenessCheck newLoadCheck(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
-  default @Nullable StalenessCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+  default @Nullable StalenessCheck newPutCheck(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
-  /** Like {@link #checkOfPut}, but only for a value that may have been read before this call. */
-  default @Nullable StalenessCheck checkOfPutIfAbsent(
+  /** Like {@link #newPutCheck}, but only for a value that may have been read before this call. */
+  default @Nullable StalenessCheck newConditionalPutCheck(
       String name, Cache<Object, ?> engine, Object key) {
-    StalenessCheck check = checkOfPut(name, engine, key);
-    return check != null && check.predatesCall() ? check : null;
+    StalenessCheck check = newPutCheck(name, engine, key);
+    return check != null && check.valueMayPredatePut() ? check : null;
   }
 }

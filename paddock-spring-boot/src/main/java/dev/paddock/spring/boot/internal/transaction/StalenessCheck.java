@@ -19,14 +19,14 @@ public interface StalenessCheck {
   CompletableFuture<Boolean> isCurrent();
 
   /** Returns whether the value may have been read before the put began, and so may be outdated. */
-  boolean predatesCall();
+  boolean valueMayPredatePut();
 
-  default CompletableFuture<Boolean> beforePut() {
-    return predatesCall() ? isCurrent() : CompletableFuture.completedFuture(true);
+  default CompletableFuture<Boolean> shouldSendPut() {
+    return valueMayPredatePut() ? isCurrent() : CompletableFuture.completedFuture(true);
   }
 
   /** Evicts the key after a put, even a failed one, if a commit may have outdated the value. */
-  default void afterPut(Runnable evictInBackground) {
+  default void evictIfOutdated(Runnable evictInBackground) {
     var unused =
         isCurrent()
             .thenAccept(

@@ -19,7 +19,7 @@ public enum WriteIntent {
   /** Stores the result of a {@code CachePut} method. */
   UPDATE,
   /** Only adds an eviction to the outbox, and leaves Redis alone. */
-  RECORD;
+  OUTBOX_ONLY;
 
   /** This thread's intent. Null means OTHER, so that idle threads do not pin the class loader. */
   private static final ThreadLocal<@Nullable WriteIntent> CURRENT = new ThreadLocal<>();
@@ -50,19 +50,19 @@ public enum WriteIntent {
       run(write);
       return;
     }
-    TransactionSynchronizationManager.registerSynchronization(new AfterCommit(this));
+    TransactionSynchronizationManager.registerSynchronization(new SetIntentAfterCommit(this));
     try {
       write.run();
     } finally {
-      TransactionSynchronizationManager.registerSynchronization(new AfterCommit(OTHER));
+      TransactionSynchronizationManager.registerSynchronization(new SetIntentAfterCommit(OTHER));
     }
   }
 
   /** Sets the intent after the commit. Not a record, because Spring drops equal callbacks. */
-  private static final class AfterCommit implements TransactionSynchronization {
+  private static final class SetIntentAfterCommit implements TransactionSynchronization {
     private final WriteIntent intent;
 
-    AfterCommit(WriteIntent intent) {
+    SetIntentAfterCommit(WriteIntent intent) {
       this.intent = intent;
     }
 

@@ -31,8 +31,8 @@ public final class AllowedClasses {
   private static final Set<Class<?>> CATCH_ALL_TYPES =
       Set.of(Object.class, Serializable.class, Comparable.class, Record.class, Enum.class);
 
-  private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
-  private final Map<String, Class<?>> allowed = new ConcurrentHashMap<>();
+  private final Set<Class<?>> declaredClasses = ConcurrentHashMap.newKeySet();
+  private final Map<String, Class<?>> allowedByName = new ConcurrentHashMap<>();
   private volatile boolean hasDeclaredTypes;
   private volatile boolean hasCatchAllType;
   private volatile List<String> applicationPackages = List.of();
@@ -46,7 +46,7 @@ public final class AllowedClasses {
   /** Allows a cached method's return type, or a type that a configuration property names. */
   public void declare(Type type) {
     hasDeclaredTypes = true;
-    visit(type, true);
+    allowTypeRecursively(type, true);
   }
 
   /** Allows a class that the application stores or asks for. */
@@ -60,38 +60,40 @@ public final class AllowedClasses {
         throw new UnsupportedValueException(type, "is declared by its Guava type");
       }
     } else if (!type.getName().startsWith("org.hibernate.")) {
-      visitClass(type);
+      allowClassAndFields(type);
     }
   }
 
-  private void visit(Type type, boolean signature) {
+  private void allowTypeRecursively(Type type, boolean signature) {
     if (type instanceof ParameterizedType parameterized) {
-      visitClass((Class<?>) parameterized.getRawType());
+      allowClassAndFields((Class<?>) parameterized.getRawType());
       for (Type argument : parameterized.getActualTypeArguments()) {
-        visit(argument, signature);
+        allowTypeRecursively(argument, signature);
       }
     } else if (type instanceof GenericArrayType array) {
-      visit(array.getGenericComponentType(), signature);
+      allowTypeRecursively(array.getGenericComponentType(), signature);
     } else if (type instanceof WildcardType wildcard) {
-      visit(wildcard.getUpperBounds()[0], signature);
+      allowTypeRecursively(wildcard.getUpperBounds()[0], signature);
     } else if (type instanceof Class<?> raw) {
       if (CATCH_ALL_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
         hasCatchAllType = true;
       }
-      visitClass(raw);
+      allowClassAndFields(raw);
     } else if (signature) {
       // Resolve type variables only in method signatures. Those in fields are covered by the type
       // arguments of the field's owner.
-      visit(ResolvableType.forType(type).toClass(), false);
+      allowTypeRecursively(ResolvableType.forType(type).toClass(), false);
     }
   }
 
-  private void visitClass(Class<?> type) {
+  private void allowClassAndFields(Class<?> type) {
     if (type.isArray()) {
-      visit(type.getComponentType(), false);
+      allowTypeRecursively(type.getComponentType(), false);
       return;
     }
-    if (ClassLayout.isJdk(type) || allowed.containsKey(type.getName()) || !declared.add(type)) {
+    if (ClassLayout.isJdk(type)
+        || allowedByName.containsKey(type.getName())
+        || !declaredClasses.add(type)) {
       return;
     }
     try {
@@ -100,12 +102,12 @@ public final class AllowedClasses {
           owner = owner.getSuperclass()) {
         for (Field field : owner.getDeclaredFields()) {
           if (!Modifier.isStatic(field.getModifiers())) {
-            visit(field.getGenericType(), false);
+            allowTypeRecursively(field.getGenericType(), false);
           }
         }
         if (owner.getGenericSuperclass() instanceof ParameterizedType parent) {
           for (Type argument : parent.getActualTypeArguments()) {
-            visit(argument, false);
+            allowTypeRecursively(argument, false);
           }
         }
       }
@@ -113,12 +115,12 @@ public final class AllowedClasses {
       // Skip the class if a field's type cannot be loaded. Storing an instance logs a warning.
       return;
     }
-    allowed.put(type.getName(), type);
+    allowedByName.put(type.getName(), type);
   }
 
   /** Resolves a stored class name. Rejects a class that is not allowed, without initializing it. */
   Class<?> resolve(String name) {
-    Class<?> known = allowed.get(name);
+    Class<?> known = allowedByName.get(name);
     if (known != null) {
       return known;
     }
@@ -136,23 +138,24 @@ public final class AllowedClasses {
     boolean own = applicationPackages.stream().anyMatch(name::startsWith);
     boolean data = type.isRecord() || Serializable.class.isAssignableFrom(type);
     boolean comparator =
-        Comparator.class.isAssignableFrom(type) && (own || declared.contains(type.getNestHost()));
+        Comparator.class.isAssignableFrom(type)
+            && (own || declaredClasses.contains(type.getNestHost()));
     if (hasDeclaredSupertype(type)
         || comparator
-        || isLibraryValue(type)
+        || isAllowedLibraryClass(type)
         || (own && data && (hasCatchAllType || !hasDeclaredTypes))) {
-      visitClass(type);
+      allowClassAndFields(type);
       return type;
     }
     // Allow the application's collection classes, which a method may return as a List or Map.
     if (own && (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type))) {
-      visitClass(type);
+      allowClassAndFields(type);
       return type;
     }
     throw new UnsupportedValueException(type, "is not among the types of this cache");
   }
 
-  private static boolean isLibraryValue(Class<?> type) {
+  private static boolean isAllowedLibraryClass(Class<?> type) {
     return switch (type.getName()) {
       case "kotlin.collections.EmptyList",
           "kotlin.collections.EmptySet",
@@ -170,6 +173,6 @@ public final class AllowedClasses {
   }
 
   private boolean hasDeclaredSupertype(Class<?> type) {
-    return declared.stream().anyMatch(base -> base.isAssignableFrom(type));
+    return declaredClasses.stream().anyMatch(base -> base.isAssignableFrom(type));
   }
 }

@@ -69,7 +69,7 @@ final class ClassLayout {
     Class<?> owner = type;
     for (; !isJdk(owner); owner = requireNonNull(owner.getSuperclass())) {
       for (Field field : owner.getDeclaredFields()) {
-        add(field);
+        addField(field);
       }
     }
     collectionSuperclass = Container.ofClass(owner);
@@ -102,7 +102,7 @@ final class ClassLayout {
     return module != null && (module.startsWith("java.") || module.startsWith("jdk."));
   }
 
-  private void add(Field field) {
+  private void addField(Field field) {
     if (Modifier.isStatic(field.getModifiers())) {
       if (Modifier.isFinal(field.getModifiers())
           && field.getType().isAssignableFrom(type)

@@ -268,15 +268,15 @@ enum Container {
       case LIST_OF -> ((List) view).stream().toList();
       case EMPTY_LIST -> Collections.emptyList();
       case SINGLETON_LIST -> Collections.singletonList(((List) view).get(0));
-      case HASH_SET -> ifSameOrder(fill(new HashSet<>(), items(view)), view);
-      case HASH_MAP -> ifSameOrder(fill(new HashMap<>(), items(view)), view);
-      case SET_OF -> ifSameOrder(Set.of(((Set) view).toArray()), view);
-      case MAP_OF -> ifSameOrder(Map.copyOf((Map) view), view);
+      case HASH_SET -> preferIfSameOrder(fill(new HashSet<>(), items(view)), view);
+      case HASH_MAP -> preferIfSameOrder(fill(new HashMap<>(), items(view)), view);
+      case SET_OF -> preferIfSameOrder(Set.of(((Set) view).toArray()), view);
+      case MAP_OF -> preferIfSameOrder(Map.copyOf((Map) view), view);
       default -> view;
     };
   }
 
-  private static Object ifSameOrder(Object candidate, Object ordered) {
+  private static Object preferIfSameOrder(Object candidate, Object ordered) {
     return Arrays.equals(keys(candidate).toArray(), keys(ordered).toArray()) ? candidate : ordered;
   }
 

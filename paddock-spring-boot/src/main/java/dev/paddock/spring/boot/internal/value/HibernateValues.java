@@ -19,14 +19,14 @@ final class HibernateValues {
     if (!name.startsWith("org.hibernate.collection.") && !name.contains("$HibernateProxy")) {
       return value;
     }
-    if (!(Boolean) call("isInitialized", value)) {
+    if (!(Boolean) invokeHibernateMethod("isInitialized", value)) {
       throw new UnsupportedValueException(
           value.getClass(), "is a lazy association that is not loaded");
     }
-    return call("unproxy", value);
+    return invokeHibernateMethod("unproxy", value);
   }
 
-  private static Object call(String method, Object value) {
+  private static Object invokeHibernateMethod(String method, Object value) {
     Class<?> hibernate =
         ClassUtils.resolveClassName("org.hibernate.Hibernate", value.getClass().getClassLoader());
     return requireNonNull(

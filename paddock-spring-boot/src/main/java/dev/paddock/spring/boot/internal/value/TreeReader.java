@@ -22,10 +22,10 @@ import org.springframework.util.ReflectionUtils;
 /** Rebuilds a value from the tree of {@link TreeWriter}. A malformed tree throws. */
 public final class TreeReader {
   private final AllowedClasses classes;
-  private final List<@Nullable Object> objects = new ArrayList<>();
+  private final List<@Nullable Object> objectsById = new ArrayList<>();
   private final BitSet completedIds = new BitSet();
   private final BitSet idsInCycle = new BitSet();
-  private final List<Runnable> deferredFills = new ArrayList<>();
+  private final List<Runnable> deferredAdditions = new ArrayList<>();
 
   private TreeReader(AllowedClasses classes) {
     this.classes = classes;
@@ -34,7 +34,7 @@ public final class TreeReader {
   public static Object read(List<?> tree, AllowedClasses classes) {
     TreeReader reader = new TreeReader(classes);
     Object value = requireNonNull(reader.readNode(tree.get(0)));
-    reader.deferredFills.forEach(Runnable::run);
+    reader.deferredAdditions.forEach(Runnable::run);
     return value;
   }
 
@@ -64,8 +64,8 @@ public final class TreeReader {
   }
 
   private Object readReferenceable(String tag, List<?> parts) {
-    int id = objects.size();
-    objects.add(null);
+    int id = objectsById.size();
+    objectsById.add(null);
     Object value =
         switch (tag) {
           case "array" ->
@@ -73,13 +73,13 @@ public final class TreeReader {
           case "object" -> readInstance(id, classes.resolve((String) parts.get(1)), parts);
           default -> readContainer(id, Container.valueOf(tag), parts);
         };
-    objects.set(id, value);
+    objectsById.set(id, value);
     completedIds.set(id);
     return value;
   }
 
   private Object resolveReference(int id) {
-    Object value = objects.get(id);
+    Object value = objectsById.get(id);
     if (value == null) {
       throw new UnsupportedValueException("it has a record that contains itself");
     }
@@ -96,7 +96,7 @@ public final class TreeReader {
 
   private Object readArray(int id, Class<?> component, List<?> items) {
     Object array = Array.newInstance(component, items.size());
-    objects.set(id, array);
+    objectsById.set(id, array);
     for (int i = 0; i < items.size(); i++) {
       Array.set(array, i, readNode(items.get(i)));
     }
@@ -106,8 +106,8 @@ public final class TreeReader {
   private Object readContainer(int id, Container kind, List<?> parts) {
     Object backing = kind.createEmpty(readNode(parts.get(1)));
     Object view = kind.wrapIfReadOnly(backing);
-    objects.set(id, view);
-    return fill(backing, (List<?>) parts.get(2)) && !idsInCycle.get(id)
+    objectsById.set(id, view);
+    return addItemsOrDefer(backing, (List<?>) parts.get(2)) && !idsInCycle.get(id)
         ? kind.restoreOriginalClass(view)
         : view;
   }
@@ -116,7 +116,7 @@ public final class TreeReader {
    * Adds the items to a collection. Returns false if this is postponed until the whole tree is
    * read, because keys in a reference cycle can't be hashed or compared yet.
    */
-  private boolean fill(Object container, List<?> nodes) {
+  private boolean addItemsOrDefer(Object container, List<?> nodes) {
     List<@Nullable Object> items = new ArrayList<>(nodes.size());
     boolean objectKeys = false;
     for (Object node : nodes) {
@@ -129,7 +129,7 @@ public final class TreeReader {
       items.add(item);
     }
     if (objectKeys && !idsInCycle.isEmpty()) {
-      deferredFills.add(() -> Container.fill(container, items));
+      deferredAdditions.add(() -> Container.fill(container, items));
       return false;
     }
     Container.fill(container, items);
@@ -143,7 +143,7 @@ public final class TreeReader {
       throw new UnsupportedValueException(type, "has fields that the stored value lacks");
     }
     Object instance = type.isRecord() ? null : layout.instantiate();
-    objects.set(id, instance);
+    objectsById.set(id, instance);
     // Unknown fields are read too, because references identify objects by their position.
     Map<Object, @Nullable Object> fields = new HashMap<>();
     stored.forEach((name, node) -> fields.put(name, readNode(node)));
@@ -152,7 +152,7 @@ public final class TreeReader {
     } else {
       if (layout.collectionSuperclass != null) {
         (instance instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) instance).clear();
-        fill(instance, (List<?>) parts.get(3));
+        addItemsOrDefer(instance, (List<?>) parts.get(3));
       }
       for (Map.Entry<String, Field> field : layout.fields.entrySet()) {
         ReflectionUtils.setField(field.getValue(), instance, fields.get(field.getKey()));

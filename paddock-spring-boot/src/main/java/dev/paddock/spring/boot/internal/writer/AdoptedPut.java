@@ -41,11 +41,11 @@ public record AdoptedPut(
   public void send() throws Throwable {
     if (isFill()) {
       originalCommand.send();
-    } else if (writes.isBackground()) {
+    } else if (writes.sendsWritesInBackground()) {
       countInStatistics();
-      enqueue(this::store);
+      enqueue(this::storeAsync);
     } else {
-      writes.run(toChange(), originalCommand);
+      writes.runBlockingWrite(toChange(), originalCommand);
     }
   }
 
@@ -56,7 +56,7 @@ public record AdoptedPut(
    */
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public void sendOrEvict(CompletableFuture<Boolean> mayPut) throws Throwable {
-    writes.run(
+    writes.runBlockingWrite(
         revokingChange(value),
         () -> {
           if (mayPut.join()) {
@@ -67,7 +67,7 @@ public record AdoptedPut(
         });
   }
 
-  /** Counts this put in Spring's cache statistics, which {@link #store} does not update. */
+  /** Counts this put in Spring's cache statistics, which {@link #storeAsync} does not update. */
   public void countInStatistics() {
     writes.writer().statistics().incPuts(writes.cache().name());
   }
@@ -82,7 +82,7 @@ public record AdoptedPut(
     writes.startBackgroundWrite(() -> writes.cache().writes().evict(revokingChange(null)));
   }
 
-  public CompletionStage<?> store() {
+  public CompletionStage<?> storeAsync() {
     WriterBinding writer = writes.writer();
     return writer
         .route()

@@ -14,7 +14,7 @@ import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.internal.claim.Writes.Command;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;
@@ -27,22 +27,24 @@ import org.jspecify.annotations.Nullable;
 /** Sends one cache's puts, evictions and clears through the engine, which keeps them in order. */
 public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   /** How long a write waits for its leases to be revoked, possibly on another server. */
-  private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);
+  private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final Duration SCAN_WAIT = Duration.ofMinutes(1);
+  private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(1);
 
   /** Sends a write's revocations on the calling thread where possible. */
   private record CallerThreadSender(WriterBinding writer, Duration maxWait)
       implements Writes.Sender {
     @Override
-    public CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {
+    public CompletableFuture<?> runStep(Supplier<CompletableFuture<?>> step) {
       CompletableFuture<?> started;
-      try (CallerThread thread = writer.route().useCallerThread()) {
+      try (CallerThreadScope thread = writer.route().openCallerThreadScope()) {
         started = step.get();
         thread.sendUntil(started::isDone);
       }
       FactoryRoute route = writer.route();
-      if (route.isPlain() || maxWait.equals(REVOKE_WAIT) || route.answersWithin(REVOKE_WAIT)) {
+      if (route.hasPlainFactory()
+          || maxWait.equals(REVOKE_TIMEOUT)
+          || route.answersPingWithin(REVOKE_TIMEOUT)) {
         Workers.awaitQuietly(started, maxWait);
       }
       if (writer.revokesOnSameServer() || !started.isCompletedExceptionally()) {
@@ -56,12 +58,12 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
     @Override
     public boolean allowsReplay() {
-      return writer.route().isPlain();
+      return writer.route().hasPlainFactory();
     }
 
     @Override
-    public void await(CompletableFuture<?> turn) {
-      Workers.awaitQuietly(turn, SCAN_WAIT);
+    public void awaitEarlierCommands(CompletableFuture<?> turn) {
+      Workers.awaitQuietly(turn, SCAN_TIMEOUT);
     }
   }
 
@@ -83,20 +85,21 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     return read.awaitPendingWrites() ? read.readAgain() : null;
   }
 
-  public boolean isBackground() {
-    return writer.isBackground();
+  public boolean sendsWritesInBackground() {
+    return writer.sendsWritesInBackground();
   }
 
-  @Nullable Object run(Change change, @Nullable Command<Throwable> command) throws Throwable {
+  @Nullable Object runBlockingWrite(Change change, @Nullable Command<Throwable> command)
+      throws Throwable {
     CallerThreadSender caller =
-        new CallerThreadSender(writer, change.range().isPattern() ? SCAN_WAIT : REVOKE_WAIT);
+        new CallerThreadSender(writer, change.range().isPattern() ? SCAN_TIMEOUT : REVOKE_TIMEOUT);
     return cache
         .writes()
         .run(change, caller, command, cache.engine().configuration().returnWhenQueued());
   }
 
   void startBackgroundWrite(Runnable write) {
-    CallerThread thread = writer.route().useCallerThread();
+    CallerThreadScope thread = writer.route().openCallerThreadScope();
     try (thread) {
       write.run();
     }
@@ -108,19 +111,19 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   List<Grant> ownGrants(Collection<KeyRange> engineRanges) {
-    return ExpectedPut.ownGrants(writer.store(), engineRanges);
+    return ExpectedPut.grantsExemptFromRevocation(writer.store(), engineRanges);
   }
 
   Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {
     Deleter deleter = deleter();
     KeyRange changed = toEngineRange(KeyRange.key(key));
     List<Grant> own = ownGrants(List.of(changed));
-    boolean revokes = cache.writes().putRevokes(ttl, deleter, own);
+    boolean revokes = cache.writes().putMustRevokeLeases(ttl, deleter, own);
     return new Change(changed, value, deleter, own, revokes);
   }
 
   Deleter deleter() {
-    return writer.isDirect()
+    return writer.allowsDirectAccess()
         ? new FactoryDeleter(writer, cache.name(), count -> {})
         : new CustomWriterDeleter(writer, cache.name());
   }

@@ -17,7 +17,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   }
 
   @Override
-  public boolean isDirect() {
+  public boolean storesUnderEngineKeys() {
     return false;
   }
 
@@ -27,16 +27,16 @@ final class CustomWriterDeleter extends FactoryDeleter {
     RedisCacheWriter target = writer.withoutStatistics();
     return writer
         .route()
-        .run(
+        .submitTask(
             () -> {
-              byte[] stored = keep == null ? null : target.get(name, key);
+              byte[] stored = keep == null ? null : target.get(cacheName, key);
               if (stored != null && RawValues.digest(stored).equals(keep)) {
                 return;
               }
               if (writer.targetWritesInBackground()) {
-                target.evictIfPresent(name, key);
+                target.evictIfPresent(cacheName, key);
               } else {
-                target.remove(name, key);
+                target.remove(cacheName, key);
               }
             });
   }
@@ -47,9 +47,9 @@ final class CustomWriterDeleter extends FactoryDeleter {
     RedisCacheWriter target = writer.withoutStatistics();
     return writer
         .route()
-        .run(
+        .submitTask(
             writer.targetWritesInBackground()
-                ? () -> target.invalidate(name, pattern)
-                : () -> target.clean(name, pattern));
+                ? () -> target.invalidate(cacheName, pattern)
+                : () -> target.clean(cacheName, pattern));
   }
 }

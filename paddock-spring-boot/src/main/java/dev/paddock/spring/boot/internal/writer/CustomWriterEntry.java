@@ -11,7 +11,7 @@ import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.Workers;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.load.ClaimedEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.springframework.cache.Cache;
 /** A cache miss in an adopted cache that has a custom writer or connection factory. */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
 public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Signals<Object> {
-  private static final Duration WRITE_WAIT = Duration.ofSeconds(1);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(1);
 
   private final WriterKey writerKey;
   private final byte @Nullable [] unreadableBytes;
@@ -72,10 +72,10 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
 
   @Override
   public Claim claim(Supplier<Claim> claim, boolean blocking, boolean refresh) {
-    try (CallerThread thread = writerKey.writer().route().useCallerThread()) {
+    try (CallerThreadScope thread = writerKey.writer().route().openCallerThreadScope()) {
       Claim made = claim.get();
       thread.sendUntil(made.answer()::isDone);
-      if (thread.outage() != null) {
+      if (thread.outageFailure() != null) {
         leaseRequestFailed = true;
         sharingScope = SharingScope.CALLER;
       }
@@ -111,10 +111,10 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  protected Store storeUnderGrant(OpenLoad load) {
+  protected ResultStorer storerForGrantedLoad(OpenLoad load) {
     CompletableFuture<Boolean> current =
         leaseRequestFailed ? completedFuture(false) : writerKey.startStalenessCheck();
-    ExpectedPut.Fill fill =
+    ExpectedPut.FillAction fill =
         (value, ttl) -> {
           if (current.join()) {
             load.writeAndNotify(() -> write(value, ttl));
@@ -122,14 +122,14 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
             load.discardValue();
           }
         };
-    return synchronousStore(put -> ExpectedPut.capture(id(), load, fill, put));
+    return synchronousStorer(put -> ExpectedPut.runAndIntercept(id(), load, fill, put));
   }
 
   private boolean write(byte[] value, @Nullable Duration ttl) {
     WriterBinding writer = writerKey.writer();
     String name = writerKey.cache().name();
     if (writer.targetWritesInBackground()) {
-      Workers.awaitQuietly(writer.target().store(name, writerKey.key(), value, ttl), WRITE_WAIT);
+      Workers.awaitQuietly(writer.target().store(name, writerKey.key(), value, ttl), WRITE_TIMEOUT);
     } else {
       writer.target().put(name, writerKey.key(), value, ttl);
     }

@@ -21,11 +21,11 @@ public record EarlyRefreshHit(
     WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
 
   /** Counts a hit, and returns whether its caller should refresh the value. */
-  public static boolean isDue(
+  public static boolean shouldRefreshAfterHit(
       WriterRead.Reply reply, @Nullable Object method, boolean inTransaction) {
-    Refreshes refreshes = reply.writerKey().refreshes();
+    Refreshes refreshes = reply.writerKey().earlyRefreshes();
     return refreshes != null
-        && reply.state() == WriterRead.State.ANSWERED
+        && reply.outcome() == WriterRead.ReadOutcome.ANSWERED
         && reply.value() != null
         && refreshes.isDue(reply.writerKey().key(), method, inTransaction);
   }

@@ -31,73 +31,78 @@ import reactor.core.publisher.Mono;
 /** Deletes the keys of one adopted cache through its connection factory. */
 public class FactoryDeleter extends KeyDeleter {
   public static final int BATCH_SIZE = 1_000;
-  private static final byte[] CHANGE_LOG_KEY = ChangeLog.KEY.getBytes(UTF_8);
+  private static final byte[] CHANGE_LOG_KEY = ChangeLog.REDIS_KEY.getBytes(UTF_8);
 
   final WriterBinding writer;
-  final String name;
-  private final IntConsumer onClearedCount;
+  final String cacheName;
+  private final IntConsumer deletedCountListener;
 
   /**
    * Marks a clear that also deletes each value's <em>receipt</em>, the record that a finished load
    * leaves under its lease key. Loads can finish during a long scan, and a receipt without a value
    * would look as if another client had deleted that value.
    */
-  private record WithReceipts(Sweep values) implements Sweep {
+  private record SweepWithReceipts(Sweep delegate) implements Sweep {
     @Override
     public List<byte[]> beginBatch(List<byte[]> found) {
-      return values.beginBatch(found);
+      return delegate.beginBatch(found);
     }
 
     @Override
     public void endBatch() {
-      values.endBatch();
+      delegate.endBatch();
     }
   }
 
-  FactoryDeleter(WriterBinding writer, String name, IntConsumer onClearedCount) {
-    this(writer, writer.route(), name, onClearedCount);
+  FactoryDeleter(WriterBinding writer, String cacheName, IntConsumer deletedCountListener) {
+    this(writer, writer.route(), cacheName, deletedCountListener);
   }
 
   FactoryDeleter(
-      WriterBinding writer, FactoryRoute route, String name, IntConsumer onClearedCount) {
+      WriterBinding writer,
+      FactoryRoute route,
+      String cacheName,
+      IntConsumer deletedCountListener) {
     super(writer.store(), route);
     this.writer = writer;
-    this.name = name;
-    this.onClearedCount = onClearedCount;
+    this.cacheName = cacheName;
+    this.deletedCountListener = deletedCountListener;
   }
 
   @Override
   public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
-    return sweep(
-        pattern, writer.scanBatchSize() == 0 ? sweep : new WithReceipts(sweep), onClearedCount);
+    return deleteInBatches(
+        pattern,
+        writer.scanBatchSize() == 0 ? sweep : new SweepWithReceipts(sweep),
+        deletedCountListener);
   }
 
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
-    return sweep(pattern, sweep, count -> {});
+    return deleteInBatches(pattern, sweep, count -> {});
   }
 
   /** Deletes matching keys. If the writer's choice of SCAN or KEYS is refused, uses the other. */
-  private CompletionStage<?> sweep(byte[] pattern, Sweep sweep, IntConsumer deleted) {
+  private CompletionStage<?> deleteInBatches(byte[] pattern, Sweep sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
     return fallBackOnErrorReply(
-        sweep(route, pattern, scan, sweep, deleted),
-        failure -> sweep(route, pattern, scan == 0 ? BATCH_SIZE : 0, sweep, deleted));
+        deleteInBatches(route, pattern, scan, sweep, deleted),
+        failure -> deleteInBatches(route, pattern, scan == 0 ? BATCH_SIZE : 0, sweep, deleted));
   }
 
-  public static CompletionStage<?> sweep(
+  public static CompletionStage<?> deleteInBatches(
       FactoryRoute route, byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
     return route
         .sendScan(
-            connection -> sweep(listKeys(connection, pattern, scan), connection, sweep),
+            connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, sweep),
             () ->
                 connection ->
-                    Reactive.sweep(
-                        connection.keyCommands(), pattern, options(pattern, scan), sweep))
+                    ReactiveDeleter.sweep(
+                        connection.keyCommands(), pattern, scanOptions(pattern, scan), sweep))
         .thenAccept(count -> deleted.accept(count.intValue()));
   }
 
-  private static @Nullable ScanOptions options(byte[] pattern, int scan) {
+  private static @Nullable ScanOptions scanOptions(byte[] pattern, int scan) {
     return scan == 0 ? null : ScanOptions.scanOptions().count(scan).match(pattern).build();
   }
 
@@ -109,7 +114,7 @@ public class FactoryDeleter extends KeyDeleter {
    * leaves the cursor open, and on Jedis first checks that Redis accepts a SCAN.
    */
   public static Iterator<byte[]> listKeys(RedisConnection connection, byte[] pattern, int scan) {
-    ScanOptions options = options(pattern, scan);
+    ScanOptions options = scanOptions(pattern, scan);
     if (options == null) {
       return requireNonNull(connection.keyCommands().keys(pattern)).iterator();
     }
@@ -121,7 +126,8 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   /** Deletes keys in batches. Returns how many existed, or 0 in a pipeline or MULTI. */
-  public static Long sweep(Iterator<byte[]> keys, RedisConnection connection, Sweep sweep) {
+  public static Long deleteInBatches(
+      Iterator<byte[]> keys, RedisConnection connection, Sweep sweep) {
     long count = 0;
     while (keys.hasNext()) {
       List<byte[]> found = new ArrayList<>();
@@ -142,7 +148,7 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   private static byte[][] receiptKeys(Sweep sweep, List<byte[]> values) {
-    return sweep instanceof WithReceipts
+    return sweep instanceof SweepWithReceipts
         ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
   }
@@ -169,7 +175,7 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
-  private static final class Reactive {
+  private static final class ReactiveDeleter {
     static Mono<Long> sweep(
         ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {
       Flux<ByteBuffer> keys =
@@ -193,17 +199,22 @@ public class FactoryDeleter extends KeyDeleter {
     }
 
     private static Mono<Long> unlink(ReactiveKeyCommands redis, byte[][] keys) {
-      return keys.length == 0 ? Mono.just(0L) : redis.mUnlink(List.of(FactoryTransport.wrap(keys)));
+      return keys.length == 0
+          ? Mono.just(0L)
+          : redis.mUnlink(List.of(FactoryTransport.toByteBuffers(keys)));
     }
   }
 
   @Override
-  public @Nullable Scope scopeOf(KeyRange range) {
+  public @Nullable CachePattern cachePatternOf(KeyRange range) {
     String text = new String(range.bytes(), UTF_8);
-    int standard = text.indexOf(name + "::");
+    int standard = text.indexOf(cacheName + "::");
     // Assume that only Spring's "name::" prefix is unique to the cache. A custom one may be shared.
-    String prefix = standard >= 0 ? text.substring(0, standard) + name + "::" : writer.prefix(name);
+    String prefix =
+        standard >= 0
+            ? text.substring(0, standard) + cacheName + "::"
+            : writer.engineKeyPrefix(cacheName);
     KeyRange whole = prefix == null ? null : range.widenedTo(prefix);
-    return whole == null ? null : new Scope(whole, standard >= 0);
+    return whole == null ? null : new CachePattern(whole, standard >= 0);
   }
 }

@@ -42,8 +42,8 @@ final class InterceptedWrites {
   }
 
   /** Revokes an eviction's leases again when its transaction commits. */
-  private record CommitTarget(AdoptedWrites writes, StoreWriters storeWriters, boolean commitWaits)
-      implements CommitRevocations.Target {
+  private record CommitRevoker(AdoptedWrites writes, StoreWriters storeWriters, boolean commitWaits)
+      implements CommitRevocations.Revoker {
     @Override
     public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
       Writes.Pending fence =
@@ -58,7 +58,7 @@ final class InterceptedWrites {
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, own);
     Bypass bypass = bypassForPut(key);
     if (bypass == null) {
-      storeWriters.outbox().put(put);
+      storeWriters.writeHooks().put(put);
     } else if (!put.tryHandleAsFill()) {
       if (bypass.revokesLeases() && !put.isFill()) {
         Change change = put.toChange();
@@ -78,7 +78,7 @@ final class InterceptedWrites {
       return call.proceed();
     }
     return storeWriters
-        .outbox()
+        .writeHooks()
         .putIfAbsent(
             writes,
             key,
@@ -97,17 +97,17 @@ final class InterceptedWrites {
     if (bypass != null) {
       if (bypass.revokesLeases()) {
         CommitRevocations.revokeInBackground(
-            new CommitTarget(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
+            new CommitRevoker(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
       }
       return call.proceed();
     }
-    storeWriters.outbox().beforeEviction(writes, range);
-    if (WriteIntent.current() == WriteIntent.RECORD) {
+    storeWriters.writeHooks().beforeEviction(writes, range);
+    if (WriteIntent.current() == WriteIntent.OUTBOX_ONLY) {
       return nothingEvictedResult(call);
     }
     boolean reports = call.getMethod().getReturnType() != void.class;
-    boolean waits = reports || !writes.isBackground();
-    boolean directKey = writer.isDirect() && !range.isPattern();
+    boolean waits = reports || !writes.sendsWritesInBackground();
+    boolean directKey = writer.allowsDirectAccess() && !range.isPattern();
     Object result = null;
     if (!waits) {
       Deleter counting =
@@ -116,27 +116,28 @@ final class InterceptedWrites {
       writes.startBackgroundWrite(
           () -> cache.writes().evict(writes.newChange(range, null, counting)));
       countEviction(range);
-    } else if (range.isPattern() && mayClearForWriter(range)) {
+    } else if (range.isPattern() && mayClearWithoutWriter(range)) {
       AtomicInteger deleted = new AtomicInteger();
-      writes.run(
+      writes.runBlockingWrite(
           writes.newChange(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)),
           null);
       writer.statistics().incDeletesBy(cache.name(), deleted.get());
       result = reports ? deleted.get() > 0 : null;
     } else if (directKey && !reports) {
-      writes.run(writes.newChange(range, null, writes.deleter()), null);
+      writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), null);
       countEviction(range);
-    } else if (directKey && mayProbe(range)) {
+    } else if (directKey && mayUseProbingDeleter(range)) {
       ProbingDeleter probe = new ProbingDeleter(writer, cache.name(), range.bytes());
       result =
-          writes.run(
+          writes.runBlockingWrite(
               writes.newChange(range, null, probe),
               () -> probe.foundNoValueOrLease ? countEviction(range) : call.proceed());
     } else {
-      result = writes.run(writes.newChange(range, null, writes.deleter()), call::proceed);
+      result =
+          writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), call::proceed);
     }
-    CommitRevocations.add(
-        new CommitTarget(writes, storeWriters, waits), writes.toEngineRange(range));
+    CommitRevocations.revokeAgainLater(
+        new CommitRevoker(writes, storeWriters, waits), writes.toEngineRange(range));
     return result == null ? nothingEvictedResult(call) : result;
   }
 
@@ -145,10 +146,10 @@ final class InterceptedWrites {
    * keys too. It does not if the writer would take a lock, or if the clear could delete the
    * caller's own lease.
    */
-  private boolean mayClearForWriter(KeyRange pattern) {
-    return writer.isDirect()
+  private boolean mayClearWithoutWriter(KeyRange pattern) {
+    return writer.allowsDirectAccess()
         && SpringInternals.clearsByScan(writer.target())
-        && !SpringInternals.mayLock(writer.target())
+        && !SpringInternals.mayLockDuringLoad(writer.target())
         && writes.ownGrants(List.of(pattern)).isEmpty();
   }
 
@@ -157,8 +158,8 @@ final class InterceptedWrites {
    * defers the actual write until the commit, but the database row has changed already.
    */
   void onDeferredWrite(byte[] key) {
-    CommitRevocations.add(
-        new CommitTarget(writes, storeWriters, false), writes.toEngineRange(KeyRange.key(key)));
+    CommitRevocations.revokeAgainLater(
+        new CommitRevoker(writes, storeWriters, false), writes.toEngineRange(KeyRange.key(key)));
   }
 
   /**
@@ -183,7 +184,7 @@ final class InterceptedWrites {
   }
 
   /** Returns whether to use {@link ProbingDeleter}, whose EXISTS cannot see pending writes. */
-  private boolean mayProbe(KeyRange range) {
+  private boolean mayUseProbingDeleter(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().readsOnePrimary()
         && cache.writes().pending(range.bytes()) == null;

@@ -45,7 +45,9 @@ final class ProbingDeleter extends FactoryDeleter {
                 connection -> requireNonNull(connection.keyCommands().exists(all)),
                 () ->
                     connection ->
-                        connection.keyCommands().exists(List.of(FactoryTransport.wrap(all))))
+                        connection
+                            .keyCommands()
+                            .exists(List.of(FactoryTransport.toByteBuffers(all))))
             .thenCompose(
                 count -> {
                   foundNoValueOrLease = count == 0;

@@ -24,7 +24,7 @@ import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
-import dev.paddock.spring.boot.internal.writer.WriterRead.State;
+import dev.paddock.spring.boot.internal.writer.WriterRead.ReadOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -70,11 +70,14 @@ final class ProtectedRead {
     if (replayed != null) {
       return replayed;
     }
-    if (OpenLoad.isReplacing(writerKey::id)) {
-      return onReply(read, reply(null, true));
+    if (OpenLoad.isReloadingKey(writerKey::id)) {
+      return recordReply(read, newReply(null, true));
     }
     byte[] value =
-        onReply(read, withCircuitBreaker(read, false).get(() -> read(() -> (byte[]) invoke(call))));
+        recordReply(
+            read,
+            withCircuitBreaker(read, false)
+                .read(() -> readAfterPendingWrites(() -> (byte[]) proceedUnchecked(call))));
     if (value == null) {
       onMiss(read);
     }
@@ -82,18 +85,19 @@ final class ProtectedRead {
   }
 
   private void onMiss(@Nullable WriterRead read) {
-    if (read != null && read.followsDeferredWrite()) {
+    if (read != null && read.hasDeferredWrite()) {
       new InterceptedWrites(writer, cache, storeWriters).onDeferredWrite(key);
     }
   }
 
-  private WriterRead.Reply read(Supplier<byte @Nullable []> command) {
+  private WriterRead.Reply readAfterPendingWrites(Supplier<byte @Nullable []> command) {
     boolean trusted = writerKey.awaitPendingWrites();
-    return reply(command.get(), trusted);
+    return newReply(command.get(), trusted);
   }
 
-  private WriterRead.Reply reply(byte @Nullable [] value, boolean trusted) {
-    return new WriterRead.Reply(writerKey, value, trusted ? State.ANSWERED : State.UNTRUSTED);
+  private WriterRead.Reply newReply(byte @Nullable [] value, boolean trusted) {
+    return new WriterRead.Reply(
+        writerKey, value, trusted ? ReadOutcome.ANSWERED : ReadOutcome.UNTRUSTED);
   }
 
   private GuardedRead withCircuitBreaker(@Nullable WriterRead read, boolean sync) {
@@ -105,9 +109,9 @@ final class ProtectedRead {
         key,
         () -> {
           if (read != null) {
-            WriterRead.Reply failed = new WriterRead.Reply(writerKey, null, State.FAILED);
+            WriterRead.Reply failed = new WriterRead.Reply(writerKey, null, ReadOutcome.FAILED);
             if (sync) {
-              read.onSyncLookup(failed);
+              read.recordSyncReply(failed);
             } else {
               read.onReply(failed);
             }
@@ -121,41 +125,42 @@ final class ProtectedRead {
     if (replayed != null) {
       return completedFuture(replayed);
     }
-    if (OpenLoad.isReplacing(writerKey::id)) {
-      return CompletableFuture.<byte @Nullable []>completedFuture(onReply(read, reply(null, true)));
+    if (OpenLoad.isReloadingKey(writerKey::id)) {
+      return CompletableFuture.<byte @Nullable []>completedFuture(
+          recordReply(read, newReply(null, true)));
     }
-    return withCircuitBreaker(read, false).retrieve(() -> retrieve(read, call));
+    return withCircuitBreaker(read, false).readAsync(() -> retrieve(read, call));
   }
 
   private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
     Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
     // Do not chain a custom writer's read after pending writes: it may need the caller's thread.
-    if (pending == null || !writer.isDirect()) {
+    if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(read, call, pending == null);
     }
     return writerKey
-        .retrieveAgain()
+        .readAgainAsync()
         .thenCompose(probed -> pending.settled())
         .thenCompose(trusted -> retrieve(read, call, trusted));
   }
 
   private CompletableFuture<?> retrieve(
       @Nullable WriterRead read, MethodInvocation call, boolean trusted) {
-    return ((CompletableFuture<?>) requireNonNull(invoke(call)))
-        .thenApply(value -> onReply(read, reply((byte[]) value, trusted)));
+    return ((CompletableFuture<?>) requireNonNull(proceedUnchecked(call)))
+        .thenApply(value -> recordReply(read, newReply((byte[]) value, trusted)));
   }
 
-  private static @Nullable Object invoke(MethodInvocation call) {
+  private static @Nullable Object proceedUnchecked(MethodInvocation call) {
     try {
       return call.proceed();
     } catch (Throwable e) {
-      throw SharedLoad.unchecked(e);
+      throw SharedLoad.toUnchecked(e);
     }
   }
 
   /** Records a reply, and returns its value unless an unconfirmed write may have outdated it. */
-  private byte @Nullable [] onReply(@Nullable WriterRead read, WriterRead.Reply reply) {
-    byte[] value = reply.state() == State.ANSWERED ? reply.value() : null;
+  private byte @Nullable [] recordReply(@Nullable WriterRead read, WriterRead.Reply reply) {
+    byte[] value = reply.outcome() == ReadOutcome.ANSWERED ? reply.value() : null;
     cache.coordinator().onRead(key, value != null);
     if (read != null) {
       read.onReply(reply);
@@ -170,21 +175,21 @@ final class ProtectedRead {
     EarlyRefreshHit due = null;
     if (miss != null) {
       miss.onLoad();
-    } else if (OpenLoad.isReplacing(writerKey::id)) {
-      miss = reply(null, true);
+    } else if (OpenLoad.isReloadingKey(writerKey::id)) {
+      miss = newReply(null, true);
     } else {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      miss = withCircuitBreaker(read, true).get(() -> read(command));
-      if (onReply(null, miss) != null) {
+      miss = withCircuitBreaker(read, true).read(() -> readAfterPendingWrites(command));
+      if (recordReply(null, miss) != null) {
         if (read != null) {
-          read.onSyncLookup(miss);
+          read.recordSyncReply(miss);
         }
         if (timeToIdle
-            || writerKey.refreshes() == null
+            || writerKey.earlyRefreshes() == null
             || OpenLoad.isDeeplyNested()
-            || !EarlyRefreshHit.isDue(
+            || !EarlyRefreshHit.shouldRefreshAfterHit(
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
           return miss.value();
         }
@@ -211,9 +216,9 @@ final class ProtectedRead {
           return new SimpleValueWrapper(bytes);
         };
     ProtectedEntry entry =
-        !miss.isShareable()
+        !miss.allowsSharedLoad()
             ? new UnsharedEntry(cache.engine(), false)
-            : !writer.isDirect()
+            : !writer.allowsDirectAccess()
                 ? new CustomWriterEntry(miss, false, copy)
                 : new AdoptedEntry(
                     miss,
@@ -232,9 +237,9 @@ final class ProtectedRead {
             value -> true,
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
-              storeWriters.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
+              storeWriters.writeHooks().beforeStore(new AdoptedWrites(writer, cache), key);
               if (!ExpectedPut.tryStoreAsFill(writerKey.id(), bytes, ttl)) {
-                writerKey.put(bytes, ttl, false);
+                writerKey.putWithoutLease(bytes, ttl, false);
               }
             });
     if (due == null && OpenLoad.skipsProtection(cache.engine())) {
@@ -243,7 +248,7 @@ final class ProtectedRead {
       return value;
     }
     try {
-      return (byte[]) load.get(open -> loader.get());
+      return (byte[]) load.getOrLoad(open -> loader.get());
     } catch (ClaimLoop.SharedFailureException passed) {
       throw new ValueRetrievalException(
           StoreKey.of(key), loader::get, SharedLoad.unwrapSharedFailure(passed));

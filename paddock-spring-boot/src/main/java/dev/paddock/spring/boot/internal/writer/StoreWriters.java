@@ -26,7 +26,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /** The adopted cache writers of one connection factory. */
 public final class StoreWriters {
 
-  private volatile WriteDecorator decorator = WriteDecorator.NONE;
+  private volatile WriteHooks writeHooks = WriteHooks.NONE;
   private final WriterBinding.StoreContext storeContext;
   private final AdoptedStore store;
 
@@ -39,16 +39,17 @@ public final class StoreWriters {
   private StoreWriters(AdoptedStore store) {
     this.store = store;
     this.storeContext =
-        new WriterBinding.StoreContext(store, () -> decorator.recorder(), new AtomicBoolean());
+        new WriterBinding.StoreContext(store, () -> writeHooks.recorder(), new AtomicBoolean());
   }
 
   public static StoreWriters of(AdoptedStore store) {
     return store.getOrCreateAttachment(StoreWriters.class, StoreWriters::new);
   }
 
-  WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
+  WriterBinding registerWriter(
+      RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
     WriterBinding writer = WriterBinding.of(target, storeContext, prefixes);
-    if (writer.isDirect()) {
+    if (writer.allowsDirectAccess()) {
       standardWriter = writer;
     } else {
       customWriters.add(writer);
@@ -56,18 +57,18 @@ public final class StoreWriters {
     return writer;
   }
 
-  WriteDecorator outbox() {
-    return decorator;
+  WriteHooks writeHooks() {
+    return writeHooks;
   }
 
   public boolean hasOutbox() {
-    return decorator.isRecording();
+    return writeHooks.hasOutbox();
   }
 
   /** Sets the outbox's hooks, and keeps the store open if its server or database changes. */
-  public void setOutboxHooks(WriteDecorator decorator) {
+  public void setWriteHooks(WriteHooks decorator) {
     store.route().followAddressChanges();
-    this.decorator = decorator;
+    this.writeHooks = decorator;
   }
 
   public boolean isEmpty() {
@@ -80,11 +81,11 @@ public final class StoreWriters {
 
   /** Returns a cache's {@link AdoptedWrites} for each custom writer and one standard writer. */
   public List<AdoptedWrites> of(String name) {
-    AdoptedCache cache = store.cache(name);
+    AdoptedCache cache = store.getOrOpenAdopted(name);
     List<WriterBinding> all = new ArrayList<>(customWriters);
     Optional.ofNullable(standardWriter).ifPresent(all::add);
     if (cache == null || all.isEmpty()) {
-      throw notAdopted(name);
+      throw notAdoptedException(name);
     }
     return all.stream().map(writer -> new AdoptedWrites(writer, cache)).toList();
   }
@@ -92,12 +93,12 @@ public final class StoreWriters {
   public Deleter standardWriterDeleter(FactoryRoute spare, String name) {
     WriterBinding writer = standardWriter;
     if (writer == null) {
-      throw notAdopted(name);
+      throw notAdoptedException(name);
     }
     return new FactoryDeleter(writer, spare, name, count -> {});
   }
 
-  private static IllegalStateException notAdopted(String name) {
+  private static IllegalStateException notAdoptedException(String name) {
     return new IllegalStateException("this process has not adopted cache " + Logs.escaped(name));
   }
 

@@ -30,21 +30,21 @@ record UnprotectedKey(
     StoreWriters storeWriters,
     @Nullable Observation observation) {
   /** Serves the writer's {@code get} and {@code retrieve}. */
-  @Nullable Object read(MethodInvocation call) throws Throwable {
+  @Nullable Object serveRead(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
     boolean loads = call.getArguments().length == 5;
     WriterRead lookup = WriterRead.current();
     if (lookup != null) {
       lookup.onUnprotectedRead(key, loads ? null : observation);
     }
-    if (loads && (storeWriters.hasOutbox() || (observation != null && !mayLock(call)))) {
-      return getThenLoad(call.getArguments());
+    if (loads && (storeWriters.hasOutbox() || (observation != null && !writerMayLock(call)))) {
+      return readLoadAndPut(call.getArguments());
     }
     if (observation == null) {
       return call.proceed();
     }
     if (loads) {
-      return getOrLoad(call, observation);
+      return observeGetOrLoad(call, observation);
     }
     Object found;
     try {
@@ -71,14 +71,15 @@ record UnprotectedKey(
   }
 
   /** Returns whether the writer may lock the cache during a load, which blocks other reads. */
-  private boolean mayLock(MethodInvocation call) {
+  private boolean writerMayLock(MethodInvocation call) {
     RedisCacheWriter target = writer.target();
     return SpringInternals.isDefaultWriter(target)
-        ? SpringInternals.mayLock(target)
+        ? SpringInternals.mayLockDuringLoad(target)
         : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault();
   }
 
-  private @Nullable Object getOrLoad(MethodInvocation call, Observation counts) throws Throwable {
+  private @Nullable Object observeGetOrLoad(MethodInvocation call, Observation counts)
+      throws Throwable {
     @Nullable Object[] args = call.getArguments();
     Object loader = requireNonNull(args[2]);
     AtomicBoolean hit = new AtomicBoolean(true);
@@ -87,7 +88,7 @@ record UnprotectedKey(
             () -> {
               hit.set(false);
               counts.onRead(false);
-              return load(loader);
+              return runLoader(loader);
             };
     Object value = call.proceed();
     if (hit.get()) {
@@ -100,7 +101,7 @@ record UnprotectedKey(
    * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection
    * during the whole load, while the outbox and observe mode need one for their own reads.
    */
-  private byte[] getThenLoad(@Nullable Object[] args) {
+  private byte[] readLoadAndPut(@Nullable Object[] args) {
     RedisCacheWriter target = writer.target();
     Duration ttl = (Duration) args[3];
     Supplier<byte @Nullable []> get =
@@ -108,24 +109,24 @@ record UnprotectedKey(
             Boolean.TRUE.equals(args[4])
                 ? target.get(cache.name(), key, ttl)
                 : target.get(cache.name(), key);
-    byte[] hit = observation == null ? get.get() : observation.<byte[]>read(get);
+    byte[] hit = observation == null ? get.get() : observation.<byte[]>readAndCount(get);
     if (hit != null) {
       return hit;
     }
-    byte[] value = load(requireNonNull(args[2]));
+    byte[] value = runLoader(requireNonNull(args[2]));
     WriteIntent.FILL.run(
         () -> {
           try {
             new InterceptedWrites(writer, cache, storeWriters)
-                .put(key, value, ttl, () -> store(value, ttl));
+                .put(key, value, ttl, () -> storeLoadedValue(value, ttl));
           } catch (Throwable e) {
-            throw SharedLoad.unchecked(e);
+            throw SharedLoad.toUnchecked(e);
           }
         });
     return value;
   }
 
-  private byte[] load(Object loader) {
+  private byte[] runLoader(Object loader) {
     Runnable end = observation == null ? () -> {} : observation.startLoad();
     try {
       return (byte[]) ((Supplier<?>) loader).get();
@@ -135,7 +136,7 @@ record UnprotectedKey(
   }
 
   /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
-  private byte[] store(byte[] value, @Nullable Duration ttl) {
+  private byte[] storeLoadedValue(byte[] value, @Nullable Duration ttl) {
     // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =
         writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false) != value;
@@ -151,7 +152,7 @@ record UnprotectedKey(
   }
 
   /** In observe mode, checks for a sample of loads whether another caller has stored a value. */
-  void checkBeforeFill() {
+  void sampleAvoidableLoad() {
     if (observation == null) {
       return;
     }

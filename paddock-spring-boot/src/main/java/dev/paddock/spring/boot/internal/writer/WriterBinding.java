@@ -37,16 +37,18 @@ public abstract sealed class WriterBinding {
   private final AdoptedStore store;
   private final StoreContext storeContext;
   private final Placement placement;
-  private final Function<String, @Nullable String> prefixes;
+  private final Function<String, @Nullable String> keyPrefixOfCache;
   private final boolean targetWritesInBackground;
   private final int scanBatchSize;
 
   record StoreContext(
-      AdoptedStore store, Supplier<OutboxRecorder> recorder, AtomicBoolean warnedOfRevocation) {}
+      AdoptedStore store,
+      Supplier<OutboxRecorder> recorder,
+      AtomicBoolean warnedOfFailedRevocation) {}
 
   static WriterBinding of(
       RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
-    return SpringInternals.isDefaultWriter(target) && shared.store().route().isPlain()
+    return SpringInternals.isDefaultWriter(target) && shared.store().route().hasPlainFactory()
         ? new Direct(target, shared, prefixes)
         : new Indirect(target, shared, prefixes);
   }
@@ -54,7 +56,7 @@ public abstract sealed class WriterBinding {
   private WriterBinding(
       RedisCacheWriter target,
       StoreContext storeContext,
-      Function<String, @Nullable String> prefixes,
+      Function<String, @Nullable String> keyPrefixOfCache,
       Placement placement) {
     boolean standard = SpringInternals.isDefaultWriter(target);
     this.target = target;
@@ -64,7 +66,7 @@ public abstract sealed class WriterBinding {
     this.store = storeContext.store();
     this.storeContext = storeContext;
     this.placement = placement;
-    this.prefixes = prefixes;
+    this.keyPrefixOfCache = keyPrefixOfCache;
     this.targetWritesInBackground = SpringInternals.writesInBackground(target);
     this.scanBatchSize = SpringInternals.scanBatchSize(target);
   }
@@ -87,7 +89,7 @@ public abstract sealed class WriterBinding {
   }
 
   void warnOfFailedRevocation() {
-    if (!storeContext.warnedOfRevocation().getAndSet(true)) {
+    if (!storeContext.warnedOfFailedRevocation().getAndSet(true)) {
       Logs.of(WriterBinding.class)
           .warn(
               "Paddock could not revoke a lease. Its shard may be down, or a custom connection factory"
@@ -104,7 +106,7 @@ public abstract sealed class WriterBinding {
     return store.route();
   }
 
-  public boolean isDirect() {
+  public boolean allowsDirectAccess() {
     return placement == Placement.DIRECT;
   }
 
@@ -112,13 +114,13 @@ public abstract sealed class WriterBinding {
     return targetWritesInBackground;
   }
 
-  abstract boolean isBackground();
+  abstract boolean sendsWritesInBackground();
 
   /** Returns whether revoking a key's lease and writing the key always use the same server. */
   abstract boolean revokesOnSameServer();
 
   /** Returns the cache's early refresh state, or null if this writer does not refresh early. */
-  abstract @Nullable Refreshes refreshes(AdoptedCache cache);
+  abstract @Nullable Refreshes earlyRefreshes(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
   abstract @Nullable Circuit circuit(AdoptedCache cache, byte[] key);
@@ -137,8 +139,8 @@ public abstract sealed class WriterBinding {
   }
 
   /** Returns the prefix of a cache's engine keys, or null if it has none or it is not known. */
-  @Nullable String prefix(String name) {
-    String prefix = prefixes.apply(name);
+  @Nullable String engineKeyPrefix(String name) {
+    String prefix = keyPrefixOfCache.apply(name);
     return prefix == null ? null : placement.prefix + prefix;
   }
 
@@ -150,7 +152,7 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    boolean isBackground() {
+    boolean sendsWritesInBackground() {
       return targetWritesInBackground();
     }
 
@@ -160,7 +162,7 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    @Nullable Refreshes refreshes(AdoptedCache cache) {
+    @Nullable Refreshes earlyRefreshes(AdoptedCache cache) {
       return cache.coordinator().refreshes();
     }
 
@@ -184,17 +186,17 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    boolean isBackground() {
+    boolean sendsWritesInBackground() {
       return false;
     }
 
     @Override
     boolean revokesOnSameServer() {
-      return route().isPlain() && route().server().isCrossSlotAtomic();
+      return route().hasPlainFactory() && route().server().isCrossSlotAtomic();
     }
 
     @Override
-    @Nullable Refreshes refreshes(AdoptedCache cache) {
+    @Nullable Refreshes earlyRefreshes(AdoptedCache cache) {
       return null;
     }
 

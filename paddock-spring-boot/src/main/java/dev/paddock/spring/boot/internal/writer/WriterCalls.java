@@ -29,7 +29,7 @@ public final class WriterCalls {
       RedisCacheWriter target, AdoptedStore store, Function<String, @Nullable String> prefixes) {
     this.store = store;
     this.storeWriters = StoreWriters.of(store);
-    this.writer = storeWriters.bind(target, prefixes);
+    this.writer = storeWriters.registerWriter(target, prefixes);
   }
 
   public WriterBinding writer() {
@@ -42,13 +42,13 @@ public final class WriterCalls {
 
   /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
   public @Nullable AdoptedCache cache(String name) {
-    return store.cache(name);
+    return store.getOrOpenAdopted(name);
   }
 
   /** Passes a call to the writer, unless it is an eviction meant only for the outbox. */
   public static @Nullable Object passThrough(MethodInvocation call) throws Throwable {
     boolean skipped =
-        WriteIntent.current() == WriteIntent.RECORD
+        WriteIntent.current() == WriteIntent.OUTBOX_ONLY
             && call.getArguments().length == 2
             && call.getMethod().getReturnType().isPrimitive();
     return skipped ? InterceptedWrites.nothingEvictedResult(call) : call.proceed();
@@ -63,7 +63,7 @@ public final class WriterCalls {
     Object result = serve(call, cache, key);
     Bypass bypass = cache.bypass();
     if (bypass == null || bypass.observation() != null) {
-      countUnprotected(call.getMethod().getName(), cache, key, result);
+      trackUnprotectedLoads(call.getMethod().getName(), cache, key, result);
     }
     return result;
   }
@@ -72,7 +72,7 @@ public final class WriterCalls {
    * Reports the misses and puts of application code that calls the cache directly. A miss followed
    * by a put of the same key reveals an unprotected load.
    */
-  private static void countUnprotected(
+  private static void trackUnprotectedLoads(
       String method, AdoptedCache cache, byte[] key, @Nullable Object result) {
     if (result == null && method.equals("get") && WriterRead.current() == null) {
       cache.coordinator().unprotectedLoads().onMiss(Arrays.hashCode(key));
@@ -93,11 +93,11 @@ public final class WriterCalls {
       UnprotectedKey unprotected =
           new UnprotectedKey(writer, cache, key, storeWriters, bypass.observation());
       WriterRead lookup = WriterRead.current();
-      if (reads && (lookup == null || !lookup.isRepeat())) {
-        return unprotected.read(call);
+      if (reads && (lookup == null || !lookup.isRepeatedLookup())) {
+        return unprotected.serveRead(call);
       }
       if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {
-        unprotected.checkBeforeFill();
+        unprotected.sampleAvoidableLoad();
       }
     }
     if (reads && writer.route().hasAddressChanged()) {

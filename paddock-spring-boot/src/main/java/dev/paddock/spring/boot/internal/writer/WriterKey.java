@@ -9,7 +9,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.ClaimedEntry;
 import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
@@ -28,8 +28,8 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return ClaimedEntry.idOf(writer.store(), writer.engineKey(key));
   }
 
-  @Nullable Refreshes refreshes() {
-    return writer.refreshes(cache);
+  @Nullable Refreshes earlyRefreshes() {
+    return writer.earlyRefreshes(cache);
   }
 
   @Nullable Circuit circuit() {
@@ -43,7 +43,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
 
   /** Starts checking that no commit has outdated the data that this thread's load will read. */
   CompletableFuture<Boolean> startStalenessCheck() {
-    StalenessCheck check = writer.recorder().checkOfLoad(cache.name(), cache.engine(), key);
+    StalenessCheck check = writer.recorder().newLoadCheck(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
@@ -62,16 +62,16 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       return true;
     }
     Writes.Pending pending;
-    try (CallerThread thread = writer.route().useCallerThread()) {
+    try (CallerThreadScope thread = writer.route().openCallerThreadScope()) {
       pending = cache.writes().pending(writer.engineKey(key));
       if (pending == null) {
         return true;
       }
-      if (!writer.isBackground()) {
+      if (!writer.sendsWritesInBackground()) {
         thread.sendUntil(pending::isDone);
       }
-      if (thread.outage() != null) {
-        throw thread.outage();
+      if (thread.outageFailure() != null) {
+        throw thread.outageFailure();
       }
     }
     if (!pending.isDone()) {
@@ -85,7 +85,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.withoutStatistics().get(cache.name(), key);
   }
 
-  CompletableFuture<?> retrieveAgain() {
+  CompletableFuture<?> readAgainAsync() {
     return writer.withoutStatistics().retrieve(cache.name(), key);
   }
 
@@ -93,11 +93,11 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
    * Stores a value without a lease. If the writer's put is asynchronous but the caller must block,
    * it uses the writer's get-or-load method, which waits for the write.
    */
-  void put(byte[] value, @Nullable Duration ttl, boolean background) {
+  void putWithoutLease(byte[] value, @Nullable Duration ttl, boolean background) {
     if (skipsFills()) {
       return;
     }
-    if (background || !writer.isBackground()) {
+    if (background || !writer.sendsWritesInBackground()) {
       writer.target().put(cache.name(), key, value, ttl);
     } else {
       writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false);

@@ -25,7 +25,7 @@ import org.springframework.cache.Cache;
 public final class WriterRead {
   private static final CallLocal<WriterRead> CURRENT = new CallLocal<>();
 
-  public enum State {
+  public enum ReadOutcome {
     ANSWERED,
 
     /** A write of this process is unconfirmed, so the value may be stale and counts as a miss. */
@@ -36,20 +36,20 @@ public final class WriterRead {
 
   /** The outcome of one read from Redis. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Reply(WriterKey writerKey, byte @Nullable [] value, State state) {
+  public record Reply(WriterKey writerKey, byte @Nullable [] value, ReadOutcome outcome) {
     /**
      * Records that the caller goes on to load the value. If the read failed, the application
      * evidently ignores read errors, so the circuit breaker may make other reads fail fast.
      */
     public void onLoad() {
-      Circuit circuit = state == State.FAILED ? writerKey.circuit() : null;
+      Circuit circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
       if (circuit != null) {
         circuit.onReadErrorIgnored();
       }
     }
 
     AppKey.SharingScope sharingScope() {
-      return switch (state) {
+      return switch (outcome) {
         case ANSWERED -> AppKey.SharingScope.FLEET;
         case UNTRUSTED -> AppKey.SharingScope.PROCESS;
         case FAILED -> AppKey.SharingScope.OUTAGE;
@@ -60,23 +60,23 @@ public final class WriterRead {
      * Returns whether callers can share a load after this read. With a custom writer, waiters must
      * read the loaded value from Redis, so a failed or untrusted read rules out sharing.
      */
-    public boolean isShareable() {
-      return state == State.ANSWERED || writerKey.writer().isDirect();
+    public boolean allowsSharedLoad() {
+      return outcome == ReadOutcome.ANSWERED || writerKey.writer().allowsDirectAccess();
     }
 
     /**
      * Returns whether the loaded value may be put without a lease. It may not while a write is
      * unconfirmed or, as in Spring, after the failed read of a {@code sync} method.
      */
-    boolean allowsPut(boolean sync) {
-      return state == State.ANSWERED || (state == State.FAILED && !sync);
+    boolean allowsPutWithoutLease(boolean sync) {
+      return outcome == ReadOutcome.ANSWERED || (outcome == ReadOutcome.FAILED && !sync);
     }
   }
 
   private final Cache cache;
   private final Object key;
   private volatile @Nullable Reply reply;
-  private final Thread reader = Thread.currentThread();
+  private final Thread callerThread = Thread.currentThread();
   private volatile @Nullable Thread replyThread;
   private int readCount;
   private volatile @Nullable AdoptedCache accessedCache;
@@ -93,7 +93,7 @@ public final class WriterRead {
   }
 
   /** Returns whether this thread's transaction will evict or update the key when it commits. */
-  boolean followsDeferredWrite() {
+  boolean hasDeferredWrite() {
     return DeferredWrites.contains(cache, key);
   }
 
@@ -110,7 +110,7 @@ public final class WriterRead {
    * instead of reading the missed key from Redis. The application's cache then deserializes it as a
    * hit.
    */
-  public WriterRead replaying(byte[] value) {
+  public WriterRead copyForReplay(byte[] value) {
     WriterRead again = new WriterRead(cache, key);
     again.valueToReplay = value;
     again.readCount = readCount;
@@ -139,7 +139,7 @@ public final class WriterRead {
   }
 
   /** Saves the first hit or failure of a {@code sync} lookup for {@link #rejectSyncReply}. */
-  void onSyncLookup(Reply ended) {
+  void recordSyncReply(Reply ended) {
     syncReply = syncReply == null ? ended : syncReply;
   }
 
@@ -171,12 +171,12 @@ public final class WriterRead {
   }
 
   /** Returns whether this is the Redis client's thread that delivered the reply. */
-  public boolean isOnClientThread() {
-    return Thread.currentThread().equals(replyThread) && !reader.equals(replyThread);
+  public boolean isOnRedisThread() {
+    return Thread.currentThread().equals(replyThread) && !callerThread.equals(replyThread);
   }
 
   /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
-  boolean isRepeat() {
+  boolean isRepeatedLookup() {
     return valueToReplay != null || rejectedReply != null;
   }
 
@@ -209,7 +209,7 @@ public final class WriterRead {
         : null;
   }
 
-  public boolean mayRefresh() {
+  public boolean mayRefreshEarly() {
     AdoptedCache cache = accessedCache;
     return cache != null && cache.coordinator().refreshes() != null;
   }

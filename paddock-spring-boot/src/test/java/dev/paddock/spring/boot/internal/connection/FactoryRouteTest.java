@@ -40,7 +40,7 @@ final class FactoryRouteTest {
 
   @Test
   void offShardCommands_areBounded_andHoldUpNeitherTheirCallerNorThePool() {
-    try (FactoryRoute.CallerThread caller = route.useCallerThread()) {
+    try (FactoryRoute.CallerThreadScope caller = route.openCallerThreadScope()) {
       for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD_COMMANDS; i++) {
         assertThat(sendOffShard()).isNotDone();
       }
@@ -48,7 +48,7 @@ final class FactoryRouteTest {
     }
 
     assertThat(sendOffShard()).isCompletedExceptionally();
-    route.run(() -> {}).join();
+    route.submitTask(() -> {}).join();
 
     connected.complete(null);
     route.whenIdle().join();

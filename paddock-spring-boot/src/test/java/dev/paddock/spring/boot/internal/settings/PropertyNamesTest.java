@@ -34,7 +34,7 @@ final class PropertyNamesTest {
         "用户"
       })
   void advice_pastedIntoAPropertiesFile_reachesItsCache(String cache) throws IOException {
-    byte[] file = (CacheOptions.property(cache, "max-wait") + "=2s").getBytes(UTF_8);
+    byte[] file = (CacheOptions.propertyName(cache, "max-wait") + "=2s").getBytes(UTF_8);
     var source = new PropertiesPropertySourceLoader().load("file", new ByteArrayResource(file));
 
     PaddockProperties properties =

@@ -26,7 +26,7 @@ class CacheTransactionTest {
       new TransactionTemplate(
           new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
   private final List<String> done = new ArrayList<>();
-  private final CommitRevocations.Target cache =
+  private final CommitRevocations.Revoker cache =
       ranges -> {
         ranges.forEach(range -> done.add("revoke " + range.text()));
         return null;
@@ -115,7 +115,7 @@ class CacheTransactionTest {
   }
 
   private void evict(String key) {
-    CommitRevocations.add(cache, new KeyRange(key, false));
+    CommitRevocations.revokeAgainLater(cache, new KeyRange(key, false));
   }
 
   private void put(String key) {

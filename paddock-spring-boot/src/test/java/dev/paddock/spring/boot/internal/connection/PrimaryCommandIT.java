@@ -23,7 +23,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceClientConfigurat
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 @Tag("ci")
-final class PrimaryScriptIT {
+final class PrimaryCommandIT {
   @Test
   void clientThatCountsEvalAsARead_stillWritesOnThePrimary() {
     byte[] script = "return redis.call('SET', KEYS[1], ARGV[1]).ok".getBytes(UTF_8);
@@ -53,7 +53,7 @@ final class PrimaryScriptIT {
                 () -> redis.scriptingCommands().eval(script, ReturnType.VALUE, 1, keys[0], args[0]))
             .hasStackTraceContaining("READONLY");
 
-        PrimaryScript.EVAL.run(factory, redis, script, keys, args);
+        PrimaryCommand.EVAL.runScript(factory, redis, script, keys, args);
 
         assertThat(primary.console().text("GET", "k")).isEqualTo("v");
       } finally {

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A key with a TTL of 60 seconds and loads of one second, in virtual time. */
-final class ReloadsTest {
+final class ReloadTrackerTest {
   private long now;
-  private final Reloads reloads = new Reloads(() -> now);
+  private final ReloadTracker reloads = new ReloadTracker(() -> now);
 
   private void load(int secondsLater, boolean here, int waiters) {
     now += ofSeconds(secondsLater + 1).toNanos();

@@ -22,7 +22,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * built-in EVAL, EVALSHA and SCAN as reads, and send them to a replica.
  */
 @SuppressWarnings("deprecation") // Old Lettuce versions call name(), which an enum provides.
-enum PrimaryScript implements ProtocolKeyword {
+enum PrimaryCommand implements ProtocolKeyword {
   EVAL,
   EVALSHA,
   SCAN;
@@ -37,7 +37,7 @@ enum PrimaryScript implements ProtocolKeyword {
         factory, connection, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
   }
 
-  Object run(
+  Object runScript(
       RedisConnectionFactory factory,
       RedisConnection connection,
       byte[] script,

@@ -10,14 +10,14 @@ import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import org.jspecify.annotations.Nullable;
 
 /** The outbox's hooks into the writes of adopted caches. The defaults apply without an outbox. */
-public interface WriteDecorator {
-  WriteDecorator NONE = new WriteDecorator() {};
+public interface WriteHooks {
+  WriteHooks NONE = new WriteHooks() {};
 
   default OutboxRecorder recorder() {
     return OutboxRecorder.NONE;
   }
 
-  default boolean isRecording() {
+  default boolean hasOutbox() {
     return !OutboxRecorder.NONE.equals(recorder());
   }
 

@@ -16,10 +16,10 @@ import java.util.stream.Stream;
  * Distinguishes expiries from evictions by the time between the loads of a hot key. A key that is
  * loaded again within its TTL was evicted or cleared, whichever process or client has done that.
  */
-final class Reloads {
-  private static final int MAX_KEYS = 10_000;
-  private static final int HISTORY_SIZE = 5;
-  private static final int MIN_EXPIRIES = 3;
+final class ReloadTracker {
+  private static final int MAX_TRACKED_KEYS = 10_000;
+  private static final int MAX_RELOADS_PER_KEY = 5;
+  private static final int MIN_EXPIRIES_WITH_WAITERS = 3;
 
   private record KeyId(String cache, String key) {}
 
@@ -27,8 +27,8 @@ final class Reloads {
   private record Reload(long intervalNanos, boolean hadWaiters) {}
 
   /** A key's recent reloads, newest first. */
-  private record History(String cache, long lastLoadEndNanos, List<Reload> reloads) {
-    History afterLoad(long startNanos, long endNanos, boolean waited) {
+  private record ReloadHistory(String cache, long lastLoadEndNanos, List<Reload> reloads) {
+    ReloadHistory afterLoad(long startNanos, long endNanos, boolean waited) {
       if (startNanos - lastLoadEndNanos > 0) {
         return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
@@ -39,12 +39,12 @@ final class Reloads {
           : this;
     }
 
-    private History withNewest(long nanos, Reload newest, int replaced) {
-      return new History(
+    private ReloadHistory withNewest(long nanos, Reload newest, int replaced) {
+      return new ReloadHistory(
           cache,
           nanos,
           Stream.concat(Stream.of(newest), reloads.stream().skip(replaced))
-              .limit(HISTORY_SIZE)
+              .limit(MAX_RELOADS_PER_KEY)
               .toList());
     }
   }
@@ -55,9 +55,9 @@ final class Reloads {
    * The history of each key that has had a waiter. Updates are not atomic, which is harmless
    * because concurrent events for one key describe the same load.
    */
-  private final LruMap<KeyId, History> historyByKey = new LruMap<>(MAX_KEYS);
+  private final LruMap<KeyId, ReloadHistory> historyByKey = new LruMap<>(MAX_TRACKED_KEYS);
 
-  Reloads(LongSupplier clock) {
+  ReloadTracker(LongSupplier clock) {
     this.clock = clock;
   }
 
@@ -72,12 +72,12 @@ final class Reloads {
 
   private void recordLoadEnd(CacheEvent event, Duration took, boolean waited) {
     KeyId id = new KeyId(event.cache(), event.key());
-    History known = historyByKey.get(id);
+    ReloadHistory known = historyByKey.get(id);
     long now = clock.getAsLong();
     if (known != null) {
       historyByKey.put(id, known.afterLoad(now - took.toNanos(), now, waited));
     } else if (waited) {
-      historyByKey.put(id, new History(event.cache(), now, List.of()));
+      historyByKey.put(id, new ReloadHistory(event.cache(), now, List.of()));
     }
   }
 
@@ -90,6 +90,6 @@ final class Reloads {
             key ->
                 key.reloads.stream()
                     .filter(each -> each.hadWaiters && each.intervalNanos > ttlNanos))
-        .anyMatch(expiries -> expiries.count() >= MIN_EXPIRIES);
+        .anyMatch(expiries -> expiries.count() >= MIN_EXPIRIES_WITH_WAITERS);
   }
 }

@@ -26,15 +26,15 @@ import org.springframework.beans.factory.BeanFactory;
  * capture the tags that the method means to add to its caller's observation.
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
-final class ObservedCall extends CallTrace {
-  private static final String LOAD_OBSERVATION = "paddock.spring.loader";
-  private static final String WAIT_OBSERVATION = "paddock.waiter";
+final class MicrometerCallTrace extends CallTrace {
+  private static final String LOAD_OBSERVATION_NAME = "paddock.spring.loader";
+  private static final String WAIT_OBSERVATION_NAME = "paddock.waiter";
 
   private final ObservationRegistry registry;
   private final Tracer tracer;
   private final @Nullable Span parent;
 
-  private ObservedCall(ObservationRegistry registry, Tracer tracer, @Nullable Span parent) {
+  private MicrometerCallTrace(ObservationRegistry registry, Tracer tracer, @Nullable Span parent) {
     this.registry = registry;
     this.tracer = tracer;
     this.parent = parent;
@@ -49,7 +49,7 @@ final class ObservedCall extends CallTrace {
     if (tracer == null || registry == null) {
       return () -> NONE;
     }
-    return () -> new ObservedCall(registry, tracer, tracer.currentSpan());
+    return () -> new MicrometerCallTrace(registry, tracer, tracer.currentSpan());
   }
 
   @Override
@@ -58,13 +58,13 @@ final class ObservedCall extends CallTrace {
         observation instanceof Observation subscriber
             ? subscriber.getContextView().get(TracingContext.class)
             : null;
-    return tracing == null ? this : new ObservedCall(registry, tracer, tracing.getSpan());
+    return tracing == null ? this : new MicrometerCallTrace(registry, tracer, tracing.getSpan());
   }
 
   @Override
   public WaitObserver waitObserver(String cache) {
     return () -> {
-      Span wait = startSpan(WAIT_OBSERVATION, "wait for ", cache);
+      Span wait = startSpan(WAIT_OBSERVATION_NAME, "wait for ", cache);
       return end -> {
         if (wait != null) {
           endSpan(wait, end.name().toLowerCase(Locale.ROOT));
@@ -74,30 +74,31 @@ final class ObservedCall extends CallTrace {
   }
 
   @Override
-  public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
-    Span span = startSpan(LOAD_OBSERVATION, "load ", cache);
+  public <T, E extends Exception> @Nullable T traceLoad(String cache, MethodBody<T, E> method)
+      throws E {
+    Span span = startSpan(LOAD_OBSERVATION_NAME, "load ", cache);
     if (span == null) {
       return method.run();
     }
-    T value = run(span, method);
+    T value = runInSpan(span, method);
     endSpan(span, "loaded");
     return value;
   }
 
   @Override
-  public CompletableFuture<@Nullable Object> loadAsync(
+  public CompletableFuture<@Nullable Object> traceLoadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
-    Span span = startSpan(LOAD_OBSERVATION, "load ", cache);
+    Span span = startSpan(LOAD_OBSERVATION_NAME, "load ", cache);
     if (span == null) {
       return method.get();
     }
-    return requireNonNull(run(span, method::get))
+    return requireNonNull(runInSpan(span, method::get))
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
                 endSpan(span, "loaded");
               } else {
-                fail(span, failure);
+                endSpanWithFailure(span, failure);
               }
             });
   }
@@ -111,16 +112,17 @@ final class ObservedCall extends CallTrace {
     return span == null ? null : span.name(verb + cache).tag("cache", cache).start();
   }
 
-  private <T, E extends Exception> @Nullable T run(Span span, Body<T, E> method) throws E {
+  private <T, E extends Exception> @Nullable T runInSpan(Span span, MethodBody<T, E> method)
+      throws E {
     try (Tracer.SpanInScope scope = tracer.withSpan(span)) {
       return method.run();
     } catch (Throwable e) {
-      fail(span, e);
+      endSpanWithFailure(span, e);
       throw e;
     }
   }
 
-  private static void fail(Span span, Throwable failure) {
+  private static void endSpanWithFailure(Span span, Throwable failure) {
     Throwable cause = SharedLoad.unwrapFailure(Completions.unwrap(failure));
     if (cause instanceof CancellationException) {
       endSpan(span, "cancelled");

@@ -16,13 +16,13 @@ import org.apache.zookeeper.ZooKeeper;
  * It uses {@link CompletableFuture#delayedExecutor}, because the store's timers have been shut
  * down.
  */
-final class OrphanedNode {
+final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LeaseNodes nodes;
   private final Acquisition lease;
 
-  OrphanedNode(LeaseNodes nodes, Acquisition lease) {
+  OrphanedNodeDeleter(LeaseNodes nodes, Acquisition lease) {
     this.nodes = nodes;
     this.lease = lease;
   }
@@ -43,7 +43,7 @@ final class OrphanedNode {
         });
     if (current == mine) {
       try {
-        delete(nodes.path(lease.name()), mine);
+        delete(nodes.absolutePath(lease.lockName()), mine);
       } catch (Exception e) {
         // Stop retrying. The client was closed, which ended its session and removed the node.
         mine.complete(false);
@@ -58,8 +58,9 @@ final class OrphanedNode {
         false,
         (code, asked, context, data, stat) -> {
           if (code == Code.OK.intValue()
-              && lease.session().owns(stat)
-              && LeaseNodes.parseOwner(Session.Node.of(data, stat).text()).equals(lease.owner())) {
+              && lease.session().ownsNode(stat)
+              && LeaseNodes.parseOwner(Session.NodeData.of(data, stat).text())
+                  .equals(lease.owner())) {
             handle.delete(
                 path,
                 stat.getVersion(),

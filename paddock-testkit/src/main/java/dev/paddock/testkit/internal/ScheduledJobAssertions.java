@@ -22,23 +22,23 @@ import org.jspecify.annotations.NullMarked;
 
 /** Tests that a job under a lock with default options runs on only one of three instances. */
 @NullMarked
-public final class ScheduledJob {
-  private static final int INSTANCES = 3;
-  private static final int ROUNDS = 50;
-  private static final int WARM_UP_TRIES = 30;
+public final class ScheduledJobAssertions {
+  private static final int INSTANCE_COUNT = 3;
+  private static final int JOB_COUNT = 50;
+  private static final int MAX_WARM_UP_ATTEMPTS = 30;
 
-  private ScheduledJob() {}
+  private ScheduledJobAssertions() {}
 
   /** Checks that exactly one instance runs each job. {@code connect} opens an instance's lock. */
   public static void assertRunsOnce(Supplier<LeaseLock> connect) throws Exception {
     List<LeaseLock> instances = new ArrayList<>();
-    ExecutorService threads = Executors.newFixedThreadPool(INSTANCES);
+    ExecutorService threads = Executors.newFixedThreadPool(INSTANCE_COUNT);
     try {
-      for (int i = 0; i < INSTANCES; i++) {
+      for (int i = 0; i < INSTANCE_COUNT; i++) {
         instances.add(connect.get());
         warmUp(instances.get(i), "warm-up-" + i);
       }
-      for (int round = 0; round < ROUNDS; round++) {
+      for (int round = 0; round < JOB_COUNT; round++) {
         assertThat(countRuns(instances, threads, "job-" + round))
             .as("runs of job %d", round)
             .isOne();
@@ -56,7 +56,7 @@ public final class ScheduledJob {
         lock.runIfAcquired(name + "-" + tries, LeaseOptions.defaults(), lease -> {});
         return;
       } catch (StoreException e) {
-        if (tries == WARM_UP_TRIES) {
+        if (tries == MAX_WARM_UP_ATTEMPTS) {
           throw e;
         }
       }
@@ -65,8 +65,8 @@ public final class ScheduledJob {
 
   private static int countRuns(List<LeaseLock> instances, ExecutorService threads, String job)
       throws Exception {
-    CyclicBarrier tick = new CyclicBarrier(INSTANCES);
-    CountDownLatch answered = new CountDownLatch(INSTANCES);
+    CyclicBarrier tick = new CyclicBarrier(INSTANCE_COUNT);
+    CountDownLatch answered = new CountDownLatch(INSTANCE_COUNT);
     List<Callable<Boolean>> starts = new ArrayList<>();
     for (LeaseLock lock : instances) {
       starts.add(
