@@ -34,7 +34,6 @@ final class CNumbers {
 
   private CNumbers() {}
 
-  /** Implements Lua 5.1's {@code tostring} for a number. */
   static String tostring(double number) {
     return formatSignificantDigits(number, 14);
   }

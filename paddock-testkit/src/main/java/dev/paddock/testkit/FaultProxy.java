@@ -236,7 +236,7 @@ public final class FaultProxy implements AutoCloseable {
     }
     ProxiedConnection link = new ProxiedConnection(client, server);
     openConnections.add(link);
-    // Check after adding the link, so that a concurrent close cannot miss it.
+    // Check after registering the connection, so that a concurrent close or heal cannot miss it.
     if (closed || link.ownFaults.retired) {
       link.closeSockets(false);
       return;

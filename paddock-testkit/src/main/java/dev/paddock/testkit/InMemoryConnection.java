@@ -216,7 +216,6 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Delivers a request or pub/sub message zero, one or two times, as {@code fate} specifies. */
   private void simulateDelivery(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;

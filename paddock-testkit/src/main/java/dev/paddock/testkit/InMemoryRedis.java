@@ -535,10 +535,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /**
-   * A client's command, without its keys and arguments.
-   *
-   * @param scriptSource supplies the script's text; null if there is none, or the server does not
-   *     know it
+   * A client's command, without its keys and arguments. {@code scriptSource} supplies null if the
+   * command runs no script, or if the server does not know the script.
    */
   record Command(String name, Supplier<@Nullable String> scriptSource, CommandHandler handler) {}
 

@@ -44,7 +44,6 @@ final class RedisKeyspace {
     final boolean readOnly;
     final boolean mayPublish;
 
-    /** Counts the subscribers of a message, for the reply of PUBLISH. */
     final ToLongFunction<PubSubMessage> subscriberCounter;
 
     /** The script's KEYS, or null outside a script, where all keys are accessible. */
@@ -77,7 +76,6 @@ final class RedisKeyspace {
       this.cachedStoreKeys = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
     }
 
-    /** Converts a key to a StoreKey, caching the result for the script's declared keys. */
     private StoreKey toStoreKey(byte[] key) {
       if (declaredKeys != null && cachedStoreKeys != null) {
         for (int i = 0; i < declaredKeys.length; i++) {

@@ -122,9 +122,8 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Like {@link #start(Path, String...)}, on a port that the caller chooses.
-   *
-   * @param ports supplies a free port, and is called again if another process takes it first
+   * Starts a server on a free port from {@code ports}. If another process takes the port first,
+   * this method asks for a new port.
    */
   static RedisServerProcess start(Path program, IntSupplier ports, String... settings) {
     return launch(
@@ -433,7 +432,6 @@ public final class RedisServerProcess implements AutoCloseable {
     return List.of(file.toString(), "--sentinel");
   }
 
-  /** Returns whether a server responds on the port and has the expected process ID. */
   private static boolean isReady(int port, long pid) {
     try (RedisCommands probe = RedisCommands.connect(port, REPLY_TIMEOUT)) {
       return probe.text("PING").equals("PONG")

@@ -7,7 +7,6 @@ package dev.paddock.testkit;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** The parsed reply to {@code INFO replication}. */
 record ReplicationInfo(boolean primary, boolean inSync, long offset, long replicasOnline) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

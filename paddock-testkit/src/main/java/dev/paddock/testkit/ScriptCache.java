@@ -97,7 +97,6 @@ final class ScriptCache {
     return known == null ? new String(script, UTF_8) : known.text;
   }
 
-  /** Returns a copy of the script's bytes, reusing the cached copy if there is one. */
   static byte[] sharedCopy(byte[] script) {
     Script compiled = COMPILED_SCRIPTS.get(new ScriptBytes(script));
     return compiled == null ? script.clone() : compiled.bytes;

@@ -76,10 +76,7 @@ public final class ServerClocks {
       }
       """;
 
-  /**
-   * A shell script that preloads {@link #CLOCK_LIBRARY_SOURCE}. A server's clock offset survives a
-   * restart.
-   */
+  /** A script that preloads the clock library. A server's clock offset survives a restart. */
   private static final String WRAPPER_SCRIPT =
       """
       #!/bin/sh

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Waits for real servers to reach a state, such as the end of a failover. */
 final class ServerPolling {
   private static final long POLL_MILLIS = 20;
 

@@ -8,7 +8,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Computes the SHA-1 digest by which Redis identifies a script. */
 final class Sha1 {
   private Sha1() {}
 

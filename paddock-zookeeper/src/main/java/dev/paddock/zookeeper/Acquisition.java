@@ -164,8 +164,8 @@ final class Acquisition {
 
   /**
    * Returns an earlier release that has not failed, or else registers and returns {@code mine}.
-   * This keeps releases from overlapping. Two releases could both see the node as theirs, and the
-   * slower release could then delete the next holder's node.
+   * If two releases overlapped, both could see the node as theirs, and the slower one could then
+   * delete the next holder's node.
    */
   CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {
     lock.lock();

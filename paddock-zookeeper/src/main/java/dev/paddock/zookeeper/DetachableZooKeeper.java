@@ -81,7 +81,6 @@ final class DetachableZooKeeper extends ZooKeeper {
       }
     }
 
-    /** Detaches all open clients, and rejects further requests for a client. */
     void detachAllAndClose() {
       List<DetachableZooKeeper> left;
       lock.lock();

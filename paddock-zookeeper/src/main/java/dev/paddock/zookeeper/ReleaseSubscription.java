@@ -14,10 +14,9 @@ import org.apache.zookeeper.Watcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies a waiter when a lock's node is deleted. A ZooKeeper watch fires only once, so this class
- * sets it again after each event. If the node is missing by then, the waiter is notified too. The
- * client restores watches after a reconnect, but a new session needs another {@link
- * #ensureWatching}.
+ * Notifies a waiter when a lock's node is deleted. A watch fires only once, so this class sets it
+ * again after each event, and also notifies the waiter if the node is missing by then. The client
+ * restores watches after a reconnect, but a new session needs a call to {@link #ensureWatching}.
  */
 final class ReleaseSubscription implements HintSubscription {
   private final Sessions sessions;
@@ -37,7 +36,6 @@ final class ReleaseSubscription implements HintSubscription {
     this.onClose = onClose;
   }
 
-  /** Sets the watch, unless it is already set in the current session. */
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   void ensureWatching() {
     Session session = sessions.current();
@@ -64,7 +62,7 @@ final class ReleaseSubscription implements HintSubscription {
           } else {
             lock.lock();
             try {
-              // Forget the session, so that start() sets the watch again after a reconnect.
+              // Forget the session, so that ensureWatching() retries after a reconnect.
               watchedSession = null;
             } finally {
               lock.unlock();

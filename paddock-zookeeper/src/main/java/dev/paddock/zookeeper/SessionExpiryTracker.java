@@ -37,7 +37,7 @@ final class SessionExpiryTracker {
 
   void recordReply(long sentNanos) {
     Long last = requestTimes.peekLast();
-    // Skip a request time close to the previous one, so that the queue spans the whole timeout.
+    // Skip closely spaced request times, so that the bounded queue spans the session timeout.
     if (last == null || sentNanos - last >= sessionTimeoutNanos / (MAX_REQUEST_TIMES / 2)) {
       requestTimes.addLast(sentNanos);
       if (requestTimes.size() > MAX_REQUEST_TIMES) {

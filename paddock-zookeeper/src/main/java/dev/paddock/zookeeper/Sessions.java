@@ -96,7 +96,6 @@ final class Sessions {
     }
   }
 
-  /** Records the time of a session loss, as the earliest possible start of the next session. */
   void onSessionLost() {
     lock.lock();
     try {

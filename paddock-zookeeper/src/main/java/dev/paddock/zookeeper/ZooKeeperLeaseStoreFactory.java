@@ -27,7 +27,6 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to ZooKeeper, creates the parent of the lock nodes, and creates the store. */
 final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(30);
   private static final int MAX_CURATOR_RETRIES = 3;

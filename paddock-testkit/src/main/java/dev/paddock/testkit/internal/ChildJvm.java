@@ -74,9 +74,8 @@ public final class ChildJvm {
   }
 
   /**
-   * Copies the child's standard error to {@code target} in the background.
-   *
-   * @param stop returns true to end the copying; checked before each burst of lines
+   * Copies the child's standard error to {@code target} in the background, until {@code stop}
+   * returns true. That condition is checked before each burst of lines.
    */
   public void forwardErrors(PrintStream target, BooleanSupplier stop) {
     startDaemon(name + " errors", () -> copyErrors(target, stop));

@@ -55,7 +55,6 @@ public final class ManagedEndpoint implements AutoCloseable {
     return "redis://127.0.0.1:" + port();
   }
 
-  /** Returns a command that the server answers with this error. */
   public static List<String> commandFailingWith(String text) {
     return List.of("EVAL", "return {err = ARGV[1]}", "0", text);
   }
@@ -88,7 +87,7 @@ public final class ManagedEndpoint implements AutoCloseable {
         words -> rewriteScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
   }
 
-  /** Reports another version in INFO, such as {@code 6.0}. */
+  /** Makes INFO report the given Redis version, such as {@code 6.0}. */
   public void reportVersion(String version) {
     replyRewriter =
         chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);

@@ -20,7 +20,6 @@ import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
-/** Tests that a job under a lock with default options runs on only one of three instances. */
 @NullMarked
 public final class ScheduledJobAssertions {
   private static final int INSTANCE_COUNT = 3;

@@ -57,7 +57,6 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   /** Opens a transport to {@link #proxy}. */
   protected abstract T open(StoreOptions options);
 
-  /** Returns how many commands of {@link #transport} await a reply. */
   protected abstract int pendingCommandCount();
 
   @BeforeAll

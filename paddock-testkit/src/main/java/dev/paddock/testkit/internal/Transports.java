@@ -15,7 +15,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Shared timeouts and helpers for the tests of Redis clients on real servers. */
 @NullMarked
 public final class Transports {
   public static final Duration TEST_TIMEOUT = Duration.ofSeconds(30);

@@ -134,7 +134,7 @@ final class ProtectedRead {
 
   private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
     Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
-    // Do not chain a custom writer's read after pending writes: it may need the caller's thread.
+    // Do not defer a custom writer's read until pending writes end: it may need this thread.
     if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(read, call, pending == null);
     }

@@ -29,7 +29,6 @@ record UnprotectedKey(
     byte[] key,
     StoreWriters storeWriters,
     @Nullable Observation observation) {
-  /** Serves the writer's {@code get} and {@code retrieve}. */
   @Nullable Object serveRead(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
     boolean loads = call.getArguments().length == 5;

@@ -90,8 +90,8 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   }
 
   /**
-   * Stores a value without a lease. If the writer's put is asynchronous but the caller must block,
-   * it uses the writer's get-or-load method, which waits for the write.
+   * Stores a value without a lease. If the writer's put is asynchronous and {@code background} is
+   * false, this method calls the writer's get-or-load instead, which waits for the write.
    */
   void putWithoutLease(byte[] value, @Nullable Duration ttl, boolean background) {
     if (skipsFills()) {

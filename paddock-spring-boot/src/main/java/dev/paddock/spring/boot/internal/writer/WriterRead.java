@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * Observes one cache lookup at the level of the writer, below all of the application's decorators,
- * key prefixes and serializers. It can also answer the lookup with bytes from another caller's
- * load.
+ * Observes one cache lookup in the cache writer, below the application's decorators, key prefixes
+ * and serializers. It can also answer the lookup with bytes from another caller's load.
  */
 public final class WriterRead {
   private static final CallLocal<WriterRead> CURRENT = new CallLocal<>();
@@ -65,8 +64,8 @@ public final class WriterRead {
     }
 
     /**
-     * Returns whether the loaded value may be put without a lease. It may not while a write is
-     * unconfirmed or, as in Spring, after the failed read of a {@code sync} method.
+     * Returns whether the loaded value may be put without a lease. An unconfirmed write forbids the
+     * put. For a {@code sync} method, a failed read forbids it too, as in Spring.
      */
     boolean allowsPutWithoutLease(boolean sync) {
       return outcome == ReadOutcome.ANSWERED || (outcome == ReadOutcome.FAILED && !sync);
@@ -106,9 +105,8 @@ public final class WriterRead {
   }
 
   /**
-   * Returns an observer for repeating this lookup, in which the writer returns {@code value}
-   * instead of reading the missed key from Redis. The application's cache then deserializes it as a
-   * hit.
+   * Returns an observer for repeating this lookup. The writer then returns {@code value} for the
+   * missed key without reading Redis, and the application's cache deserializes the value as a hit.
    */
   public WriterRead copyForReplay(byte[] value) {
     WriterRead again = new WriterRead(cache, key);
@@ -118,7 +116,7 @@ public final class WriterRead {
     return again;
   }
 
-  /** Counts a read and returns null, or in a replay returns the bytes that answer the read. */
+  /** Returns the bytes to replay, or null to read Redis. Outside a replay, counts the read. */
   byte @Nullable [] onRead(byte[] key) {
     if (valueToReplay == null) {
       readCount++;
@@ -170,7 +168,7 @@ public final class WriterRead {
     return first;
   }
 
-  /** Returns whether this is the Redis client's thread that delivered the reply. */
+  /** Returns whether the current thread is the Redis client thread that delivered the reply. */
   public boolean isOnRedisThread() {
     return Thread.currentThread().equals(replyThread) && !callerThread.equals(replyThread);
   }
