@@ -46,7 +46,6 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
     }
   }
 
-  /** Returns the names of the adopted and coordinated caches whose protection is on. */
   private static List<String> protectedApplicationCaches(ConfigurableListableBeanFactory beans) {
     ProtectionSwitch protection = beans.getBean(ProtectionSwitch.class);
     if (!(beans.getBean(Protection.class).summary().describe().get("caches")

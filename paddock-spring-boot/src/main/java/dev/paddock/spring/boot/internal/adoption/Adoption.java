@@ -338,9 +338,9 @@ public final class Adoption implements AutoCloseable {
   }
 
   /**
-   * Runs an action for each open store, and makes it the only action for stores that open later.
-   * The function may look up beans, but the consumer that it returns must not, because the consumer
-   * may run under the lock.
+   * Runs an action for each open store, and for each store that opens later. It replaces any
+   * earlier action. The function may look up beans, but the consumer that it returns must not,
+   * because the consumer may run under the lock.
    */
   public void forEveryStore(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
     List<AdoptedStore> open;

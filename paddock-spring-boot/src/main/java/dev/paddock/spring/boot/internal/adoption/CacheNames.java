@@ -64,7 +64,6 @@ public final class CacheNames {
         : redisNameByDecorator.computeIfAbsent(cache, CacheNames::nameBehindDecorator);
   }
 
-  /** Returns the wrapped Redis cache's name if there is exactly one, or else the decorator's. */
   private static String nameBehindDecorator(Cache decorator) {
     var names =
         new CacheGraph(decorator).nodesOfType(RedisCache.class).map(Cache::getName).toList();

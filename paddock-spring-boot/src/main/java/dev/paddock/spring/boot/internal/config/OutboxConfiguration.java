@@ -21,7 +21,6 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** Registers the transactional outbox if {@code paddock.outbox.enabled} is true. */
 @Conditional(OutboxConfiguration.Enabled.class)
 public final class OutboxConfiguration {
   OutboxConfiguration() {}

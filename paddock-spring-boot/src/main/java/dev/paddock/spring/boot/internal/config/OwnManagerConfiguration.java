@@ -37,7 +37,6 @@ import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** Registers the beans that support Paddock's own cache manager. */
 @Import(OwnManagerConfiguration.EnablingConfiguration.class)
 public final class OwnManagerConfiguration {
   OwnManagerConfiguration() {}

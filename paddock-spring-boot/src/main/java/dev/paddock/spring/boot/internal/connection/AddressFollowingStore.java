@@ -104,14 +104,13 @@ final class AddressFollowingStore {
     return requireNonNull(factoryStore.get());
   }
 
-  /** Opens the store on the factory's connections, unless it is already open or opening. */
   private CompletableFuture<FillStore> getOrOpenStore() {
     CompletableFuture<FillStore> last = latestOpenAttempt();
     if (last.isCompletedExceptionally()) {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (factoryStore.compareAndSet(
           last, chosen.thenCompose(go -> factoryStoreOpener.get().thenApply(store -> store)))) {
-        // Check `closed` after publishing the attempt, so that a concurrent close() cannot miss it.
+        // Publish the attempt before checking `closed`, so a concurrent close() cannot miss it.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }

@@ -52,7 +52,7 @@ public final class FactoryStores {
    * factory that chooses a server or database for each calling thread.
    *
    * @param forManager whether Paddock's cache manager uses the store. That manager caches nothing
-   *     if the factory may choose by thread
+   *     if the factory may choose a different server or database for each thread
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {

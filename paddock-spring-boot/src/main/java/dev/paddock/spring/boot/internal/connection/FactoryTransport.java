@@ -38,7 +38,6 @@ import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Sends the engine's Redis commands through a {@link FactoryRoute}. */
 public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the time in a script, because twemproxy closes the connection on a plain TIME. */
   private static final byte[] TIME_SCRIPT =

@@ -123,11 +123,8 @@ public final class AdoptedOptions {
   }
 
   /**
-   * Returns the settings in force, by the names of their properties. It has {@code time-to-live}
-   * only if that replaces the application's TTL.
-   *
-   * @param coordinated whether Paddock neither reads nor writes the cache's values
-   * @param mayRefresh false if something keeps the cache from refreshing early
+   * Returns the settings in force, by property name. The result includes {@code time-to-live} only
+   * if that property replaces the application's TTL.
    */
   public Map<String, Object> effectiveSettings(
       CacheConfiguration<?, ?> engine, boolean coordinated, boolean mayRefresh) {

@@ -135,7 +135,7 @@ public final class AdoptedStore {
     return route.factory();
   }
 
-  /** Returns a key's hash slot, since the factory hides its node. Returns 0 without a cluster. */
+  /** Returns the hash slot, or 0 without a cluster. The factory does not reveal a key's node. */
   public int shardOf(byte[] key) {
     return mayBeCluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
@@ -169,10 +169,6 @@ public final class AdoptedStore {
             protectionSwitch.renames().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
   }
 
-  /**
-   * Works like {@link #getOrOpenAdopted}, for a cache that is protected through {@code
-   * coordinate=true}.
-   */
   public @Nullable AdoptedCache getOrOpenCoordinated(String name) {
     return withName(
         name,
@@ -182,10 +178,7 @@ public final class AdoptedStore {
             CacheUsage.COORDINATED));
   }
 
-  /**
-   * Works like {@link #getOrOpenAdopted}, but ignores {@code adopt}, since a cache-aside is always
-   * opt-in.
-   */
+  /** Ignores the {@code adopt} property, because a cache-aside is always opt-in. */
   public @Nullable AdoptedCache getOrOpenCacheAside(String name) {
     return route.hasAddressChanged()
         ? null

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-/** The ways in which an application uses the engine of an {@link AdoptedCache}. */
 public enum CacheUsage {
   ADOPTED,
   COORDINATED,

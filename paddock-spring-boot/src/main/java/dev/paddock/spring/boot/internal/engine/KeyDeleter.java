@@ -50,7 +50,7 @@ public class KeyDeleter extends RedisDeleter {
     return FactoryRoute.isOutage(failure);
   }
 
-  /** Returns whether a command may go to another shard than the application's own write. */
+  /** Returns whether a command may go to a shard that the application's own write does not use. */
   protected final boolean isOffShard(byte[] key) {
     return (storesUnderEngineKeys() && !isForReplay)
         ? route.server().mayBeOnOtherShard(key)

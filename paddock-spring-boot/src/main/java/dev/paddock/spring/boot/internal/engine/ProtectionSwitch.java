@@ -43,7 +43,7 @@ public final class ProtectionSwitch
   private static final Log log = Logs.of(PaddockSwitch.class);
   private static final int MAX_CACHE_OVERRIDES = 1_024;
 
-  /** The name of Spring Cloud's property refresh event, whose class may be missing. */
+  /** Spring Cloud's property refresh event, matched by name because its class may be missing. */
   private static final String REFRESH_EVENT_CLASS =
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
@@ -86,7 +86,7 @@ public final class ProtectionSwitch
 
   private record ModeOverride(
       ProtectionMode mode, ConfiguredModes configuredModesWhenSet, long sequence) {
-    /** Returns the mode that was set, unless a later property refresh reduced protection. */
+    /** Returns this override's mode, unless a later property refresh asks for less protection. */
     ProtectionMode effectiveMode(List<String> names, ConfiguredModes now) {
       ProtectionMode configured = now.modeFor(names);
       return configured != configuredModesWhenSet.modeFor(names) && configured.compareTo(mode) > 0

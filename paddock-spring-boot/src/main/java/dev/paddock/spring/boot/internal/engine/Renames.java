@@ -25,8 +25,8 @@ public final class Renames {
   /**
    * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
    *
-   * @param configuredName the first name with properties, trying the actual name first; null if
-   *     none
+   * @param configuredName the cache's actual name if it has properties, or else the first declared
+   *     name that has any; null if no name has properties
    */
   private record Aliases(List<String> declaredNames, @Nullable String configuredName) {}
 
@@ -76,7 +76,6 @@ public final class Renames {
     return aliasesByActualName.getOrDefault(name, NO_ALIASES).declaredNames;
   }
 
-  /** Returns the name under which a cache's properties are set. */
   public String configuredName(String name) {
     return requireNonNullElse(
         aliasesByActualName.getOrDefault(name, NO_ALIASES).configuredName, name);

@@ -217,7 +217,7 @@ public final class ForeignCaches {
         : AopUtils.isAopProxy(node) || IN_PROCESS_CLASS_NAMES.contains(node.getClass().getName());
   }
 
-  /** Lists only the caches for which a call has already created a {@link CacheBehavior}. */
+  /** Returns the names of the coordinated caches that calls have used so far. */
   public List<String> coordinatedCacheNames() {
     SharedState known = sharedState.get();
     return known == null

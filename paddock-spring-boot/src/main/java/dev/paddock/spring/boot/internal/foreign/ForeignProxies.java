@@ -49,7 +49,6 @@ public final class ForeignProxies {
     this.properties = properties;
   }
 
-  /** Proxies a manager that may have coordinated caches, so that their writes revoke leases. */
   public CacheManager proxyIfNeeded(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager

@@ -82,7 +82,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
-  /** Returns whether the customizers now exist, so that a call during startup creates no bean. */
+  /** Creates the customizers early, so that a cached call need not. Returns whether they exist. */
   public boolean tryCreateCustomizers() {
     return Beans.tryCreateEagerly(customizers);
   }

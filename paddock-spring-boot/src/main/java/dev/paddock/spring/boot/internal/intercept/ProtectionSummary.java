@@ -383,8 +383,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Returns a method's cache names. If it names none and Paddock's own caches are not in use,
-   * returns "", which selects the default protection mode.
+   * Returns a method's cache names. If the method names no cache and Paddock's own caches are not
+   * in use, the set holds only the empty name, which selects the default protection mode.
    */
   private Set<String> cachesOf(String method) {
     Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());

@@ -55,7 +55,6 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     return null;
   }
 
-  /** Returns how to store the result when the engine has chosen this caller to load the key. */
   protected abstract ResultStorer storerForGrantedLoad(OpenLoad load);
 
   @Override

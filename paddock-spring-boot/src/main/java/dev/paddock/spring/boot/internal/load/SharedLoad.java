@@ -143,7 +143,6 @@ public final class SharedLoad {
     return toUnchecked(unwrapFailure(passed));
   }
 
-  /** Strips Spring's and Paddock's wrappers from a method's exception. */
   public static Throwable unwrapFailure(Throwable thrown) {
     Throwable cause = thrown.getCause();
     return cause != null

@@ -12,7 +12,6 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
-/** A ShedLock lock that is extended by extending its lease. */
 public abstract class ExtensibleShedLock extends AbstractSimpleLock {
   protected ExtensibleShedLock(LockConfiguration configuration) {
     super(configuration);

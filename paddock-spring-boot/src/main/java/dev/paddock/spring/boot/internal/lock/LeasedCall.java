@@ -118,10 +118,6 @@ final class LeasedCall {
     return method.returnType == Future.class ? released : result;
   }
 
-  /**
-   * Like {@link #runAndRelease}, for a {@code CompletionStage} method. Does not block for the
-   * release.
-   */
   CompletableFuture<@Nullable Object> runAndReleaseAsync() {
     CompletionStage<?> work;
     try {

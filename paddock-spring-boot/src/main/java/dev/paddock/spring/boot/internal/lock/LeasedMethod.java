@@ -23,7 +23,6 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 
-/** The validated settings of one {@link Leased} method. */
 public final class LeasedMethod {
   private static final Log log = Logs.of(Leased.class);
 

@@ -111,7 +111,6 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     }
   }
 
-  /** Returns a future that completes when the calls that are running now have ended. */
   CompletableFuture<?> whenCallsEnd() {
     return CompletableFuture.allOf(
         runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
