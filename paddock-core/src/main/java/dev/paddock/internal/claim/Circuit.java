@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * engine's commands have a separate timeout and may stall while reads still work.
  */
 public interface Circuit {
-  /** Returns the last timeout if the circuit breaker is open, or null if it is closed. */
   @Nullable Throwable lastTimeoutIfOpen();
 
   /** Reports that a caller ran its method after a failed read, instead of failing. */

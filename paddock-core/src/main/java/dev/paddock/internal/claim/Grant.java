@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 public non-sealed interface Grant extends Claim.Answer {
 
-  /** The outcome of an attempt to store a loaded value. */
   enum Fill {
     STORED,
     /** Another load has already stored a value, which is kept. */
@@ -92,8 +91,8 @@ public non-sealed interface Grant extends Claim.Answer {
 
   /**
    * Releases the permit of a load whose value cannot be stored yet, for example until a commit.
-   * After the delay, other callers may load, and this value is then stored only if none of them has
-   * stored a value first.
+   * After the delay, other callers may load the key too. If one of them stores a value first, this
+   * load's value is not stored.
    */
   void defer(Duration delay);
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class UnprotectedLoads {
   private static final int MAX_KEYS = 1_024;
 
-  /** The number of misses that no put has followed yet, by the hash code of their key. */
+  /** Maps a key's hash code to the number of its misses that no put has followed yet. */
   private final LruMap<Integer, Integer> pendingMissesByHash = new LruMap<>(MAX_KEYS);
 
   private final ShortLock lock = new ShortLock();

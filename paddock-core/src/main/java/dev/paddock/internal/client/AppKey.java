@@ -22,7 +22,6 @@ public interface AppKey<V> {
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Hit<V>(@Nullable V value, byte[] bytes, @Nullable Duration timeToLive) {}
 
-  /** The callers that can share a load of the key. */
   enum SharingScope {
     FLEET,
     /** Only callers in this process, because the read from Redis failed. */

@@ -178,8 +178,8 @@ public final class ClaimLoop<V> {
       failure = passed.forOtherCallers();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
-      // If the application stores the value itself, tenants may share the engine's key. Hide the
-      // exception, which could be another tenant's.
+      // Hide the exception if the application stores the value itself. Tenants may then share the
+      // engine's key, so the exception could be another tenant's.
       throw key.signals() == null
           ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(

@@ -112,8 +112,9 @@ public final class OpenLoad {
   }
 
   /**
-   * Returns whether a miss is nested so deeply that it just runs its method and a put. A call that
-   * needs a permit stays protected. Nested calls share that permit, so this adds little stack.
+   * Returns whether a miss should run its method and a plain put, to avoid a stack overflow in
+   * deeply nested loads. A call that needs a permit stays protected. That adds little stack,
+   * because the calls nested in it share its permit.
    */
   public static boolean skipsProtection(Cache<?, ?> engine) {
     return isDeeplyNested() && !Coordinator.of(engine).needsPermit();

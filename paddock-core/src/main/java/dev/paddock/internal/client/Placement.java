@@ -26,7 +26,6 @@ public enum Placement {
     this.prefix = prefix;
   }
 
-  /** Converts an application's key or key pattern to the one that the engine uses. */
   public byte[] engineKey(byte[] key) {
     return this == DIRECT ? key : (prefix + new String(key, ISO_8859_1)).getBytes(ISO_8859_1);
   }

@@ -146,9 +146,9 @@ public final class UncommittedLoad {
   }
 
   /**
-   * Lets a blocking caller wait for {@link #afterFill} even if its writes are in the background,
-   * because its next read and its rollback depend on that. It waits for any resulting eviction as
-   * well, so that other instances do not find the old row after the commit.
+   * Makes a blocking caller wait for {@link #afterFill} even with background writes, because the
+   * caller's next read and rollback depend on the outcome. Also waits for any resulting eviction,
+   * so that other instances do not find the old row after the commit.
    */
   void awaitFillAndEviction() {
     if (callerBlocks && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {

@@ -130,11 +130,7 @@ public final class Barriers {
   private boolean readInFlight; // guarded by lock
   private ReadBatch nextBatch = new ReadBatch(); // guarded by lock
 
-  /**
-   * Creates an empty cache of invalidation timestamps.
-   *
-   * @param lifeMillis how long the cache's values are kept by default
-   */
+  /** Takes {@code lifeMillis} as the default time for which the cache's values are kept. */
   public Barriers(
       EngineContext engine,
       String cacheName,

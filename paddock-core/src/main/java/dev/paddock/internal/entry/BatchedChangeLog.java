@@ -44,7 +44,6 @@ final class BatchedChangeLog {
    */
   private record QueuedRequest(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
-  /** A reading of the server's clock, and the local time at which it arrived. */
   private record ClockSample(long serverClockMicros, long receivedNanos) {
     long toLatestLocalNanos(long serverMicros) {
       long nanos = (serverMicros - serverClockMicros) * 1_000;
@@ -143,7 +142,8 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // Keep `sending` set when a failure drains the whole queue, because sendNext() runs next.
+      // Only a failed batch asks for more than BATCH_SIZE. Keep `sending` set in that case, because
+      // the failure handler calls sendNext() afterwards.
       sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();

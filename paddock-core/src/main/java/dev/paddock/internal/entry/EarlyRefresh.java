@@ -21,7 +21,6 @@ public final class EarlyRefresh {
   /** The minimum load time for XFetch, because a time of 0 would never trigger a refresh. */
   private static final double MIN_LOAD_MILLIS = 1;
 
-  /** The maximum load time for XFetch, as a fraction of the TTL. */
   private static final double MAX_LOAD_TTL_FRACTION = 0.1;
 
   private static final int REFRESHES_PER_SAMPLE = 16;

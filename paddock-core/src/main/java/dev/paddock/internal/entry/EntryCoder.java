@@ -64,10 +64,8 @@ public final class EntryCoder<V> {
   }
 
   /**
-   * Encodes a value.
-   *
-   * @return the payload, which may be too large to store; see {@link #fitsSizeLimit}
-   * @throws CodecException if the codec fails
+   * Encodes a value, and throws {@link CodecException} if the codec fails. The payload may be too
+   * large to store; see {@link #fitsSizeLimit}.
    */
   public Payload encode(@Nullable V value) {
     if (value == null) {
@@ -97,9 +95,8 @@ public final class EntryCoder<V> {
   }
 
   /**
-   * Decodes an entry, which must hold a value and have this cache's schema version.
-   *
-   * @throws RuntimeException if decoding fails
+   * Decodes an entry, which must hold a value and have this cache's schema version. Throws if
+   * decoding fails.
    */
   public V decode(StoredEntry entry) {
     byte[] bytes = entry.payload();

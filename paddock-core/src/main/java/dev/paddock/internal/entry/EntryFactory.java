@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Builds every entry that a cache stores, whether it was loaded or put. */
 public final class EntryFactory {
   /** How long a value is fresh (soft) and how long the store keeps it (hard), after jitter. */
   public record Ttl(long softMillis, long hardMillis) {}
@@ -67,10 +66,8 @@ public final class EntryFactory {
   }
 
   /**
-   * Shortens a TTL by a random fraction.
-   *
-   * @param jitter the largest fraction, 0 to 0.5
-   * @param random uniform in [0, 1)
+   * Shortens a TTL by a random fraction of at most {@code jitter}, which ranges from 0 to 0.5.
+   * {@code random} must be uniform in [0, 1).
    */
   public static long jittered(long millis, double jitter, double random) {
     return Math.max(1, (long) ((double) millis * (1 - jitter * random)));

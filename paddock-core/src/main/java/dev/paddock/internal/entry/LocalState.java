@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local data that an invalidation discards: the near cache, values loaded during an outage, and
- * recent failures. Each write carries a {@link #invalidationCount} taken before its load and is
+ * recent failures. Each write carries the {@link #invalidationCount} taken before its load and is
  * dropped if the key was invalidated since.
  */
 public final class LocalState<K, V> implements ChangeListener {
@@ -44,10 +44,7 @@ public final class LocalState<K, V> implements ChangeListener {
 
   private final AtomicLong clearCount = new AtomicLong();
 
-  /**
-   * Keeps an invalidation from running between a {@link #invalidationCount} check and the write
-   * after it.
-   */
+  /** Makes a check of {@link #invalidationCount} and the write that follows it atomic. */
   private final ShortLock lock = new ShortLock();
 
   private final AtomicBoolean subscribedForFullStore = new AtomicBoolean();

@@ -84,8 +84,8 @@ final class DelayedRelease {
                 warnIfEarly(
                     engine.env().nanoTime(),
                     "the store has lost it, so another holder may already have run");
-                // A minority of Redlock servers may still have the lease. If an earlier extension
-                // succeeded, release it only when the hold ends: it keeps other holders out while
+                // If an earlier extension succeeded, release only when the hold ends. A minority of
+                // Redlock servers may still have the lease, which keeps other holders out while the
                 // restarted servers cannot vote.
                 if (extensionConfirmed) {
                   scheduleExtendOrRelease(Long.MAX_VALUE);

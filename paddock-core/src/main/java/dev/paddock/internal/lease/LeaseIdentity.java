@@ -11,10 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The holder label and token offset that apply to all leases of a {@code LeaseLock}.
- *
- * @param holder the label that operators see
- * @param tokenBase added to the store's fencing tokens
+ * The settings that apply to all leases of a {@code LeaseLock}: the holder label that operators
+ * see, and an offset that is added to the store's fencing tokens.
  */
 public record LeaseIdentity(String holder, long tokenBase) {
   public static String hostAndPid() {

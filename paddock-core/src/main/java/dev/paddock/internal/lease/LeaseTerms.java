@@ -32,7 +32,6 @@ public final class LeaseTerms {
         Limits.millisRoundedUp(options.leaseTime()), Limits.millisRoundedUp(options.holdAtLeast()));
   }
 
-  /** Clamps a duration to the range that the store can grant in one request. */
   static long clampToStore(long wantedMillis, LeaseStore store) {
     return Math.max(
         store.leaseTimeMin().toMillis(), Math.min(wantedMillis, store.leaseTimeMax().toMillis()));

@@ -365,8 +365,8 @@ public final class LoadLimiter {
 
   private void reportDemand() {
     int wanted = permitsInUse + queuedForeground.size() + queuedRefreshes.size();
-    // While callers wait for a maxConcurrentLoads permit, report refreshes as urgent too, because
-    // the refreshes may hold those permits.
+    // Report refreshes as urgent too while callers wait for a maxConcurrentLoads permit, because
+    // the refreshes may hold the permits that those callers need.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted

@@ -67,7 +67,6 @@ public final class Permit {
   /** Whether the store has answered a request for the reserved permit since this load queued. */
   boolean reserveRequestAnswered;
 
-  /** Whether this is the permit that is reserved for loads with a database connection. */
   boolean usesReservedPermit;
 
   /** Whether the load is still waiting for its {@code maxConcurrentLoads} permit. */

@@ -44,7 +44,6 @@ final class PermitLease {
   private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** How long to wait for a reply before a suspected outage is treated as real. */
   private static final long OUTAGE_PROBE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final String STORE_UNREACHABLE_REASON = "cannot be coordinated through the store";

@@ -57,7 +57,7 @@ public final class TimeoutBalance {
     }
   }
 
-  /** Returns whether the balance has not expired, and rounds to at least this many timeouts. */
+  /** Returns whether {@link #netTimeouts} has not expired, and rounds to at least this number. */
   public boolean hasRecentTimeouts(int timeouts) {
     return Math.round(netTimeouts) >= timeouts && isLastTimeoutRecent();
   }

@@ -124,10 +124,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   /**
-   * Waits for the answer, running steps meanwhile.
-   *
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits, and then no
-   *     step will run any more
+   * Waits for the answer, running steps meanwhile. If an interrupt ends the wait, it throws {@link
+   * PaddockInterruptedException} and runs no further steps.
    */
   public Lookup<V> await() {
     boolean interrupted = false;

@@ -39,7 +39,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public final long startNanos;
   private final Claimant claimant;
 
-  /** Whether this is a call of {@code Cache.refresh}. */
   final boolean explicitRefresh;
 
   public final boolean insideLoader = LoadStack.isLoading();
@@ -103,8 +102,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /** Reports an avoided load if the call missed or waited. Returns false if it was a hit. */
   public boolean reportAvoidedLoad(CacheEvents events) {
-    // Treat a ClaimCall as reported: its caller may still reject the value, and reports the event
-    // itself.
+    // Emit no event for a ClaimCall, but still return true. Its caller may yet reject the value, so
+    // the caller reports the avoided load itself.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
       events.loadAvoided(storeKey, waited);
@@ -229,7 +228,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return loader;
   }
 
-  /** Returns whether the call has been answered, has failed or has been cancelled. */
   public abstract boolean hasEnded();
 
   public abstract boolean blocksCallerThread();
@@ -243,7 +241,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     tagCheckedEntry = entry;
   }
 
-  /** Returns the stale value to serve if the load fails or takes too long. */
   @Nullable StoredEntry staleFallback() {
     return staleFallback;
   }
@@ -275,7 +272,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         && passed.markerVersions().equals(entry.markerVersions());
   }
 
-  /** Returns whether this call may be served an entry while that entry is being refreshed. */
   public boolean acceptsStale(EntryPolicy<V> policy, StoredEntry entry) {
     return accepts(policy, entry, policy.inStaleWindow(storeKey, entry, options));
   }
@@ -327,7 +323,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     }
   }
 
-  /** Reports this wait to every other load limit of which an enclosing loader holds a permit. */
+  /** Reports this wait to the limiter of each enclosing loader's permit, except {@code own}. */
   void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
     if (!enclosingLoadPermits.isEmpty()) {
       endOtherLimitWaits =

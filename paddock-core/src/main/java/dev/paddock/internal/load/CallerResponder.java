@@ -49,7 +49,6 @@ final class CallerResponder<K, V> {
     }
   }
 
-  /** Serves all callers that can use a value which was loaded earlier in this outage. */
   void serveOutageValues() {
     for (Call<K, V> call : callers.all()) {
       if (table.tryServeOutageValue(call)) {

@@ -124,7 +124,6 @@ final class Callers<K, V> {
     lateArrivals.clear();
   }
 
-  /** Removes the callers that were cancelled, interrupted or answered elsewhere. */
   void removeEnded() {
     for (Call<K, V> call : all()) {
       if (call.hasEnded()) {

@@ -26,9 +26,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   /*
-   * The first key opens a batch, which is loaded when it is full or its window ends. The next key opens another batch, so a slow load never holds up later keys.
+   * The first key opens a batch, which is loaded when it is full or its window ends. The next key
+   * opens another batch, so a slow load never holds up later keys.
    *
-   * A duplicate key also closes the batch. An invalidation came between the two loads, so they must not share a result.
+   * A duplicate key also closes the batch: the key was invalidated between its two loads, so they
+   * must not share a result.
    */
 
   private final class Batch {

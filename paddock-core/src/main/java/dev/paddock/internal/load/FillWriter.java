@@ -108,7 +108,6 @@ final class FillWriter {
         null);
   }
 
-  /** Releases the lease after a failed fill, using the fill's remaining retries. */
   private void releaseAfterFailedFill(FillRequest request, int retries) {
     var unused =
         release(request.key(), request.owner(), 0)

@@ -119,7 +119,6 @@ public final class Flight<K, V> {
     serial.execute(() -> onJoin(call));
   }
 
-  /** Ends the flight if it is only backing off between refreshes. */
   void endIfBackingOff() {
     serial.execute(
         () -> {
@@ -425,7 +424,7 @@ public final class Flight<K, V> {
     supervisor.requestPermits();
   }
 
-  /** Releases a queued load's lease to another process that needs the key and has a permit. */
+  /** Releases a queued load's lease, so that another process with a permit can load the key. */
   void yieldLease(long nanos) {
     if (lease.getIfOwned() != null) {
       supervisor.stopSupervising(false);
