@@ -98,8 +98,8 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   /**
-   * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. It
-   * appends a hash tag to the marker's key, or prepends the tag if appending gives the wrong slot.
+   * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. A
+   * hash tag is appended to the marker's key, or prepended if appending gives the wrong slot.
    */
   private static byte[] tagLogKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);

@@ -27,7 +27,6 @@ final class RedlockKeys {
 
   private RedlockKeys() {}
 
-  /** Returns the keys of the lease, the token counters and the record that lets the server vote. */
   static byte[][] forLock(String name) {
     return new byte[][] {
       (LEASE_KEY_PREFIX + name).getBytes(UTF_8), TOKEN_COUNTERS_KEY.clone(), EPOCH_KEY.clone()

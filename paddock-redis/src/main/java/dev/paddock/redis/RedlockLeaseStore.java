@@ -323,8 +323,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Rejects a lease time above the group's maximum. A restarted server votes again once that
-   * maximum has passed, when a longer lease that it has forgotten could still be valid.
+   * Rejects a lease time above the group's maximum. A restarted server waits only that long before
+   * it votes again, so it could grant a lock while a longer, forgotten lease is still valid.
    */
   private void checkLeaseTime(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.maxLeaseMillis()) {

@@ -202,7 +202,7 @@ final class RedlockMonitor {
     return all.toArray(new byte[0][]);
   }
 
-  /** Collects each counter's greatest value from voting servers that form a group majority. */
+  /** Collects each token counter's greatest value. Needs a majority of all servers to be voting. */
   private final class CounterCollector {
     private final RedlockServer serverToReadmit;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();

@@ -7,7 +7,6 @@ package dev.paddock.redis;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The Lua scripts that only Redlock uses. */
 enum RedlockScript {
   REDLOCK_ACQUIRE(true),
   REDLOCK_COMMIT(true),

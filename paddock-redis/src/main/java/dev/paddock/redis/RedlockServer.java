@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** One Redlock server, with its connection and last known status. */
 final class RedlockServer {
   private static final byte[] NO_KEY = {};
 

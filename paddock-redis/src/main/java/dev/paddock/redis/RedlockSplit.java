@@ -75,8 +75,8 @@ final class RedlockSplit {
    * Releases this attempt's lease, and then checks whether another owner holds the lock.
    *
    * @param roundTripNanos how long the slowest vote took
-   * @return true if another owner appears to hold it. Otherwise, or if a release failed, the stage
-   *     completes with false after the retry delay. It never fails.
+   * @return true if another owner appears to hold the lock. If none does or a release failed, the
+   *     stage completes with false after the retry delay. It never fails.
    */
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the servers of a Redlock at startup. If a majority has answered, it gives up on the others
- * one command timeout after the start. With {@code waitForAll}, it waits for the full timeout.
+ * one command timeout after the start. With {@code waitForAll}, the limit is the connect timeout.
  */
 final class RedlockStartup implements RedlockRound.Listener<ServerStatus> {
   private final RedlockGroup group;

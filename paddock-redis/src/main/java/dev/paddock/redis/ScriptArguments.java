@@ -58,7 +58,6 @@ final class ScriptArguments {
     return text;
   }
 
-  /** Encodes the kind and TTL of the {@link FillRequest.Receipt} that a fill leaves behind. */
   static byte[] encodeReceipt(FillRequest request) {
     char kind =
         switch (request.receipt()) {

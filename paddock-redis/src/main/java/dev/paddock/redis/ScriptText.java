@@ -41,10 +41,8 @@ final class ScriptText {
   }
 
   /**
-   * Assembles a script from the prelude and its own text.
-   *
-   * @param rules the text that replaces the line "-- rules.lua"; null if there is no such line
-   * @throws IllegalStateException unless that line occurs once, or not at all if rules is null
+   * Joins the prelude and the script's own text, in which {@code rules} replaces "-- rules.lua".
+   * That line must occur exactly once, or not at all if {@code rules} is null.
    */
   static String assemble(String prelude, @Nullable String rules, String own) {
     int line = own.indexOf(RULES_PLACEHOLDER);

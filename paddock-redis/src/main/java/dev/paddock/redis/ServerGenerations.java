@@ -80,10 +80,7 @@ final class ServerGenerations {
             .thenApply(info -> !CLUSTER_MODE.matcher(info).find() || knowsNodeOf(key));
   }
 
-  /**
-   * Returns whether the transport knows which node has the key. If it does not, {@code nodeOf}
-   * returns the transport itself.
-   */
+  /** Relies on {@code nodeOf} returning the transport itself if the key's node is unknown. */
   private boolean knowsNodeOf(byte[] key) {
     return !(transport.nodeOf(key) instanceof RedisTransport);
   }

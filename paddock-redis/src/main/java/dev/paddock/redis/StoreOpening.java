@@ -117,7 +117,6 @@ final class StoreOpening {
     return List.copyOf(keys.values());
   }
 
-  /** Reads TIME from the server that has the key, as the first sample for {@link ServerClocks}. */
   private static CompletionStage<ServerClocks> readClock(
       RedisTransport transport, Environment environment, byte[] key) {
     long sent = environment.nanoTime();

@@ -93,9 +93,8 @@ enum ValueForm {
 
     @Override
     byte[] entryFingerprint(StoredEntry entry) {
-      // An entry from RawValues.placeholderWithTtlRange stands for any value whose remaining TTL is
-      // in a
-      // range, so encode that range. Any other entry is identified by the hash of its bytes.
+      // An entry from RawValues.placeholderWithTtlRange matches any value whose remaining TTL is in
+      // a range, so encode that range. Any other entry is identified by the hash of its bytes.
       long longest = RawValues.ttlMillis(entry.payload());
       return (longest > 0
               ? String.format(Locale.ROOT, "<%016d%d", entry.softExpiryMillis(), longest)

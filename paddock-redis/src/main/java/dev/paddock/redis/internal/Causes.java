@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Searches the causes and suppressed exceptions of a failure. */
 public final class Causes {
   private Causes() {}
 

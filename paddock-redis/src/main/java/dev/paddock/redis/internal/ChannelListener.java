@@ -4,7 +4,6 @@
  */
 package dev.paddock.redis.internal;
 
-/** Receives the messages of one pub/sub channel. */
 @FunctionalInterface
 public interface ChannelListener {
   /** Receives a message. An empty one means that messages may have been missed. */

@@ -42,8 +42,8 @@ public final class ConnectionPolicy {
   }
 
   /**
-   * Returns true at most once every two seconds, because a new connection may reach the same server
-   * and fail in the same way.
+   * Allows at most one reconnect every two seconds, because a new connection may reach the same
+   * server and fail in the same way.
    */
   public boolean tryAcquireReconnectPermit() {
     long before = lastReconnectNanos.get();

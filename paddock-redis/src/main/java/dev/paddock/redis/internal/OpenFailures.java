@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the error messages for a store that cannot be opened, with the cause and a remedy. */
 public final class OpenFailures {
-  /** Recognizes the exceptions of a client library. */
   public interface ClientErrors {
     boolean isErrorReply(Throwable error);
 

@@ -90,7 +90,6 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
     }
   }
 
-  /** Returns the reply's elements joined by colons, or the text of an error reply. */
   private static <E extends Exception> String replyOrErrorText(
       CommandRunner<E> console, String... words) throws E {
     try {

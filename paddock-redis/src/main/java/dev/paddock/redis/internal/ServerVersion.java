@@ -8,11 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The version that a server reports. Valkey reports {@code redis_version:7.2.4} for compatibility.
- *
- * @param text the unparsed version
- */
+/** A server's reported version. Valkey reports {@code redis_version:7.2.4} for compatibility. */
 public record ServerVersion(String text, int major, int minor) {
 
   private static final Pattern MAJOR_MINOR = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");

@@ -48,7 +48,6 @@ public final class SilenceTracker {
     }
   }
 
-  /** Allows extra time for a large MGET, until its reply arrives. */
   public void allowTimeForMget(int keys, CompletionStage<?> reply) {
     long bytes = keys * ASSUMED_VALUE_BYTES;
     if (bytes < BYTES_PER_EXTRA_TIMEOUT) {

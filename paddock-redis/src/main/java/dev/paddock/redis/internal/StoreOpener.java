@@ -10,7 +10,6 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 
-/** Opens a cache store or a lease store on a transport. */
 @FunctionalInterface
 public interface StoreOpener<S> {
   S open(RedisTransport transport, Environment environment, StoreOptions options);

@@ -26,7 +26,7 @@ public final class SubscriptionLog {
   private final OpenFailures.ClientErrors clientErrors;
   private final Map<String, Long> lastWarningNanos = new ConcurrentHashMap<>();
 
-  /** Creates a log whose messages call the server by the given name, as in "Redis at host:6379". */
+  /** Messages name the server by {@code serverDescription}, such as "Redis at host:6379". */
   public SubscriptionLog(
       Environment environment,
       String serverDescription,

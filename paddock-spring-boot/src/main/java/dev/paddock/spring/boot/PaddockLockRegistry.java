@@ -64,7 +64,7 @@ public final class PaddockLockRegistry
   private final String lockNamePrefix;
   private final RegistrySettings settings;
 
-  // A lock strongly references its name, the weak key here, so its entry lasts as long as the lock.
+  // Each lock strongly references its key in this map, so the entry lasts as long as the lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
   private volatile boolean renewsLocksWithTtl;
 

@@ -19,7 +19,6 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 public final class Beans {
   private Beans() {}
 
-  /** Returns the singletons of a type without creating lazy ones. */
   public static <T> List<T> existingSingletons(
       ConfigurableListableBeanFactory beans, Class<T> type) {
     return Arrays.stream(beans.getBeanNamesForType(type, false, false))

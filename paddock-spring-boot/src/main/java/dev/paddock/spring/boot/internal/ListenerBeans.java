@@ -37,8 +37,8 @@ public final class ListenerBeans<L> {
   }
 
   /**
-   * Returns the listeners to register with a {@code Paddock} or {@code LeaseLock}. Until the beans
-   * exist, that is the given relay, which must call {@link #emit}.
+   * Returns the listeners to register with a {@code Paddock} or {@code LeaseLock}. Until the
+   * listener beans exist, it returns {@code relay} instead, which must call {@link #emit}.
    */
   public List<L> listenersOrRelay(L relay) {
     List<L> known = listeners;

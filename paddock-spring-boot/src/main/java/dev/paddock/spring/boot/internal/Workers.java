@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import reactor.core.scheduler.Schedulers;
 
-/** Helpers for creating thread pools and waiting for their tasks. */
 public final class Workers {
   private static final boolean HAS_REACTOR =
       ClassUtils.isPresent("reactor.core.scheduler.Schedulers", Workers.class.getClassLoader());

@@ -9,7 +9,6 @@ import org.springframework.boot.autoconfigure.cache.RedisCacheManagerBuilderCust
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Applies {@link BootManagers} to the cache manager of Spring Boot 3. */
 @Configuration(proxyBeanMethods = false)
 final class Boot3ManagerConfiguration {
   Boot3ManagerConfiguration() {}
