@@ -29,7 +29,6 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to etcd, checks that a majority responds, and creates the store. */
 final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
   /** The keep-alive interval. By default, etcd allows at most one ping every five seconds. */
   private static final Duration PING_INTERVAL = Duration.ofSeconds(6);

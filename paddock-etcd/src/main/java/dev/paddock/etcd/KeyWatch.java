@@ -33,7 +33,6 @@ final class KeyWatch {
     /** Called when the key is deleted or its etcd lease expires. */
     void onDeleted();
 
-    /** Called when the watch stream fails or is rejected. */
     void onBroken();
   }
 

@@ -20,6 +20,5 @@ public interface GrantObserver {
     return false;
   }
 
-  /** Called when the load has ended, with its value's TTL if there is one. */
   void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos);
 }

@@ -77,7 +77,7 @@ public final class GrantedLoad<K, V> implements Grant {
     return attempt.leaseOwner();
   }
 
-  /** Returns the lease's epoch, which an invalidation changes. Requires an {@link #leaseOwner}. */
+  /** Returns the lease's epoch, which an invalidation changes. Requires a {@link #leaseOwner}. */
   public long leaseEpoch() {
     return attempt.leaseEpoch();
   }

@@ -58,7 +58,6 @@ final class Hedging<K, V> {
 
   private @Nullable LeaseHolder holder;
 
-  /** Whether the store has refused to let this flight take over the current holder's lease. */
   private boolean takeoverRefused;
 
   /** The lease that an {@link FlightMode#IN_DOUBT} load takes over without waiting. */
@@ -103,7 +102,6 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Returns the load status to send with the next lease request, and any lease to take over. */
   LeaseTerms nextLeaseTerms(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     if (leaseToTakeOver != null) {
       long encoded = policy.loadStatusFor(callers.all().get(0), 0).encode();
@@ -242,7 +240,6 @@ final class Hedging<K, V> {
     return !policy.isAdaptive() || call.history().awaitedLoads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
-  /** Returns the time until one of the callers takes over the holder's lease. */
   long nanosUntilTakeover() {
     return holder == null
         ? WaitPolicy.NEVER_NANOS
@@ -311,7 +308,6 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Schedules a check for the time at which this waiter considers the load overdue. */
   void scheduleOverdueCheck(Call<K, V> waiter) {
     if (runningLoad == null || trySkipCommitWait(waiter, requireNonNull(loadStatus))) {
       return;
@@ -428,8 +424,8 @@ final class Hedging<K, V> {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // Skip the duration if a second load may have overtaken this one. The second load may have
-    // blocked it, which would make the duration too long.
+    // Do not record the duration if a second load may have finished first. That load may have
+    // blocked this one, which would inflate the duration.
     if (nestedLoadCount == 0 && (first || (outcome == null && !loadOverdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),

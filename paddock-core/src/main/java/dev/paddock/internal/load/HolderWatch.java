@@ -97,7 +97,7 @@ final class HolderWatch {
     schedulePoll(Math.min(delay, takeover));
   }
 
-  /** Moves the next poll forward if it is due later than the given delay. */
+  /** Reschedules the next poll if it is due later than the given delay. */
   void pollWithin(long nanos) {
     if (awaitingNextPoll && nanos < nextPollNanos - engine.env().nanoTime()) {
       schedulePoll(Math.max(0, nanos));

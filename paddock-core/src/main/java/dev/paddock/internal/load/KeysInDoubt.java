@@ -58,7 +58,6 @@ public final class KeysInDoubt {
     confirmAlwaysSetting = always;
   }
 
-  /** Returns advice about keys that are deleted without Paddock, or null if none was noticed. */
   public @Nullable String unseenDeleteMessage() {
     if (!anyDeleteNoticed.get()) {
       return null;

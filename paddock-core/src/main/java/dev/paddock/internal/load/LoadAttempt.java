@@ -74,7 +74,6 @@ final class LoadAttempt<K, V> {
   /** Whether the load has a lease, owned or borrowed, and may therefore store its result. */
   final boolean mayStoreResult;
 
-  /** Why the key needs a load, as far as the store has said. */
   final AcquireReply.Reason loadReason;
 
   final Flight<K, V> flight;
@@ -243,7 +242,6 @@ final class LoadAttempt<K, V> {
     return call == leader && call.blocksCallerThread() && !currentRun().isNonBlocking();
   }
 
-  /** Returns whether a cache uses this load's engine, so that it may have the same keys. */
   @SuppressWarnings("ReferenceEquality") // EngineContexts are compared by identity.
   boolean sharesEngineWith(CacheParts<?, ?> other) {
     return cache.engine() == other.engine();
@@ -295,9 +293,10 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * Returns whether a caller that joined during the load may share its result without the store
-   * confirming that it is current. That holds if the call began before the load, or if both run
-   * without the store, where callers would otherwise wait for one load after another.
+   * Returns whether a caller that joined during the load may share its result without a
+   * confirmation from the store. It may if its call began before the load. It also may if the call
+   * and the load both skip the store, because such callers would otherwise wait for one load after
+   * another.
    */
   boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0
@@ -348,7 +347,6 @@ final class LoadAttempt<K, V> {
     return cache.entries().mergeTags(currentRun().tags(), call.options.tags(), oldEntry, inherit);
   }
 
-  /** Returns the write for the load's result, or null if there is nothing to write. */
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
       boolean obsolete = !currentRun().isCachingSkipped() || !cache.config().shareUncachedResults();

@@ -185,7 +185,6 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return givenUp;
   }
 
-  /** Returns whether the load proceeds without occupying its caller's thread. */
   boolean isNonBlocking() {
     return loader instanceof BulkLoad<K, V> together
         ? together.isNonBlocking() || (permits != null && permits.awaitsBatchPermit())

@@ -109,7 +109,7 @@ public final class RecentUnstoredLoads {
     return () -> known != null && known.hasValue;
   }
 
-  /** Returns the key's state. Each call also keeps an overloaded key in that state for longer. */
+  /** Returns the key's status. If the key is overloaded, each call also prolongs that status. */
   KeyStatus touchAndGetStatus(StoreKey key) {
     return historyByKey.get(key) == null ? KeyStatus.NORMAL : update(key, this::touchAndGetStatus);
   }

@@ -35,7 +35,6 @@ public final class UnreadableKeys {
     recentlyReplaced.onNothingStored(key, UnstoredOutcome.UNSTORED, loadNanos, false, false);
   }
 
-  /** Returns an observer that calls {@link #onReplaced} for the caller's own load. */
   public GrantObserver observeReplacement(StoreKey key, boolean bypassed, GrantObserver delegate) {
     return new GrantObserver() {
       private volatile boolean loaded;
@@ -48,8 +47,8 @@ public final class UnreadableKeys {
 
       @Override
       public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-        // Bypassing loads overlap, so most of their results are not stored. Count them anyway, to
-        // keep the key bypassed.
+        // Loads that bypass waiting overlap, so most of their results are not stored. Count them as
+        // replacements anyway, so that the key's callers keep bypassing.
         if (stored || (bypassed && loaded)) {
           onReplaced(key, loadNanos);
         }

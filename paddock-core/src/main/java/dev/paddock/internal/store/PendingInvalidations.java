@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The failed invalidations of one cache, which reads consult before they trust the store. */
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 public final class PendingInvalidations {
-  /** The key of a value or, if {@code tag} is set, of an invalidation timestamp. */
+  /** The key of a value or, if {@code isTagOrClear} is set, of an invalidation timestamp. */
   public record Target(StoreKey key, boolean isTagOrClear) {}
 
   private final Gateway gateway;

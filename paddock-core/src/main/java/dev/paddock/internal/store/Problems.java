@@ -26,10 +26,7 @@ public final class Problems {
   /** After this long without recurring, a problem is resolved by a success on any key or shard. */
   private static final long RECOVERY_QUIET_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * The kinds of problem that do not expire after {@link #RECOVERY_QUIET_PERIOD_NANOS}, as all
-   * others do.
-   */
+  /** The kinds of problem that stay listed after {@link #RECOVERY_QUIET_PERIOD_NANOS}. */
   private static final Set<Kind> LASTING_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
