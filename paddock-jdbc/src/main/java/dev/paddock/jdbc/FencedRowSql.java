@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The SQL of a {@link FencedRow}. Each tag lists the statement's bind parameters in order.
+ * The SQL of a {@link FencedRow}. The bind parameters of each statement are listed below in order,
+ * where "token" is the lease's fencing token and "id" is its unique ID.
  *
  * @param update values, token, id, key, token, token, id
  * @param select key

@@ -34,7 +34,7 @@ final class MySqlDialect {
     return "MySQL".equalsIgnoreCase(product) || "MariaDB".equalsIgnoreCase(product);
   }
 
-  /** Returns whether an insert failed, but the transaction can still try a plain update. */
+  /** Returns whether the transaction can still try a plain update after this insert error. */
   static boolean allowsUpdateFallback(SQLException error) {
     return CANNOT_INSERT_ERROR_CODES.contains(error.getErrorCode())
         || String.valueOf(error.getSQLState()).startsWith("23");

@@ -65,10 +65,7 @@ final class OutboxDelivery {
     return taken;
   }
 
-  /**
-   * Prepares a row for delivery by the transaction that inserted it, so that the delivery can keep
-   * the values that this transaction has put.
-   */
+  /** Adds the {@link DeliveryRoute#replacementPayload}, if any, to a copy of the row. */
   OutboxRow withReplacementPayload(OutboxRow row) {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {

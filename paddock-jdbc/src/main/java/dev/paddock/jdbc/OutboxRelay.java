@@ -37,7 +37,7 @@ final class OutboxRelay {
   /** If a row is due this much later than a new row would be, the database clock was set back. */
   private static final long CLOCK_SETBACK_THRESHOLD_MILLIS = 10_000;
 
-  /** The pause between backlog counts, per row, because counting a large backlog is expensive. */
+  /** A larger backlog is more expensive to count, so each row delays the next count this long. */
   private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
 
   final OutboxDelivery delivery;

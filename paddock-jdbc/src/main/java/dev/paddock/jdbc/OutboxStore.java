@@ -24,13 +24,12 @@ interface OutboxStore {
   /** Returns the row that is due first in each state, ordered by state. */
   List<OutboxRow> findFirstDuePerState() throws SQLException;
 
-  /** Returns a state's earliest row that is due at or after {@code dueFrom}, or null. */
   @Nullable OutboxRow findFirstDue(long state, long dueFrom) throws SQLException;
 
   /** Returns a batch of rows in {@code head}'s state, due between that row and {@code dueBy}. */
   List<OutboxRow> findDueBatch(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
-  /** Reserves the rows still in {@code state} and due by {@code dueBy}, and returns how many. */
+  /** Claims the given rows if still in {@code state} and due. Returns the number claimed. */
   int claimForDelivery(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
   /** Sets the state and due time of the given rows, skipping any that no longer exist. */

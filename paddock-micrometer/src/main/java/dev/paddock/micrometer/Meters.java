@@ -128,10 +128,7 @@ final class Meters {
     return all;
   }
 
-  /**
-   * Creates a meter for each name, keyed in upper case. The names must include {@link
-   * #OTHER_TAG_VALUE}.
-   */
+  /** Maps each name, in upper case, to a new meter. One name must be {@link #OTHER_TAG_VALUE}. */
   static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {

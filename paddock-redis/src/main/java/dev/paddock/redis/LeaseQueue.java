@@ -43,7 +43,7 @@ final class LeaseQueue implements HintSubscription {
   private final ShortLock lock = new ShortLock();
 
   // These fields are guarded by the lock. Both strings list this process and the waiters behind it.
-  // The next acquire sends queueToSend, which gains queueAfterDelay when the wake-up delay ends.
+  // When the wake-up delay ends, queueAfterDelay is appended to queueToSend for the next acquire.
   private String queueToSend = "";
   private String queueAfterDelay = "";
   private boolean wakeUpPending;
@@ -51,13 +51,7 @@ final class LeaseQueue implements HintSubscription {
   private Environment.Timer wakeUpTimer = NO_TIMER;
   private boolean closed;
 
-  /**
-   * Subscribes to the lock's channel.
-   *
-   * @param ownEntry this process's entry in the queue
-   * @param wakeUp runs when this process should request the lock
-   * @param subscribe subscribes the given consumer to the channel
-   */
+  /** Subscribes to the lock's channel, and runs {@code wakeUp} when it is time to try the lock. */
   LeaseQueue(
       Environment environment,
       String ownEntry,

@@ -6,7 +6,6 @@ package dev.paddock.redis;
 
 import java.util.List;
 
-/** The Lua scripts for locks. */
 enum LeaseScript {
   LEASE_ACQUIRE(
       ScriptText.withRules(List.of("lease_start"), List.of("lease_common"), "LEASE_ACQUIRE")),

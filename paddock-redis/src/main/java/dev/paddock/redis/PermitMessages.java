@@ -69,8 +69,8 @@ final class PermitMessages {
   }
 
   /**
-   * Tells the listener how many processes share the load limit, and whether this process should
-   * report its permits. It should if the message lists its ID, or has no process count.
+   * Tells the listener how many processes share the load limit. Also asks it to report this
+   * process's permits if the message lists this process or has no process count.
    */
   static void notifyListener(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);

@@ -438,7 +438,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
     if (form == ValueForm.ADOPTED) {
-      // Use the default probe, not the script, as the ACL may allow only the application's keys.
+      // Skip the probe script, because the ACL may allow only the application's own keys.
       return FillStore.super.probe(key);
     }
     return discardResult(callScript(Script.PROBE, key, new byte[0][], Replies::decodeDone));

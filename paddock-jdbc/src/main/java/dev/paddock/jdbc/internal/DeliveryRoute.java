@@ -21,7 +21,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
 
   Invalidator invalidator();
 
-  /** Returns whether a custom invalidation may affect more shards than that of its sample key. */
+  /** Returns whether a custom invalidation may affect other shards besides its sample key's. */
   default boolean spansShards(byte[] custom) {
     return true;
   }

@@ -86,7 +86,8 @@ final class ApplicationConnections extends Connections {
 
   /**
    * Treats the server as responsive while a read is pending, because Paddock cannot see bytes
-   * arrive on the application's sockets. This does not apply after a read has broken a connection.
+   * arrive on the application's sockets. If the last read broke its connection, returns the
+   * measured silence instead.
    */
   @Override
   long silentNanos() {

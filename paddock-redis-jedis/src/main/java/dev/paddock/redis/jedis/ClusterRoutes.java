@@ -26,7 +26,6 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
-/** Routes each key to the cluster primary that owns its slot. */
 final class ClusterRoutes implements Routes {
   /*
    * The slot map is read with CLUSTER SLOTS at startup, and again at any sign of a change: MOVED,

@@ -123,7 +123,7 @@ final class Node {
     try {
       return connections.borrow(Duration.ZERO);
     } catch (Exception e) {
-      // Let the caller use a pipeline instead. Usually, another thread took the idle connection.
+      // Usually, another thread took the idle connection first. The caller then uses a pipeline.
       return null;
     }
   }

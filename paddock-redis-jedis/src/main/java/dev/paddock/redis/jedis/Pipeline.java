@@ -34,7 +34,7 @@ final class Pipeline {
   /** A batch up to this size fits into the socket's buffer, so writing it cannot block. */
   private static final int SOCKET_BUFFER_BYTES = 8 * 1024;
 
-  /** How often a command is resent after its connection breaks. All commands are safe to repeat. */
+  /** Limits a command's resends after broken connections. All commands are safe to repeat. */
   private static final int MAX_RESENDS = 2;
 
   private static final long RECONNECT_DELAY_NANOS = 25_000_000;

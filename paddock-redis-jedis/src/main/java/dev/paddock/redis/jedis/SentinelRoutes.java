@@ -27,7 +27,6 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** Routes every key to the primary that the Sentinels report. */
 final class SentinelRoutes implements Routes {
   /*
    * Each new connection checks ROLE, because the Sentinels can lag behind a failover. If they keep

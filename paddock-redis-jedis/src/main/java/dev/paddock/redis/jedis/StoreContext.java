@@ -32,7 +32,6 @@ record StoreContext(
     return (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE));
   }
 
-  /** Returns the config with the timeouts for normal operation. */
   JedisClientConfig withTimeouts(JedisClientConfig config) {
     long connect =
         Math.min(

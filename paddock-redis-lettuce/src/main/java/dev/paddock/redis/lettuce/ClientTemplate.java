@@ -12,10 +12,8 @@ import io.lettuce.core.resource.NettyCustomizer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The resources and options from which an {@link OwnedClient} is built.
- *
- * @param sharedResources the application's resources, or null if the client gets its own threads
- * @param options the base options, some of which the client overrides
+ * The resources and options from which an {@link OwnedClient} is built. The client overrides some
+ * of the options. If the application shares no resources, the client gets its own threads.
  */
 record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions options) {
   static final ClientTemplate DEFAULT = new ClientTemplate(null, ClientOptions.create());

@@ -65,9 +65,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final ClusterSubscriptions subscriptions;
 
   /**
-   * Creates a transport that owns the given connection.
+   * Creates a transport that owns the connection, which {@code client} must have opened.
    *
-   * @param client the client that opened the connection
    * @param ownedClient the same client, if it is to be shut down with the transport
    * @param address names the cluster in messages
    */

@@ -35,10 +35,8 @@ final class Connections {
   }
 
   /**
-   * Connects on the executor, because a client may resolve host names on the calling thread.
-   *
-   * @param connect opens a connection; may block or throw
-   * @param done called once, with the connection or the failure
+   * Runs {@code connect} on the executor, because it may block to resolve host names. Calls {@code
+   * done} once with the connection or the failure, even if {@code connect} throws.
    */
   static <C> void connectInBackground(
       Environment environment,

@@ -43,10 +43,8 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   }
 
   /**
-   * Connects in the background.
-   *
-   * @param connect may block or throw
-   * @param cleanUp runs once the connection has failed to open or is closed
+   * Runs {@code connect} in the background, where it may block or throw. Runs {@code cleanUp} once
+   * the connection has failed to open or is closed.
    */
   static void open(
       Environment environment,

@@ -100,7 +100,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     primary.startReportingTo(link, subscriptions::reconnect);
   }
 
-  /** Sends later reads through a master/replica connection, which closes with this transport. */
+  /** Sends future reads through a master/replica connection, which closes with this transport. */
   void enableReplicaReads(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
     replicas = new ReplicaReads(environment, source, link, timeoutNanos);
   }

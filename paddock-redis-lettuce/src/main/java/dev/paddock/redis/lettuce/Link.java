@@ -46,7 +46,6 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    *
    * Calls into Lettuce and completions run outside the lock, because they call back into this link.
    */
-  /** The maximum number of unanswered commands handed to Lettuce. Further ones queue here. */
   static final int MAX_IN_FLIGHT = 8_192;
 
   private enum State {
@@ -99,7 +98,6 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   /**
    * Creates a link in the state UP.
    *
-   * @param reconnectGraceNanos how long commands wait for a reconnect after the connection is lost
    * @param maxPending the maximum number of unanswered commands
    * @param dispatcher hands a command to Lettuce
    * @param onReconnectNeeded runs when an error reply means that the connection should be replaced
@@ -398,7 +396,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Returns an owner for commands that this link neither queues nor counts as pending. */
+  /** Returns a {@link Call.Owner} for commands that bypass this link's queue and pending count. */
   Call.Owner untrackedOwner() {
     return new Call.Owner() {
       @Override

@@ -78,10 +78,8 @@ final class OwnedClient implements NettyCustomizer {
   }
 
   /**
-   * Starts a client.
-   *
-   * @param connectTimeout how long connecting to one address may take
-   * @param seeds the seed nodes of a cluster, or empty for a standalone client
+   * Starts a cluster client, or a standalone client if there are no seed nodes. The connect timeout
+   * applies to each address separately.
    */
   OwnedClient(
       ClientTemplate template,

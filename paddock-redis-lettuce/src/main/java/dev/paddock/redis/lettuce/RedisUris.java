@@ -197,10 +197,7 @@ final class RedisUris {
     return copy;
   }
 
-  /**
-   * Returns how long each step of connecting may take, so that one Sentinel that hangs does not use
-   * up the time of the others and of the primary.
-   */
+  /** Splits the timeout evenly, so that a hanging Sentinel leaves time for the other servers. */
   static Duration connectTimeoutPerServer(RedisURI uri, Duration connectTimeout) {
     return connectTimeout.dividedBy(uri.getSentinels().size() + 1L);
   }

@@ -29,12 +29,7 @@ final class ReplicaReads implements Call.Owner {
   /** The nanoTime of the last replica timeout, after which replicas are skipped for a second. */
   private volatile long lastTimeoutNanos;
 
-  /**
-   * Creates a reader that owns the given connection.
-   *
-   * @param primaryLink the link to the primary
-   * @param timeoutNanos how long to wait for a replica before reading from the primary
-   */
+  /** Takes ownership of the connection. After the timeout, a read falls back to the primary. */
   ReplicaReads(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,

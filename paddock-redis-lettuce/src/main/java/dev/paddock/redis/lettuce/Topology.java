@@ -35,9 +35,8 @@ final class Topology {
   private volatile boolean closed;
 
   /**
-   * Uses the topology of a client that has connected.
-   *
-   * @param onRefreshed runs on a Lettuce thread after each refresh, even a failed one
+   * Uses the topology of a client that has connected. Runs {@code onRefreshed} on a Lettuce thread
+   * after each refresh, even a failed one.
    */
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   Topology(
