@@ -115,10 +115,7 @@ final class LeasedRequest {
     return null;
   }
 
-  /**
-   * Returns the caller's earlier lease on this lock, after {@link #tryBeginNestedCall} found it
-   * released.
-   */
+  /** Call this only after {@link #tryBeginNestedCall} has returned null. */
   Optional<SharedLease> releasedEnclosingLease() {
     return enclosingLeases.stream().filter(outer -> outer.isFor(lock, lockName)).findFirst();
   }

@@ -16,7 +16,7 @@ public final class LockNames {
 
   private LockNames() {}
 
-  /** Returns a valid name unchanged, and otherwise its beginning followed by its SHA-256. */
+  /** Returns a valid name unchanged. Any other name becomes a valid prefix plus its SHA-256. */
   public static String leaseName(String name) {
     if (name.length() <= MAX_LENGTH && name.codePoints().allMatch(LockNames::isAllowed)) {
       return name;

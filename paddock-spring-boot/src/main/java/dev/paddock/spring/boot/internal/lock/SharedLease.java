@@ -57,10 +57,7 @@ public final class SharedLease implements WorkScope.NestedCallLease {
     this.lease = lease;
   }
 
-  /**
-   * Returns whether this lease has the given name and comes from the given {@code LeaseLock}. The
-   * name is not enough, because an adapter may use a different store.
-   */
+  /** Compares the lock as well as the name, because an adapter may use a different store. */
   boolean isFor(LeaseLock lock, String name) {
     return issuingLock.equals(lock) && lease.name().equals(name);
   }

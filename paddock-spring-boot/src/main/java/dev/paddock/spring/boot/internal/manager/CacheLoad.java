@@ -33,9 +33,9 @@ final class CacheLoad {
   }
 
   /**
-   * Returns a copy of the loader's result for the engine to store. Skips caching and returns this
-   * object as a placeholder if the result can't be copied, or if the transaction may have read it
-   * before the key changed.
+   * Returns a copy of the loader's result for the engine to store. Nothing is cached if the result
+   * can't be copied, or if the transaction may have read it before the key changed. In both cases,
+   * this {@code CacheLoad} is returned as a placeholder.
    */
   @Nullable Object copyForStorage(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof UnstoredResult) {
@@ -71,7 +71,7 @@ final class CacheLoad {
     return answer instanceof CacheLoad && answer != this;
   }
 
-  /** Returns the loader's original if this caller loaded the answer, else applies {@code copy}. */
+  /** Returns the loader's own result if this caller loaded the answer, and otherwise a copy. */
   @Nullable Object originalOrCopy(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
   }

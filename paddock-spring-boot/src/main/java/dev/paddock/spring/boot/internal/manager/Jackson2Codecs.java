@@ -10,7 +10,6 @@ import dev.paddock.jackson2.Jackson2Codec;
 import dev.paddock.spring.boot.ValueCodecs;
 import java.lang.reflect.Type;
 
-/** Creates JSON codecs with Jackson 2. */
 final class Jackson2Codecs implements ValueCodecs {
   @Override
   public Codec<?> codecOf(Type type) {

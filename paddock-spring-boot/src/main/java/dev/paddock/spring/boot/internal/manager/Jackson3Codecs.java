@@ -10,7 +10,6 @@ import dev.paddock.spring.boot.ValueCodecs;
 import java.lang.reflect.Type;
 import tools.jackson.core.type.TypeReference;
 
-/** Creates JSON codecs with Jackson 3. */
 final class Jackson3Codecs implements ValueCodecs {
   @Override
   public Codec<?> codecOf(Type type) {

@@ -74,7 +74,6 @@ record RedisCacheSettings(String cacheName, RedisCacheConfiguration configuratio
             Stream.of(RedisCacheConfiguration.class.getName()), CUSTOMIZER_CLASS_NAMES.stream())
         .filter(name -> ClassUtils.isPresent(name, loader))
         .map(name -> ClassUtils.resolveClassName(name, loader))
-        // Ignore Paddock's own customizer bean.
         .filter(
             type ->
                 Stream.of(beans.getBeanNamesForType(type, true, false))

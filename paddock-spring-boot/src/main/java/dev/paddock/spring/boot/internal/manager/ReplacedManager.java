@@ -13,11 +13,7 @@ import org.springframework.core.env.Environment;
 public final class ReplacedManager {
   private ReplacedManager() {}
 
-  /**
-   * Logs the warning if any property or bean configures Spring Boot's manager.
-   *
-   * @param enablesCaching whether caching is on only because Paddock's manager has enabled it
-   */
+  /** {@code enablesCaching} is true if caching is on only because Paddock's manager enabled it. */
   public static void warnIfConfigured(
       ListableBeanFactory beans, Environment environment, boolean enablesCaching) {
     List<String> sources = RedisCacheSettings.configurationSources(beans, environment);

@@ -64,14 +64,10 @@ public final class SpringCache implements Cache, NativeCaching {
   /**
    * The Spring-specific settings of a cache.
    *
-   * @param options the options of every call
    * @param keyBinder binds a key to the calling thread's prefix
    * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
    * @param computedTtlSettings the source of each entry's TTL, if that is computed
-   * @param transactionAware whether changes wait for the commit
-   * @param outbox records changes in the caller's transaction
-   * @param cachingDisabled whether caching must stop, because stored values may be those of another
-   *     database
+   * @param cachingDisabled true if the stored values may be those of another database
    */
   record Policy(
       CallOptions<Object, Object> options,
@@ -518,8 +514,8 @@ public final class SpringCache implements Cache, NativeCaching {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // Evict, because the interrupted put may still reach Redis and will miss the staleness
-        // check below. After a store failure, in contrast, the engine evicts the key itself.
+        // Evict, because the interrupted put may still reach Redis, and the staleness check below
+        // will not run. Store failures need no handling here, because the engine evicts the key.
         invalidateInBackground(bound);
       }
       throw e;

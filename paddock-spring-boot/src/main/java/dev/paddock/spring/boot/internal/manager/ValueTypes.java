@@ -186,7 +186,6 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** Encodes a value, or throws if it would not be restored exactly. */
   byte[] encodeExactly(Object value) {
     if (value instanceof Optional<?> optional) {
       byte[] inner = optional.isPresent() ? encodeNonOptional(optional.get()) : new byte[0];

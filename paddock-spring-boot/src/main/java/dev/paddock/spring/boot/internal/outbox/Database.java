@@ -21,9 +21,8 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 /**
  * The database behind a non-routing {@code DataSource}. MySQL's databases count as schemas here.
  *
- * @param label names it in warnings and meters, where a URL could reveal a password
+ * @param label the name to use in warnings and meters, where a URL could reveal a password
  * @param url may contain a password, so it is only ever compared
- * @param defaultSchema the schema in which its connections start
  * @param outboxSchemas the schemas that have an outbox table; empty if the table's name includes a
  *     schema
  */

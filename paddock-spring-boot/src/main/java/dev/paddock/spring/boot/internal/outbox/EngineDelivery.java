@@ -15,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Delivers rows through the engine of their caches. */
 final class EngineDelivery implements DeliveryRoute {
 
   private final ChangeTracker changeTracker;
@@ -41,10 +40,7 @@ final class EngineDelivery implements DeliveryRoute {
     return changeTracker.invalidator();
   }
 
-  /**
-   * Returns false only if the row is for one adopted key and no custom cache writer is in use. A
-   * custom writer may store a key on any shard.
-   */
+  /** Always returns true with a custom cache writer, which may store a key on any shard. */
   @Override
   public boolean spansShards(byte[] custom) {
     return adoptedStore == null

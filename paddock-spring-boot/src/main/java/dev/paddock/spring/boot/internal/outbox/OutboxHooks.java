@@ -146,13 +146,9 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       return writes;
     }
 
-    /**
-     * Fails at startup if {@link #allInCurrentTransaction} cannot read the callbacks of this
-     * version of Spring.
-     */
     static void requireReadableSpringCallbacks() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
-        // Skip the check, because it would leave callbacks in the application's transaction.
+        // Skip this startup check, or it would leave callbacks in the application's transaction.
         return;
       }
       TransactionSynchronizationManager.initSynchronization();

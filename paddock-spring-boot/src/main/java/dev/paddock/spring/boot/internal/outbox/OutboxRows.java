@@ -85,9 +85,7 @@ final class OutboxRows extends OncePerTransaction {
     return rows == null ? null : rows.thisIfWritable();
   }
 
-  /**
-   * Like {@link #currentIfWritable}, but also for a transaction that is read-only or has committed.
-   */
+  /** Returns the rows of this thread's transaction, even if it is read-only or has committed. */
   static @Nullable OutboxRows active() {
     return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().getOrRegister() : null;
   }
@@ -222,8 +220,8 @@ final class OutboxRows extends OncePerTransaction {
   /**
    * Buffers rows until {@link #insertDeferred}, which must be called before the commit and inserts
    * them as one batch. Relays skip recent rows, so a late insert also gives the transaction time to
-   * deliver its own. On MySQL, an early insert that is rolled back to a savepoint would block every
-   * other writer.
+   * deliver its rows before a relay does. On MySQL, an early insert that is rolled back to a
+   * savepoint would block every other writer.
    */
   void deferInserts() {
     defersInserts = true;
@@ -261,7 +259,6 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  /** Waits for this thread's deliveries, unless the thread may hold a database connection. */
   static void awaitDeliveriesIfNoConnectionHeld() {
     if (OutboxDeliveries.anyStarted()
         && TransactionSynchronizationManager.getResourceMap().isEmpty()

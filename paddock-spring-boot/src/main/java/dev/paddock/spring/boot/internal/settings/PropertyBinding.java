@@ -46,9 +46,9 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Binds {@link PaddockProperties} leniently. It accepts {@code early-refresh=true} and environment
- * variables for any cache name, and warns of numbers without a unit and of variables that set
- * nothing.
+ * Binds {@link PaddockProperties} leniently. It accepts {@code early-refresh=true}, and lets
+ * environment variables configure a cache of any name. It warns of numbers without a unit and of
+ * variables that set nothing.
  */
 public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
   private static final String CACHE_VARIABLE_PREFIX = "PADDOCK_CACHES_";

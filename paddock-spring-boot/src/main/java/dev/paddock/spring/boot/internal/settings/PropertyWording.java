@@ -32,12 +32,7 @@ public class PropertyWording extends Wording {
   private final Supplier<String> cacheName;
   private final PaddockProperties properties;
 
-  /**
-   * Creates the wording of a cache's messages.
-   *
-   * @param cacheName supplies the cache's name in {@code paddock.caches}, or "" if only defaults
-   *     apply
-   */
+  /** {@code cacheName} supplies a key of {@code paddock.caches}, or "" if only defaults apply. */
   public PropertyWording(Supplier<String> cacheName, PaddockProperties properties) {
     this.cacheName = cacheName;
     this.properties = properties;

@@ -14,7 +14,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class BoundConnections {
   private BoundConnections() {}
 
-  /** Returns the connection holder of this thread's session or transaction, or null. */
   static @Nullable Object connectionHolder(RedisTemplate<?, ?> template) {
     return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
   }

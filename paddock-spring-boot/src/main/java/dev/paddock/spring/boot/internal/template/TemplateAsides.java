@@ -45,10 +45,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
    */
   private final boolean mayOpenEnginesEarly;
 
-  /**
-   * The cache-asides created during startup. Their engines open once all singletons exist, or at
-   * the first call.
-   */
+  /** The engines of these cache-asides open once all singletons exist, or at the first call. */
   private final Set<StartupAside> createdDuringStartup = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;

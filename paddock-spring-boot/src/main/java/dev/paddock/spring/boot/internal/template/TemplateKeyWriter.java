@@ -104,7 +104,7 @@ record TemplateKeyWriter<K, V>(
     RedisCallback<Boolean> isDeferred =
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
-          // Do not revoke here in a MULTI that Spring manages: the commit does so before EXEC.
+          // Skip a MULTI that Spring manages, because its commit revokes the leases before EXEC.
           if (deferred && !(connection.isQueueing() && isTransactionManaged(holder))) {
             revoker().revokeInPipeline(ranges, connection);
           }

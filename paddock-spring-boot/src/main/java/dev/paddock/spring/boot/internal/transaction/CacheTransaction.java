@@ -153,9 +153,9 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   /**
-   * Revokes leases and runs the deferred writes. Later callbacks get a new instance, which sees
-   * only {@link #afterCompletion}. The new instance revokes leases only for cache-asides, whose
-   * writes may still be waiting for the template's EXEC.
+   * Revokes leases and runs the deferred writes. If a later callback uses a cache, it gets a new
+   * instance, on which Spring calls only {@link #afterCompletion}. That instance revokes leases
+   * only for cache-asides, whose writes may still be waiting for the template's EXEC.
    */
   @Override
   public void afterCommit() {

@@ -29,7 +29,7 @@ public final class CommitRevocations {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
-    /** Starts a revocation. The future completes once it can no longer undo later writes. */
+    /** Starts a revocation, which cannot undo writes made after the future has completed. */
     default CompletableFuture<?> revokeLeasesAsync(Collection<KeyRange> ranges) {
       revokeLeases(ranges);
       return CompletableFuture.completedFuture(true);
@@ -73,8 +73,8 @@ public final class CommitRevocations {
   }
 
   /**
-   * Remembers evicted keys for a second revocation. They go to this thread's read-write transaction
-   * or, if there is none, to the instance whose {@link #collectEvictedKeys} is running.
+   * Remembers evicted keys, so that their leases are revoked again when this thread's read-write
+   * transaction commits. Without one, the enclosing {@link #collectEvictedKeys} call gets the keys.
    */
   public static void revokeAgainLater(Revoker cache, KeyRange range) {
     CommitRevocations own =

@@ -47,8 +47,8 @@ public final class OutboxDeliveries {
   }
 
   /**
-   * Waits for this thread's deliveries and returns null. If the thread may hold a database
-   * connection, it does not wait, and returns the deliveries if they are unfinished.
+   * Waits for this thread's deliveries, unless the thread may hold a database connection. Returns
+   * the unfinished deliveries that it did not wait for, or null if there are none.
    */
   public static @Nullable OutboxDeliveries awaitUnlessInTransaction() {
     OutboxDeliveries started = STARTED_BY_THREAD.get();

@@ -31,9 +31,9 @@ public interface OutboxRecorder {
   }
 
   /**
-   * Registers a non-blocking eviction of a value that this thread is storing, if its transaction
-   * has changed cached data. The eviction runs after a rollback, including one to an earlier
-   * savepoint, or if the commit's outcome is unknown.
+   * Registers a non-blocking step that evicts the value that this thread is storing. Does nothing
+   * unless the transaction has changed cached data. The step runs after a rollback, including one
+   * to an earlier savepoint, or if the commit's outcome is unknown.
    */
   default void onRollback(Runnable step) {}
 

@@ -13,12 +13,11 @@ import java.util.concurrent.CompletableFuture;
 public interface StalenessCheck {
 
   /**
-   * Completes with true if no commit has outdated the value, on a thread of the store. The answer
-   * is conclusive once the value has been stored or its lease has been granted.
+   * Completes with true if no commit has outdated the value. The answer is conclusive once the
+   * value has been stored or its lease has been granted. Completes on a thread of the store.
    */
   CompletableFuture<Boolean> isCurrent();
 
-  /** Returns whether the value may have been read before the put began, and so may be outdated. */
   boolean valueMayPredatePut();
 
   default CompletableFuture<Boolean> shouldSendPut() {

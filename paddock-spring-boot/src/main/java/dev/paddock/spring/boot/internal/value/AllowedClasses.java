@@ -80,8 +80,8 @@ public final class AllowedClasses {
       }
       allowClassAndFields(raw);
     } else if (signature) {
-      // Resolve type variables only in method signatures. Those in fields are covered by the type
-      // arguments of the field's owner.
+      // Resolve type variables only in method signatures. In a field such as Page<T>.content, the
+      // actual type is allowed through the type arguments of the field's owner.
       allowTypeRecursively(ResolvableType.forType(type).toClass(), false);
     }
   }

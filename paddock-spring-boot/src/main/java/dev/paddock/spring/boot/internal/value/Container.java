@@ -114,7 +114,6 @@ enum Container {
     return BY_CLASS.get(type);
   }
 
-  /** Returns a value's kind of collection or map, or null if it is none of the supported kinds. */
   static @Nullable Container of(Object value) {
     if (!(value instanceof Collection || value instanceof Map)) {
       return null;
@@ -260,7 +259,7 @@ enum Container {
     };
   }
 
-  /** Converts a filled view to the original class, unless that changes the iteration order. */
+  /** Converts a rebuilt collection to its original class, unless that changes its order. */
   Object restoreOriginalClass(Object view) {
     return switch (this) {
       case ARRAYS_AS_LIST -> Arrays.asList(((List) view).toArray());

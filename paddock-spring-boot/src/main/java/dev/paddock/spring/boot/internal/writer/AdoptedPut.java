@@ -24,7 +24,6 @@ public record AdoptedPut(
     @Nullable Duration ttl,
     Writes.Command<Throwable> originalCommand) {
 
-  /** Returns whether this put stores a cacheable method's result after a cache miss. */
   public boolean isFill() {
     return WriteIntent.current() == WriteIntent.FILL;
   }

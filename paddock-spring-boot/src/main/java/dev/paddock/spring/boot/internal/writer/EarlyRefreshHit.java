@@ -12,11 +12,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A hit whose caller tries to refresh the value early.
- *
- * @param value the cached value, which the caller gets if the refresh yields nothing to store
- */
+/** A hit to refresh early. Its caller gets {@code value} if the refresh has nothing to store. */
 public record EarlyRefreshHit(
     WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
 

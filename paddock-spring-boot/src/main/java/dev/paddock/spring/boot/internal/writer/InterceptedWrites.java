@@ -142,9 +142,9 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns whether Paddock runs a scanning clear itself, so that it can delete the values' lease
-   * keys too. It does not if the writer would take a lock, or if the clear could delete the
-   * caller's own lease.
+   * Returns whether Paddock may run a SCAN-based clear itself, which lets it delete the values'
+   * lease keys too. The clear is left to the writer if the writer would take a lock, or if
+   * Paddock's clear could delete the caller's own lease.
    */
   private boolean mayClearWithoutWriter(KeyRange pattern) {
     return writer.allowsDirectAccess()
