@@ -124,9 +124,7 @@ public interface Lease extends AutoCloseable {
     throw new UnsupportedOperationException(getClass().getName() + " cannot delay a release");
   }
 
-  /**
-   * Returns the holder's {@linkplain LeaseLock.Builder#holderLabel label}, or "" if it is unknown.
-   */
+  /** Returns the holder's {@linkplain LeaseLock.Builder#holder label}, or "" if it is unknown. */
   default String holder() {
     return "";
   }

@@ -117,7 +117,7 @@ public final class Deadlines {
       }
     }
 
-    /** Caps the delay so that checks are frequent: only a late check reveals a JVM pause. */
+    /** Caps the delay, because a JVM pause is noticed only if a check falls due during it. */
     private void scheduleNextCheck(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;

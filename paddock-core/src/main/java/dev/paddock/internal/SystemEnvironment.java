@@ -17,7 +17,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The JVM's real clocks, timers, executor and randomness. */
 public final class SystemEnvironment implements Environment {
   private static final int MAX_WORKERS = 1024;
 

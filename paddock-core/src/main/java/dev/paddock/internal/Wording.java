@@ -35,10 +35,7 @@ public class Wording {
 
   protected Wording() {}
 
-  /**
-   * Returns the wording of the enclosing {@link #buildWithWording} call, or {@link #PLAIN_JAVA}
-   * outside one.
-   */
+  /** Returns the wording set by an enclosing {@link #buildWithWording}, or else the default. */
   public static Wording current() {
     return Objects.requireNonNullElse(CURRENT.get(), PLAIN_JAVA);
   }
@@ -70,7 +67,7 @@ public class Wording {
     return "Each process loads keys independently.";
   }
 
-  /** Returns whether messages may show keys. False if they are hashes instead of Redis keys. */
+  /** Returns false if the cache's keys are hashes rather than real Redis keys. */
   public boolean mayShowKeys() {
     return true;
   }

@@ -284,8 +284,8 @@ final class OrderedWrites implements Writes {
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
           // Send a put even if the revocation failed, because another load's fill never overwrites
-          // a put (only a result that the application stores itself can). A put from the key's own
-          // loader is the exception, and counts as failed.
+          // a put (although a result that the application stores itself can). If the put comes from
+          // the key's own loader, a failed revocation fails the put too.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             sendUnlessSuperseded(write, change.value(), command);
           } else {

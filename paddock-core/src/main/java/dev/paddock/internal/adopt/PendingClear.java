@@ -25,7 +25,6 @@ final class PendingClear {
   enum State {
     /** The clear has not returned to its caller yet, so readers need not wait for it. */
     FOREGROUND,
-    /** The first attempt is running in the background. */
     BACKGROUND,
     QUEUED_FOR_REPLAY,
     /** The clear will not be replayed. This process deletes each covered key before reading it. */
@@ -84,7 +83,10 @@ final class PendingClear {
     return !attemptSucceeded.isDone();
   }
 
-  /** Makes this {@code DROPPED} clear cover a key, or all of its keys if given a pattern. */
+  /**
+   * Makes this {@code DROPPED} clear cover a key. Given a pattern, the clear covers all keys in its
+   * own range.
+   */
   void coverDroppedWrite(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {

@@ -61,7 +61,6 @@ final class RefreshSchedule {
     return keyStates.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
   }
 
-  /** Returns the initial delay before a refresh check of a key whose expiry is unknown. */
   private long firstCheckDelayNanos() {
     return (long) ((double) lastTtlNanos * refreshAtTtlFraction);
   }

@@ -95,7 +95,7 @@ final class RefreshTable {
     return added;
   }
 
-  /** Ranks a key by its hits. A key whose check is long overdue is no longer read, so it gets 0. */
+  /** Ranks a key by its hits. A long overdue refresh check means an idle key, which ranks 0. */
   private static int retentionRank(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;

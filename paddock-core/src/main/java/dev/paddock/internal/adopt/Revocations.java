@@ -240,7 +240,6 @@ final class Revocations {
     return currentCallerLoads(grants).filter(load -> load.key().equals(key));
   }
 
-  /** Returns the loads of the changed key that the writing caller is itself running. */
   List<GrantedLoad<?, ?>> callerLoadsOfKey(Change change) {
     return change.ownGrants().isEmpty()
         ? List.of()

@@ -16,7 +16,7 @@ import dev.paddock.internal.load.LoadTimes;
  * result would keep the value alive forever. Thread-safe; a race only skews a measurement.
  */
 final class SelfReadDetector {
-  /** A refresh is suspect if loading after a miss takes more than this many times as long. */
+  /** A refresh is suspect if it is over this many times faster than a load after a miss. */
   private static final int SUSPICIOUS_SPEEDUP_FACTOR = 4;
 
   /** The round trips allowed for a cache read: one, plus a margin for decoding and noise. */

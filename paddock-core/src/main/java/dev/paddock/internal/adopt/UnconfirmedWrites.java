@@ -237,9 +237,8 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Decides whether a write may be sent now. An eviction that is ready is sent even if a newer
-   * eviction has begun. If it were skipped, a steady stream of evictions would never delete the
-   * key.
+   * Decides whether a write may be sent now. A ready eviction is sent even if a newer eviction has
+   * begun, because otherwise a steady stream of evictions would never delete the key.
    */
   SendDecision decideSend(KeyWrite write) {
     return withLock(

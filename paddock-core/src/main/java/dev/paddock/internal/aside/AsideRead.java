@@ -101,7 +101,7 @@ final class AsideRead<V, E extends Exception> {
       AsideValue<V> stored = key.toStorable(hit);
       return stored == null ? null : new AppKey.Hit<>(hit, key.encode(hit), stored.timeToLive());
     } catch (RuntimeException e) {
-      // Skip the refresh. The call has a hit, and would not fail without Paddock.
+      // Skip the refresh rather than fail a call that already has a hit.
       return null;
     }
   }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link CacheAside} for all Redis clients. */
 public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
   private static final Duration MIN_TTL = Duration.ofMillis(1);
 

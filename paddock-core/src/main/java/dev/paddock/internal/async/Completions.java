@@ -7,7 +7,6 @@ package dev.paddock.internal.async;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
-/** Finds the original failure inside the exceptions that futures wrap around it. */
 public final class Completions {
   private Completions() {}
 

@@ -26,11 +26,7 @@ final class BulkInvalidation {
   /** The failures so far. The list needs no lock, because chunks run one at a time. */
   private final List<Throwable> failures = new ArrayList<>();
 
-  /**
-   * Prepares the invalidation of distinct keys.
-   *
-   * @param invalidateKey invalidates one key, and completes on the executor
-   */
+  /** The keys must be distinct. The futures of {@code invalidateKey} complete on the executor. */
   BulkInvalidation(
       String cacheName,
       List<StoreKey> keys,

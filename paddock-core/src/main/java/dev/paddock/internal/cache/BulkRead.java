@@ -128,10 +128,7 @@ final class BulkRead<K, V> {
             : null;
   }
 
-  /**
-   * Starts the first chunk. {@link #serialExecutor} prevents recursion if chunks finish
-   * immediately.
-   */
+  /** Uses {@link #serialExecutor}, so that chunks that finish immediately do not recurse. */
   void start() {
     int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
     if (blocks() || engine.tryAdmitAsyncCall(cache.config().name(), completion, chunk)) {

@@ -189,7 +189,7 @@ final class Invalidations {
     flights.detachLoads(key);
   }
 
-  /** As {@link #queueInterruptedKey}, for a tag or a clear. */
+  /** Like {@link #queueInterruptedKey}, for a tag or a clear. */
   void queueInterruptedTag(String label, @Nullable String tag) {
     offerTagForReplay(requireNonNull(cache.barriers()), label, tag);
     cache.local().raised(label, 0);
@@ -203,7 +203,7 @@ final class Invalidations {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // Report if the queue is empty again, as a concurrent read may already have replayed it.
+      // A concurrent read may already have replayed the queue. If so, report it as empty.
       onConfirmed(() -> {});
     }
     // Return false while closing, because the queue may never be replayed.

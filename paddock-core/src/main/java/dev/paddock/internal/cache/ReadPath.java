@@ -101,7 +101,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
-  /** Starts a call that needs no initial GET. Returns false if the call needs one. */
   private boolean tryStartWithoutRead(Call<K, V> call) {
     Loader<K, V> loader = call.loader;
     if (!enabled || call.bypassesCache() || call.options.isBypassed()) {
@@ -137,8 +136,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Restarts calls for one key that could not use the result they waited for. Calls that skip the
-   * read go on together, so that one load serves them all.
+   * Restarts calls that could not use the result they waited for. All are for the same key, so
+   * those that need no new read join one load as a group.
    */
   @Override
   public void startOver(List<Call<K, V>> calls) {
@@ -220,7 +219,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return nearCache == null ? null : nearCache.tagInvalidationCounts(entry.tags());
   }
 
-  /** Decodes an entry. If that fails, it treats the call as a miss and returns null. */
   private @Nullable V decodeOrMiss(Call<K, V> call, StoredEntry entry) {
     try {
       return cache.coder().decode(entry);
