@@ -163,8 +163,8 @@ final class Acquisition {
   }
 
   /**
-   * Returns an earlier release that has not failed, or else registers and returns {@code mine}.
-   * If two releases overlapped, both could see the node as theirs, and the slower one could then
+   * Returns an earlier release that has not failed, or else registers and returns {@code mine}. If
+   * two releases overlapped, both could see the node as theirs, and the slower one could then
    * delete the next holder's node.
    */
   CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {

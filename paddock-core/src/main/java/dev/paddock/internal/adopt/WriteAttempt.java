@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 /**
  * A write or lease revocation in progress. A caller's wait for it times out half a command timeout
  * after {@code startNanos}, or 50 ms after the wait began, whichever is later.
+ *
  * @param outcome completes with false if the command fails
  * @param trustValueOnTimeout whether a reader whose wait times out may trust the stored value
  */

@@ -8,14 +8,14 @@
  * <ol>
  *   <li>{@code WriterCalls} receives the calls of a cache writer.
  *   <li>{@code ProtectedRead} serves reads, and {@code UnprotectedKey} does so while protection is
- * off. {@code InterceptedWrites} serves puts, evictions and clears.
+ *       off. {@code InterceptedWrites} serves puts, evictions and clears.
  *   <li>A miss becomes an {@code AdoptedEntry} or a {@code CustomWriterEntry}, and a hit that needs
- * an early refresh becomes an {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup to the
- * interceptor.
+ *       an early refresh becomes an {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
+ *       to the interceptor.
  *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
- * WriteHooks}.
+ *       WriteHooks}.
  *   <li>{@code AdoptedPut} and {@code AdoptedWrites} send writes through the engine. {@code
- * ProbingDeleter}, {@code CustomWriterDeleter} and {@code FactoryDeleter} delete keys.
+ *       ProbingDeleter}, {@code CustomWriterDeleter} and {@code FactoryDeleter} delete keys.
  *   <li>{@code WriterKey} is one key, and {@code WriterBinding} is one writer with its engine.
  * </ol>
  */
