@@ -281,6 +281,7 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets how long a null result is cached. Such a <em>negative entry</em> is never served stale.
+   * Empty strings and collections are ordinary values.
    *
    * @param duration 0 (not cached) to 10 years; by default 30 seconds or the TTL, whichever is
    *     shorter
@@ -527,7 +528,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets how many loads of this cache may queue when {@link #maxConcurrentLoads} or the {@linkplain
-   * #loadLimit(LoadLimit) load limit} is reached. Further loads are rejected.
+   * #loadLimit(LoadLimit) load limit} is reached. Further loads are rejected. A rejected background
+   * refresh is retried by a read that comes at least one command timeout later.
    *
    * @param loads 0 (no queue) or more; 1,000 by default
    */

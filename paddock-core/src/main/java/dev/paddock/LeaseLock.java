@@ -47,8 +47,9 @@ import org.jspecify.annotations.Nullable;
  * tokens is safe from such a holder.
  *
  * <p>Unlike a {@link java.util.concurrent.locks.Lock}, a lease is not reentrant and does not belong
- * to a thread. Losing a lease never throws. It is reported by {@link Lease#onLost}, the {@link
- * LeaseOutcome} and a {@link LeaseEvent}.
+ * to a thread. It does not implement that interface, which cannot report that a lock was lost.
+ * Losing a lease never throws. It is reported by {@link Lease#onLost}, the {@link LeaseOutcome} and
+ * a {@link LeaseEvent}.
  *
  * <p><b>Waiting.</b> Waiters in one process are served in arrival order, but there is no strict
  * order between processes. A newcomer may overtake waiters, and a process may pass the lock among

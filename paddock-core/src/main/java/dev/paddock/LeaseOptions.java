@@ -68,7 +68,9 @@ public final class LeaseOptions {
 
   /**
    * Sets how long the lease lasts unless it is renewed or extended. Acquiring fails if the store
-   * does not support this duration; {@link #portableLeaseTime} avoids that. The stores support:
+   * does not support this duration; {@link #portableLeaseTime} avoids that. Keep it above the time
+   * of the store's slowest reply, because acquiring also fails if the lease has run out when the
+   * reply arrives. The stores support:
    *
    * <ul>
    *   <li>Redis: 10 ms to 1 day.

@@ -18,6 +18,10 @@ import java.util.concurrent.Executor;
  * outside the limit, whose own load needs a permit. If that lasts over a second and the queue does
  * not move, each process may run one extra nested load to break the deadlock.
  *
+ * <p>A Spring application may reserve one permit for calls that hold a database connection.
+ * Processes that reserve none, such as plain Java ones, then see its limit as one smaller, and warn
+ * of conflicting sizes. Until their running loads end, the limit can be exceeded by one.
+ *
  * <p>If Redis loses the limit's state, it grants no permit until all processes have reported the
  * permits they hold, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded
  * briefly.

@@ -30,6 +30,7 @@ public final class Limits {
 
   public static Duration defaultLeaseCap(Duration maxWait, Duration floor) {
     if (maxWait.compareTo(floor) <= 0) {
+      // No waiter could outlast even the shortest lease, so a low cap would gain nothing.
       return MAX_DEFAULT_LEASE_CAP;
     }
     // Use 2/5 of maxWait, so that after a crash a waiter has time left for a second load.

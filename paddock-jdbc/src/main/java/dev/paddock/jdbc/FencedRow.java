@@ -193,7 +193,9 @@ public final class FencedRow {
     // Insert a missing row to hold the token, or a stale holder could still insert that row. The
     // alternatives do not work: older Paddock versions would ignore a token in a second table, and
     // a gap lock needs InnoDB and ends at the commit. Do not make up values for NOT NULL columns,
-    // because the application would read them as data.
+    // because the application would read them as data. A second table would also need a migration,
+    // because DDL at runtime commits the transaction on MySQL and H2. If the claim stored nothing
+    // and its write only inserted, a stale holder could win and the current one be rejected.
     try {
       return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {

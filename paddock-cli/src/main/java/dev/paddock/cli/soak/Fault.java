@@ -17,7 +17,7 @@ enum Fault {
   WORKER_STOP(false, "worker stopped"),
   /** Kills a worker with SIGKILL, and starts a replacement. */
   WORKER_KILL(false, "worker killed"),
-  /** Pauses a server with SIGSTOP, too briefly to trigger a failover. */
+  /** Pauses a server with SIGSTOP for up to 1.5 seconds, too briefly to trigger a failover. */
   SERVER_STOP(false, "server stopped"),
   /** Kills a primary with SIGKILL, and restarts it without its data. */
   SERVER_KILL(true, "server killed"),
@@ -26,11 +26,11 @@ enum Fault {
    * connections to one server instead.
    */
   LINK_CUT(false, "link cut"),
-  /** Delays requests and replies between workers and Redis. */
+  /** Delays requests and replies between workers and Redis by up to 120 ms each. */
   LINK_SLOW(false, "link slow"),
   /** Silently drops either the requests or the replies between workers and Redis. */
   LINK_ONE_WAY(false, "link one-way"),
-  /** Drops all packets to and from a primary. */
+  /** Drops all packets to and from a primary for 7 to 10 seconds. */
   PARTITION(true, "partition"),
   /** Cuts a primary off from the other servers, but not from the workers, which keep using it. */
   SPLIT_BRAIN(true, "split brain"),
@@ -43,7 +43,7 @@ enum Fault {
   FAILOVER(true, "failover"),
   /** Migrates a cluster slot to another master, preferring a slot that has keys. */
   SLOT_MOVE(true, "slot moved"),
-  /** Temporarily shifts a server's clock. */
+  /** Temporarily shifts a server's clock by up to 8 seconds in either direction. */
   CLOCK_JUMP(false, "clock jump");
 
   private final boolean exclusive;

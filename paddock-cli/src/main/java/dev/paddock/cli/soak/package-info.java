@@ -5,7 +5,8 @@
  * <p>{@code Soak} starts a {@code Deployment} and a {@code WorkerPool}, and {@code FaultInjector}
  * disrupts both. The workers run {@code CacheWorkload} and {@code RegisterWorkload}. {@code
  * History} records their messages and passes them to the checks, such as {@code LoadCheck} and
- * {@code FreshnessCheck}.
+ * {@code FreshnessCheck}. An unexpected exception, an unreadable value or an unplanned exit of a
+ * worker fails the check that the report calls "errors".
  */
 @NullMarked
 package dev.paddock.cli.soak;

@@ -30,7 +30,7 @@ public final class AddressOptions {
 
       TIME needs a unit, as in 500ms, 1.5s, 5min, 1h30m, 7d or PT1M.
       Other users of this machine can see your arguments, so keep passwords out of URIs. All nodes,
-      including Sentinels, get the same password. The Redis user needs the ACL rules for "tools".
+      except Sentinels, get the same password. The Redis user needs the ACL rules for "tools".
       For a private certificate authority, set JDK_JAVA_OPTIONS=-Djavax.net.ssl.trustStore=FILE.
       NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them on.\
       """;

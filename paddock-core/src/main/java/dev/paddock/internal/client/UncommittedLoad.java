@@ -44,6 +44,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>Step 3 applies only if no later load has begun, whose value would replace this one. That
  *       also holds for a confirming load, which runs in place of all later ones.
  * </ul>
+ *
+ * <p>If a transaction deletes a key through a template, another caller's old row can therefore
+ * still win in two ways. A confirming load ends after the transaction's load, and replaces its
+ * value. A load that begins later but stores first keeps its value, unless the deleted value still
+ * had a receipt.
  */
 public final class UncommittedLoad {
   private final AppKey<?> key;

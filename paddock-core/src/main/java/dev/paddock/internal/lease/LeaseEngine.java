@@ -454,6 +454,9 @@ public final class LeaseEngine {
             }
             answer.accept(null, error);
           } else if (reply != null && reply.contested()) {
+            // Retry here and not in the store, because each attempt needs a new owner. Otherwise a
+            // delayed release of this attempt could delete a vote of the next, and admit two
+            // holders.
             long since = contestedSinceNanos == null ? env.nanoTime() : contestedSinceNanos;
             if (env.nanoTime() - since < gateway.timeoutMillis() * 1_000_000L) {
               requestLease(name, options, waiting, null, since, answer);

@@ -134,7 +134,9 @@ public final class FailureClassifier {
   }
 
   /**
-   * Returns whether a load has timed out or found its source unavailable.
+   * Returns whether a load has timed out or found its source unavailable. A failure never counts if
+   * a security exception or a refused database login is among its causes, even if the application
+   * has added its type.
    *
    * @param added further exception types that the application counts as an overload
    */

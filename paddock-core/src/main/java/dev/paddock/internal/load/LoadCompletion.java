@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The value is new enough for callers that arrived before the load began. A later caller may
  * have arrived after an invalidation. It normally needs the store to confirm that there was none,
- * in reply to a command that was sent after the caller arrived.
+ * in reply to a command that was sent after the caller arrived. Callers for whom the value is new
+ * enough get it even if the store fails to write it.
  */
 final class LoadCompletion<K, V> {
   /** The minimum pause between two refreshes whose values cannot be stored. */

@@ -36,8 +36,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  * its thread, and for publishers and {@code suspend} functions also by the Reactor context. It can
  * be another such method, a lock adapter, or work passed to a method such as {@code runIfAcquired},
  * but not a holder from {@code tryAcquire}. Calls from other threads find the lock taken, and so do
- * calls of {@code LeaseLock} or a lock registry inside this method. A nested publisher that is
- * subscribed after the release acquires the lock itself, and fails if it is taken.
+ * calls of {@code LeaseLock} or a lock registry inside this method. A blocking call from a
+ * coroutine or a Reactor operator is not recognized by the Reactor context, so it can find the lock
+ * taken too. A nested publisher that is subscribed after the release acquires the lock itself, and
+ * fails if it is taken.
  *
  * <p>A transaction that the method begins also ends under the lock. If the method joins its
  * caller's transaction instead, the lock is released before the commit, so the next holder may not

@@ -39,12 +39,16 @@ import org.apache.commons.logging.LogFactory;
  *
  * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
  * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
- * {@code lockAtMostFor} under 2 seconds can last 2 seconds after a crash. A name with control
- * characters or more than 200 characters is stored as its first 100 characters and a hash.
+ * {@code lockAtMostFor} under 2 seconds can last 2 seconds after a crash. A crashed job keeps its
+ * lock only for the time that the store has granted so far, which can be less than {@code
+ * lockAtMostFor} or {@code lockAtLeastFor}. A name with control characters or more than 200
+ * characters is stored as its first 100 characters and a hash.
  *
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
  * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
- * background. This class is thread-safe, and needs {@code shedlock-core}.
+ * background. If single replies take longer than the command timeout, raise {@code
+ * paddock.command-timeout}, because {@code spring.data.redis.timeout} does not extend it. This
+ * class is thread-safe, and needs {@code shedlock-core}.
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;

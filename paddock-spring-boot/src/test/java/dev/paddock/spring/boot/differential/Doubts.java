@@ -12,6 +12,10 @@ import java.util.stream.Stream;
 /**
  * Which keys an instance has in doubt. That follows from the history, so an instance that fails to
  * notice a delete excuses nothing.
+ *
+ * <p>The rules for plain deletes are checked for keys with a receipt, and for all keys under {@code
+ * always}, but only if Redis is healthy, writes are synchronous and Paddock stores the values
+ * itself.
  */
 final class Doubts {
   private final History history;

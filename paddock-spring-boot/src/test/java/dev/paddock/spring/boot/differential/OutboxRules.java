@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The outbox removes old and uncommitted values, and no others.
+ * On a healthy Redis, the outbox removes old and uncommitted values, and no others.
  *
  * <p>This invariant checks that they are gone once a scene is over. {@link NoLostValue} checks that
  * all others stay, and asks {@link #mayRemove} for the exceptions.

@@ -41,7 +41,8 @@ public final class AdoptedStore {
   /**
    * Limits the number of engines, because cache names often contain a tenant. Further caches share
    * the engine and meters of the name that their annotation declares, or else of {@link
-   * #OVERFLOW_CACHE_NAME}.
+   * #OVERFLOW_CACHE_NAME}. One engine for all tenants would be simpler, but would remove each
+   * tenant's meters, actuator route and switch, which programs may rely on.
    */
   private static final int MAX_CACHE_NAMES = 256;
 

@@ -24,6 +24,10 @@ import java.util.function.Supplier;
  * <p>Making the outer call wait would deadlock nested work that depends on the outer call's return.
  * Giving a nested call its own lease would deadlock an outer call that waits for the nested result.
  *
+ * <p>A nested call's durations are ignored, as in ShedLock, because a lease has only one set of
+ * terms. {@code @Leased} and ShedLock look for every holder on their thread, because they would
+ * otherwise skip a nested call silently.
+ *
  * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. A call
  * is nested only if it finds the lease on its thread or in its Reactor context, so unrelated
  * threads never share a lock. {@link LeaseLock} itself is not reentrant, because its callers can

@@ -482,6 +482,8 @@ public final class SpringCache implements Cache, NativeCaching {
    * Records that a key, or the whole cache if the key is null, has an outbox row. This matters in a
    * cache that is not transaction-aware: delivering the row evicts the transaction's later puts, so
    * {@link #put} repeats them after the commit. Changing the key again cancels the repeated put.
+   * The delivery still costs a miss if the value came from {@code putIfAbsent}, or from a direct
+   * put of a key that was evicted before the transaction began, because neither write is repeated.
    */
   private void markChangedInTransaction(@Nullable Object key) {
     if (!policy.transactionAware

@@ -144,7 +144,7 @@ final class ChangeTracker {
       Object key,
       long sinceNanos,
       long writer,
-      boolean aged) {
+      boolean valueMayPredatePut) {
     Invalidation target = invalidator.ofKey(engine, key);
     List<byte[]> subjects = List.of(keySubject(target), cacheSubject(name));
     long since = invalidator.environment().nanoTime() - (System.nanoTime() - sinceNanos);
@@ -154,14 +154,14 @@ final class ChangeTracker {
         CompletableFuture<Boolean> unchanged =
             changeLog.isUnchanged(subjects, since, writer, target);
         // Without the change log, Paddock's own manager must not store what a transaction loads.
-        return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && aged
+        return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && valueMayPredatePut
             ? unchanged.thenApply(current -> current && changeLog.isAvailable())
             : unchanged;
       }
 
       @Override
       public boolean valueMayPredatePut() {
-        return aged;
+        return valueMayPredatePut;
       }
     };
   }

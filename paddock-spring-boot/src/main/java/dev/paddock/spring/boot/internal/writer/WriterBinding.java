@@ -29,6 +29,9 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  * adopted <em>indirectly</em>: the engine coordinates loads under a key of its own, and values only
  * ever pass through the application's writer. Key prefixes come from a function, because caches are
  * created at runtime and a prefix may depend on the request.
+ *
+ * <p>Callers ask {@link #allowsDirectAccess} to choose an entry or a deleter, because a binding
+ * that created those would form a class cycle with them.
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
