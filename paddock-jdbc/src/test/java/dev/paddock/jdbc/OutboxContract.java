@@ -363,7 +363,7 @@ abstract class OutboxContract {
                 OneConnectionPool.replacing(
                     OutboxStore.class,
                     store,
-                    "heads",
+                    "findFirstDuePerState",
                     () -> {
                       sweeps.incrementAndGet();
                       return store.findFirstDuePerState();
