@@ -59,9 +59,7 @@ final class MySqlDialect {
         .collect(Collectors.joining(" AND ", "IF(~0 + (NOT (", ")), ?, NULL)"));
   }
 
-  /**
-   * Returns whether the error is the overflow caused by {@link #placeholderWithTruncationCheck}.
-   */
+  /** Returns whether {@link #placeholderWithTruncationCheck} caused the error. */
   static boolean isKeyTruncationError(SQLException error) {
     return error.getErrorCode() == 1690 && String.valueOf(error.getMessage()).contains("~");
   }

@@ -69,7 +69,6 @@ final class NextDueRowFinder {
     searchStartMillisByState.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
-  /** Returns a lower bound for the due times of the known undelivered rows. */
   long backlogSearchStartMillis() {
     return Math.min(
         searchStartMillisByState.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),

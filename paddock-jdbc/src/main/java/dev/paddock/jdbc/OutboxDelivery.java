@@ -36,7 +36,6 @@ final class OutboxDelivery {
   /** Must stay below ten seconds, or relays would assume that the database clock was set back. */
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
-  /** A delivered row's ID, and the state that the relay must record for it. */
   @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
   record ConfirmedRow(byte[] id, long state) {}
 
@@ -65,7 +64,6 @@ final class OutboxDelivery {
     return taken;
   }
 
-  /** Adds the {@link DeliveryRoute#replacementPayload}, if any, to a copy of the row. */
   OutboxRow withReplacementPayload(OutboxRow row) {
     byte[] replacement = null;
     if (handler instanceof DeliveryRoute route) {

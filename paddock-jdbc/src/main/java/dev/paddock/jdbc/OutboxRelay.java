@@ -99,7 +99,6 @@ final class OutboxRelay {
         id, cache, payload, OutboxRow.NEW, now + takeoverDelayMillis + extraMillis);
   }
 
-  /** Copies buffered rows, giving them the IDs and due times of rows that are created now. */
   List<OutboxRow> withNewDueTimes(List<OutboxRow> rows) {
     long extraMillis = delivery.extraTakeoverDelayMillis(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();

@@ -35,7 +35,6 @@ record OutboxRow(
    */
   static final long AWAITING_FIRST_REPEAT = 2;
 
-  /** The row has had all its scheduled repeats, and can be deleted. */
   static final long REPEATS_FINISHED = 5;
 
   OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt) {

@@ -203,8 +203,8 @@ final class CacheMeters {
   }
 
   /**
-   * Returns the {@link OwnCacheMeters}, registering them on first use, because an adopted cache
-   * normally never needs them. If two threads race, registering twice is harmless.
+   * Registers the meters on first use, because an adopted cache normally never needs them. If two
+   * threads race, registering twice is harmless.
    */
   private OwnCacheMeters ownCacheMeters() {
     OwnCacheMeters known = ownCacheMeters;

@@ -128,7 +128,7 @@ final class Meters {
     return all;
   }
 
-  /** Maps each name, in upper case, to a new meter. One name must be {@link #OTHER_TAG_VALUE}. */
+  /** Maps each name, in upper case, to a new meter. */
   static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {

@@ -35,7 +35,6 @@ final class StateMeters {
     registerMissingGauges(paddock);
   }
 
-  /** Registers any missing gauges at a cache's first event, since the cache may be new. */
   void onEvent(String cache) {
     if (!cachesWithEvents.contains(cache) && cachesWithEvents.add(cache)) {
       registerAll();

@@ -65,7 +65,7 @@ final class LeaseQueue implements HintSubscription {
     this.subscription = subscribe.apply(this::onMessage);
   }
 
-  /** Creates a random queue entry that identifies this process. Collisions are very unlikely. */
+  /** Creates a random ID for this process, followed by a comma. Collisions are very unlikely. */
   static String newEntry(Environment environment) {
     return HexFormat.of().toHexDigits((int) environment.randomLong()) + ",";
   }

@@ -15,7 +15,6 @@ interface Routes extends Router.Servers<Node> {
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage);
 
-  /** Subscribes to an unsharded channel, on which any server may publish. */
   default HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     return subscribe(channel, onMessage);
   }

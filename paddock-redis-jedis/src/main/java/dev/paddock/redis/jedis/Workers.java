@@ -23,7 +23,6 @@ final class Workers {
   private final ThreadPoolExecutor threads;
   private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
 
-  /** A pooled or dedicated thread. It has its own type so that {@link #isWorker} can detect it. */
   private static final class Worker extends Thread {
     Worker(Runnable task, String name) {
       super(task, name);

@@ -5,7 +5,7 @@
  * dev.paddock.Paddock#connect(String)}.
  *
  * <p>The main classes are {@code JedisTransport} (the commands), {@code Pipeline} (queueing and
- * batching), {@code Workers} (threads for blocking calls), {@code Routes} (which server has a key),
+ * batching), {@code JedisExecutor} (threads for blocking calls), {@code Routes} (which server has a key),
  * {@code Node} (the connections to one server), {@code JedisPubSubConnection} (the connection for
  * subscriptions).
  *

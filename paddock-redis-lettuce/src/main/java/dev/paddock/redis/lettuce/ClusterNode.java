@@ -30,10 +30,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster, with its {@link Link} and its Lettuce connection. Thread-safe. */
+/** One node of a cluster, with its {@link Link} and its connection. Thread-safe. */
 final class ClusterNode {
   /*
-   * The link starts as RECONNECTING, so that commands wait for the first connection. After that,
+   * The gate starts as RECONNECTING, so that commands wait for the first connection. After that,
    * Lettuce reconnects by itself. But if the node leaves the cluster and returns, Lettuce replaces
    * the connection object. So while commands fail, this class periodically fetches it again.
    */

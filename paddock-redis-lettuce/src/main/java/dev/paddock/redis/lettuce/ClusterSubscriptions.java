@@ -89,7 +89,6 @@ final class ClusterSubscriptions {
     return slotSubscriptions.subscribe(channel, onMessage);
   }
 
-  /** Subscribes to an unsharded channel, whose messages reach every node. */
   HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     return unshardedSubscriptions.subscribe(channel, onMessage::accept);
   }

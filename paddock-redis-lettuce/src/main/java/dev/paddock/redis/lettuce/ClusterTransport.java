@@ -41,8 +41,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   /*
    * Lettuce connects to the nodes and reads the topology, but Router routes and retries commands.
    * Lettuce's own routing does not handle TRYAGAIN, and does not reveal which server's clock a
-   * reply came from. It also lacks Link's rules: to distinguish "not sent" from "outcome unknown",
-   * and to drop unsent commands after a grace period.
+   * reply came from. It also lacks CommandGate's rules: to distinguish "not sent" from "outcome
+   * unknown", and to drop unsent commands after a grace period.
    *
    * If a primary dies, Lettuce keeps the commands that were in flight. It resends them when the
    * node is back, which then answers MOVED.

@@ -44,7 +44,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * The number of unanswered commands is bounded, whether they are here or in Lettuce. Otherwise, a
    * server that reads but never answers would exhaust the memory.
    *
-   * Calls into Lettuce and completions run outside the lock, because they call back into this link.
+   * Calls into Lettuce and completions run outside the lock, because they call back into this gate.
    */
   static final int MAX_IN_FLIGHT = 8_192;
 
@@ -96,7 +96,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private volatile ConnectionId connectionId;
 
   /**
-   * Creates a link in the state UP.
+   * Creates a gate in the state UP.
    *
    * @param maxPending the maximum number of unanswered commands
    * @param dispatcher hands a command to Lettuce
@@ -302,7 +302,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     try {
       return environment.schedule(task, delayNanos);
     } catch (RejectedExecutionException e) {
-      // Drop the task. The scheduler has been shut down, so this link is closing or unused.
+      // Drop the task. The scheduler has been shut down, so this gate is closing or unused.
       return null;
     }
   }
@@ -396,7 +396,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Returns a {@link Call.Owner} for commands that bypass this link's queue and pending count. */
+  /** Returns a {@link Call.Owner} for commands that bypass this gate's queue and pending count. */
   Call.Owner untrackedOwner() {
     return new Call.Owner() {
       @Override

@@ -14,7 +14,7 @@ interface Primary {
 
   StatefulRedisConnection<byte[], byte[]> connection();
 
-  /** Starts reporting the connection's state to the link, and failovers to {@code onMoved}. */
+  /** Starts reporting the connection's state to the gate, and failovers to {@code onMoved}. */
   void startReportingTo(Link link, Runnable onMoved);
 
   CompletableFuture<?> close();

@@ -26,7 +26,6 @@ final class ReplicaReads implements Call.Owner {
   private final long timeoutNanos;
   private final AtomicInteger pendingReads = new AtomicInteger();
 
-  /** The nanoTime of the last replica timeout, after which replicas are skipped for a second. */
   private volatile long lastTimeoutNanos;
 
   /** Takes ownership of the connection. After the timeout, a read falls back to the primary. */
