@@ -81,12 +81,12 @@ final class NextDueRowFinder {
     lastSweepNanos = env.nanoTime();
     long cost = lastSweepNanos - began - (heads.size() + 1) * roundTripNanos;
     // Back off only after two slow sweeps in a row, because a JVM pause can slow a single sweep.
-    long confirmed = Math.min(cost, lastSweepCostNanos);
+    long lowerCost = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
     sweepPauseNanos =
-        confirmed < SLOW_SWEEP_THRESHOLD_NANOS
+        lowerCost < SLOW_SWEEP_THRESHOLD_NANOS
             ? 0
-            : Math.min(MAX_SWEEP_PAUSE_NANOS, confirmed * PAUSE_TO_SWEEP_RATIO);
+            : Math.min(MAX_SWEEP_PAUSE_NANOS, lowerCost * PAUSE_TO_SWEEP_RATIO);
     return heads;
   }
 

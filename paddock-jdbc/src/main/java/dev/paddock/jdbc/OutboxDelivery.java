@@ -199,14 +199,14 @@ final class OutboxDelivery {
     // invalidation for a retry, which keeps the caller's next read from seeing the old value.
     return ready
         .handle((read, error) -> error == null)
-        .thenCompose(announced -> sendInvalidation(via, invalidation, announced))
+        .thenCompose(changeLogged -> sendInvalidation(via, invalidation, changeLogged))
         .thenCompose(done -> ready);
   }
 
   private CompletionStage<?> sendInvalidation(
-      Outbox.@Nullable CustomHandler via, Invalidation invalidation, boolean announced) {
+      Outbox.@Nullable CustomHandler via, Invalidation invalidation, boolean changeLogged) {
     if (via instanceof DeliveryRoute route) {
-      return announced ? route.sendAfterLogging(invalidation) : route.send(invalidation);
+      return changeLogged ? route.sendAfterLogging(invalidation) : route.send(invalidation);
     }
     return invalidator.send(invalidation);
   }

@@ -155,12 +155,12 @@ final class OutboxRelay {
     delivery.outage.probe();
     long roundTripNanos = syncDatabaseClock();
     markDelivered();
-    List<OutboxRow> first = dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
+    List<OutboxRow> heads = dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
     if (env.nanoTime() - lastBacklogCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       countBacklog();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
-    for (OutboxRow head : first) {
+    for (OutboxRow head : heads) {
       more =
           thenOnExecutor(
               more, before -> deliverOrDeleteBatch(head).thenApply(here -> before || here));
@@ -230,8 +230,8 @@ final class OutboxRelay {
 
   private void markDelivered() throws SQLException {
     Map<Long, List<byte[]>> byState = new TreeMap<>();
-    for (OutboxDelivery.ConfirmedRow receipt : delivery.takeConfirmedRows()) {
-      byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
+    for (OutboxDelivery.ConfirmedRow row : delivery.takeConfirmedRows()) {
+      byState.computeIfAbsent(row.state(), state -> new ArrayList<>()).add(row.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
       dueRowFinder.trackState(group.getKey(), nowMillis());

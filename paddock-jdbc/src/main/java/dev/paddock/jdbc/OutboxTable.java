@@ -199,10 +199,10 @@ final class OutboxTable implements OutboxStore {
     return "UPDATE " + dialect.withPrimaryKeyHint(table) + " SET state = ?, due_at = ? WHERE";
   }
 
-  private int executeForIds(String start, List<byte[]> ids, Object... values) throws SQLException {
+  private int executeForIds(String prefix, List<byte[]> ids, Object... values) throws SQLException {
     List<Object> parameters = new ArrayList<>(List.of(values));
     parameters.addAll(paddedIds(ids));
-    return execute(start + idInClause(ids), parameters, Statement::getUpdateCount);
+    return execute(prefix + idInClause(ids), parameters, Statement::getUpdateCount);
   }
 
   private static String idInClause(List<byte[]> ids) {

@@ -15,7 +15,6 @@ import dev.paddock.spi.FillOutcome;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
-import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
@@ -291,17 +290,14 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.LeaseEnded ended) {
       leaseHoldTime.record(ended.held());
       leaseTimeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
-      leaseFractionUsed.record(fractionOfLeaseUsed(ended.held(), ended.leaseTime()));
+      leaseFractionUsed.record(
+          (double) ended.held().toNanos() / Math.max(1, ended.leaseTime().toNanos()));
     } else if (event instanceof CacheEvent.LeaseTooShort) {
       leaseTooShortWarnings.increment();
     } else {
       return false;
     }
     return true;
-  }
-
-  private static double fractionOfLeaseUsed(Duration held, Duration leaseTime) {
-    return (double) held.toNanos() / Math.max(1, leaseTime.toNanos());
   }
 
   private void countOtherEvent(CacheEvent event) {

@@ -70,11 +70,11 @@ final class LeaseMeters {
   }
 
   void count(LeaseEvent event) {
-    if (event instanceof LeaseEvent.Acquired got) {
+    if (event instanceof LeaseEvent.Acquired acquired) {
       activeLeases.incrementAndGet();
-      waitUntilAcquired.record(got.waited());
-    } else if (event instanceof LeaseEvent.Refused gone) {
-      waitUntilRefused.record(gone.waited());
+      waitUntilAcquired.record(acquired.waited());
+    } else if (event instanceof LeaseEvent.Refused refused) {
+      waitUntilRefused.record(refused.waited());
     } else if (event instanceof LeaseEvent.Extended) {
       extensionCount.increment();
     } else if (event instanceof LeaseEvent.Lost loss) {

@@ -41,15 +41,15 @@ final class ChangeMessages implements Consumer<byte[]> {
       listener.changed(StoreKey.of(Arrays.copyOfRange(message, 1, message.length)));
       return;
     }
-    long barrier =
+    long timestamp =
         message.length > TIMESTAMP_DIGITS && message[0] == 'B'
             ? Digits.parseDecimal(message, 1, TIMESTAMP_DIGITS)
             : -1;
-    if (barrier < 0) {
+    if (timestamp < 0) {
       listener.missed();
     } else {
       int label = 1 + TIMESTAMP_DIGITS;
-      verifyInvalidation(new String(message, label, message.length - label, UTF_8), barrier);
+      verifyInvalidation(new String(message, label, message.length - label, UTF_8), timestamp);
     }
   }
 
@@ -58,15 +58,15 @@ final class ChangeMessages implements Consumer<byte[]> {
    * its channels, so the message may be about another database. If the read fails, the invalidation
    * is applied anyway, which at worst causes reloads.
    */
-  private void verifyInvalidation(String label, long barrier) {
+  private void verifyInvalidation(String label, long timestamp) {
     StoreKey key =
         BarrierRequest.keyOf(cachePrefix, label.startsWith("t") ? label.substring(1) : null);
     readInvalidationTime
         .apply(key)
         .whenComplete(
             (stored, error) -> {
-              if (error != null || stored >= barrier) {
-                listener.raised(label, barrier);
+              if (error != null || stored >= timestamp) {
+                listener.raised(label, timestamp);
               } else {
                 listener.unconfirmed(label);
               }

@@ -47,7 +47,7 @@ public final class FencedWrite {
   private final byte[][] args;
 
   private FencedWrite(
-      byte[] key, long token, String uniqueId, String what, byte[] value, long millis) {
+      byte[] key, long token, String uniqueId, String operation, byte[] value, long millis) {
     if (token < 1) {
       throw new IllegalArgumentException("a fencing token is at least 1, is " + token);
     }
@@ -56,7 +56,7 @@ public final class FencedWrite {
         new byte[][] {
           Digits.token(token),
           requireNonNull(uniqueId, "uniqueId").getBytes(UTF_8),
-          what.getBytes(US_ASCII),
+          operation.getBytes(US_ASCII),
           value,
           Long.toString(millis).getBytes(US_ASCII)
         };

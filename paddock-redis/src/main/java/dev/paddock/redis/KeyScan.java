@@ -99,10 +99,10 @@ record KeyScan(
     return StoreKey.of(prefix, ValueForm.ADOPTED.valueKey(pattern)).bytes();
   }
 
-  private @Nullable String nextServerCursor(int done) {
+  private @Nullable String nextServerCursor(int scannedSlot) {
     Set<Object> servers = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
-      if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > done) {
+      if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > scannedSlot) {
         return slot + " 0";
       }
     }

@@ -51,8 +51,8 @@ final class LeaseReplies {
     return decimal(reply, 1, 16);
   }
 
-  /** Decodes the reply to an acquire, and passes the current holder's token to {@code seen}. */
-  static LeaseReply decodeAcquire(List<byte[]> reply, long validMillis, LongConsumer seen)
+  /** Decodes the reply to an acquire, and passes the current holder's token to {@code onToken}. */
+  static LeaseReply decodeAcquire(List<byte[]> reply, long validMillis, LongConsumer onToken)
       throws MalformedReply {
     boolean handedOver = reply.size() > ACQUIRE_FIELD_COUNT;
     requireLength(reply, handedOver ? ACQUIRE_FIELD_COUNT + 1 : ACQUIRE_FIELD_COUNT);
@@ -62,7 +62,7 @@ final class LeaseReplies {
     if (granted && token == 0) {
       throw new MalformedReply("its token does not fit its status");
     }
-    seen.accept(token);
+    onToken.accept(token);
     return granted
         ? new LeaseReply(status, token, validMillis, handedOver)
         : new LeaseReply(status, 0, decimal(reply, 3, 16));

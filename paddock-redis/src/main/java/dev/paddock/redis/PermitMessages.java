@@ -24,7 +24,7 @@ final class PermitMessages {
 
   private PermitMessages() {}
 
-  static byte[][] arguments(PermitRequest request, byte[] channels) {
+  static byte[][] arguments(PermitRequest request, byte[] publishMode) {
     StringBuilder report = new StringBuilder(request.process()).append(' ');
     long[] numbers = {
       request.sequence(),
@@ -44,7 +44,7 @@ final class PermitMessages {
       report.toString().getBytes(US_ASCII),
       ScriptArguments.unpaddedMillis(request.knownProcesses()),
       ScriptArguments.unpaddedMillis(request.membershipMillis()),
-      channels
+      publishMode
     };
   }
 

@@ -280,7 +280,7 @@ public final class RedisFillStore implements FillStore {
     } else if (form == ValueForm.ADOPTED) {
       args = ScriptArguments.append(args, ADOPTED_FORM_ARG);
     }
-    long asked = environment.nanoTime();
+    long sentNanos = environment.nanoTime();
     callScript(
             Script.GET_OR_ACQUIRE,
             key,
@@ -292,7 +292,7 @@ public final class RedisFillStore implements FillStore {
                 result.completeExceptionally(error);
                 return;
               }
-              long left = validForMillis - millisSince(asked);
+              long left = validForMillis - millisSince(sentNanos);
               if (reply.status() == AcquireReply.Status.TOO_LATE && mayRetry && left > 0) {
                 acquire(request, left, false, result);
               } else {
@@ -347,7 +347,7 @@ public final class RedisFillStore implements FillStore {
       publishMode,
       changeChannel(key.space())
     };
-    long asked = environment.nanoTime();
+    long sentNanos = environment.nanoTime();
     callScript(Script.PUT, key, args, Replies::decodePut)
         .whenComplete(
             (reply, error) -> {
@@ -355,7 +355,7 @@ public final class RedisFillStore implements FillStore {
                 result.completeExceptionally(error);
                 return;
               }
-              long left = validForMillis - millisSince(asked);
+              long left = validForMillis - millisSince(sentNanos);
               if (reply == PutOutcome.TOO_LATE && mayRetry && left > 0) {
                 put(key, bytes, ttlMillis, left, false, result);
               } else {

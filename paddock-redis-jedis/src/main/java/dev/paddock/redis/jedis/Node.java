@@ -176,8 +176,8 @@ final class Node {
       lastConnectError = why;
       // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
       // would hide the cause behind a timeout.
-      boolean lasting = Causes.firstOfType(Causes.of(e), CertificateException.class) != null;
-      failingSinceNanos.compareAndSet(NOT_FAILING, lasting ? now - commandTimeout.toNanos() : now);
+      boolean fatal = Causes.firstOfType(Causes.of(e), CertificateException.class) != null;
+      failingSinceNanos.compareAndSet(NOT_FAILING, fatal ? now - commandTimeout.toNanos() : now);
       routes.refreshTopology();
       throw notSentException(why, secrets.nullIfContainsPassword(e));
     } finally {

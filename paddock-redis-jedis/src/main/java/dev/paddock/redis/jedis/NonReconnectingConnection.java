@@ -31,8 +31,8 @@ final class NonReconnectingConnection extends Connection {
   }
 
   NonReconnectingConnection(
-      HostAndPort address, JedisClientConfig config, @Nullable SilenceTracker progress) {
-    this(new SingleSocketFactory(new DefaultJedisSocketFactory(address, config), progress), config);
+      HostAndPort address, JedisClientConfig config, @Nullable SilenceTracker tracker) {
+    this(new SingleSocketFactory(new DefaultJedisSocketFactory(address, config), tracker), config);
   }
 
   private NonReconnectingConnection(

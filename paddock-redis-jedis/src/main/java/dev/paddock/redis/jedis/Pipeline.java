@@ -173,17 +173,17 @@ final class Pipeline {
   }
 
   private void retryOrFail(List<Request<?>> requests, StoreException failure, Throwable cause) {
-    boolean silent = Node.isTimeout(cause);
+    boolean timedOut = Node.isTimeout(cause);
     for (int i = requests.size() - 1; i >= 0; i--) {
       Request<?> request = requests.get(i);
       request.unknownOutcomeFailure = failure;
-      if (silent || !(cause instanceof JedisException) || ++request.resends > MAX_RESENDS) {
+      if (timedOut || !(cause instanceof JedisException) || ++request.resends > MAX_RESENDS) {
         request.fail(failure);
       } else {
         queue.addFirst(request);
       }
     }
-    if (silent) {
+    if (timedOut) {
       failOlderThan(
           commandTimeoutNanos, node.notSentException("the server has stopped answering", null));
     }

@@ -157,23 +157,23 @@ final class ClusterNode {
   }
 
   private void onConnectResult(
-      @Nullable StatefulRedisConnection<byte[], byte[]> made, @Nullable Throwable failed) {
-    if (made == null) {
+      @Nullable StatefulRedisConnection<byte[], byte[]> fetched, @Nullable Throwable failed) {
+    if (fetched == null) {
       connecting.set(false);
       link.markUnreachable(
           failed == null ? "no connection" : OpenFailures.describeConnectFailure(failed, secrets));
       return;
     }
-    boolean another = !made.equals(connection);
-    if (another) {
-      connection = made;
-      StateListener listener = new StateListener(made);
+    boolean isNew = !fetched.equals(connection);
+    if (isNew) {
+      connection = fetched;
+      StateListener listener = new StateListener(fetched);
       stateListener = listener;
-      made.addListener(listener);
+      fetched.addListener(listener);
     }
     connecting.set(false);
     // Report a new connection only if it is open. Otherwise, StateListener reports it later.
-    if (another && made.isOpen()) {
+    if (isNew && fetched.isOpen()) {
       link.onConnected();
     }
   }

@@ -74,8 +74,8 @@ final class ClusterSubscriptions {
   }
 
   /** Sets whether the servers have sharded pub/sub. Call it before the first subscription. */
-  void sharded(boolean known) {
-    sharded = known;
+  void sharded(boolean supported) {
+    sharded = supported;
   }
 
   boolean sharded() {
@@ -115,11 +115,11 @@ final class ClusterSubscriptions {
     return subscriptionsByNode.size();
   }
 
-  private Subscriptions subscriptionsOn(ClusterNode master) {
+  private Subscriptions subscriptionsOn(ClusterNode primary) {
     Subscriptions channels =
         subscriptionsByNode.computeIfAbsent(
-            master.name(),
-            name -> newSubscriptions("Redis at " + name, events -> connect(master, events)));
+            primary.name(),
+            name -> newSubscriptions("Redis at " + name, events -> connect(primary, events)));
     if (closed) {
       channels.close();
     }
@@ -151,8 +151,8 @@ final class ClusterSubscriptions {
    * and options. The cluster client caches its node connections, so it would not replace a lost
    * one.
    */
-  private void connect(ClusterNode master, PubSubConnection.Events events) {
-    RedisClusterNode node = client.getPartitions().getPartition(master.host(), master.port());
+  private void connect(ClusterNode primary, PubSubConnection.Events events) {
+    RedisClusterNode node = client.getPartitions().getPartition(primary.host(), primary.port());
     if (node == null) {
       throw new IllegalStateException("the node has left the cluster");
     }

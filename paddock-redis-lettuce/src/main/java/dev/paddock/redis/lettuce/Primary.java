@@ -14,16 +14,16 @@ interface Primary {
 
   StatefulRedisConnection<byte[], byte[]> connection();
 
-  /** Starts reporting the connection's state to the gate, and failovers to {@code onMoved}. */
-  void startReportingTo(Link link, Runnable onMoved);
+  /** Starts reporting the connection's state to the gate, and failovers to {@code onFailover}. */
+  void startReportingTo(Link gate, Runnable onFailover);
 
   CompletableFuture<?> close();
 
   record FixedPrimary(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override
-    public void startReportingTo(Link link, Runnable onMoved) {
-      connection.addListener(link);
+    public void startReportingTo(Link gate, Runnable onFailover) {
+      connection.addListener(gate);
     }
 
     @Override

@@ -75,9 +75,9 @@ final class PrimaryCheck {
       reply = CompletableFuture.failedFuture(e);
     }
     reply.whenComplete(
-        (says, failed) -> {
+        (result, failed) -> {
           timer.cancel();
-          onRoleResult(startGeneration, failed == null && isReplica(says), retries);
+          onRoleResult(startGeneration, failed == null && isReplica(result), retries);
         });
   }
 

@@ -120,10 +120,10 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void startReportingTo(Link link, Runnable onMoved) {
+  public void startReportingTo(Link gate, Runnable onFailover) {
     PrimaryCheck check =
         new PrimaryCheck(
-            environment, link, commandTimeoutNanos, () -> sendRole(link, connection()));
+            environment, gate, commandTimeoutNanos, () -> sendRole(gate, connection()));
     eventExecutor.execute(
         () -> {
           forwardConnectionEvents(connection(), check);
@@ -134,20 +134,20 @@ final class SentinelPrimary implements Primary {
         host ->
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)
-                .thenCompose(next -> requirePrimary(link, next))
+                .thenCompose(next -> requirePrimary(gate, next))
                 .thenAcceptAsync(next -> switchPrimary(next, check), eventExecutor::execute)
-                .thenRun(onMoved));
+                .thenRun(onFailover));
   }
 
   private static Call<List<byte[]>> sendRole(
-      Link link, StatefulRedisConnection<byte[], byte[]> to) {
-    Call<List<byte[]>> call = Call.of(link.untrackedOwner(), "ROLE");
+      Link gate, StatefulRedisConnection<byte[], byte[]> to) {
+    Call<List<byte[]>> call = Call.of(gate.untrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
-  private CompletionStage<FixedPrimary> requirePrimary(Link link, FixedPrimary next) {
-    Call<List<byte[]>> role = sendRole(link, next.connection());
+  private CompletionStage<FixedPrimary> requirePrimary(Link gate, FixedPrimary next) {
+    Call<List<byte[]>> role = sendRole(gate, next.connection());
     afterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
