@@ -13,7 +13,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** Keeps a stack of the leases under which each thread is running. */
 public final class LeasedScopes {
   // Hold scopes weakly, because a ShedLock lock may be unlocked by another thread, or never.
   private static final ThreadLocal<Deque<WeakReference<Scope>>> SCOPES =

@@ -8,11 +8,6 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import java.util.function.BooleanSupplier;
 
-/**
- * The settings that all locks of a registry share.
- *
- * @param options the registry's lease time, without renewal
- * @param renewsTimedLocks whether locks with a time to live are renewed too
- */
+/** The settings that all locks of a registry share. {@code options} do not enable renewal. */
 public record RegistrySettings(
     LeaseLock leases, LeaseOptions options, BooleanSupplier renewsTimedLocks) {}

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Counts the skipped calls of one method, and warns about them at most once a minute. */
+/** Counts a method's calls that found the lock taken, and warns at most once a minute. */
 final class SkipWarning {
   private final Consumer<String> log;
   private final LongSupplier nanoClock;

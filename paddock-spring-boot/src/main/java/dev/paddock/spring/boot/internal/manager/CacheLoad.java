@@ -66,7 +66,6 @@ final class CacheLoad {
     return copy;
   }
 
-  /** Returns whether the engine's answer is another caller's result that can't be shared. */
   boolean isUnshareable(@Nullable Object answer) {
     return answer instanceof CacheLoad && answer != this;
   }

@@ -29,7 +29,6 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
     }
   }
 
-  /** Schedules the revocation of this key for when the evicting method ends. */
   void schedule() {
     CommitRevocations.revokeAgainLater(this, KeyRange.ALL);
   }

@@ -194,8 +194,8 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Binds a key to the calling thread's prefix. It also disables caching if the policy requires it.
-   * That check is here because every read calls this method.
+   * Binds a key to this thread's prefix. Every read calls this, so it also checks whether caching
+   * must be disabled.
    */
   Object bindPrefix(Object key) {
     disableCachingIfRequired();

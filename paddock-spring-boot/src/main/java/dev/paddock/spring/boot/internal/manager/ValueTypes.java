@@ -159,7 +159,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** Returns whether this instance came from {@link #snapshot}, and so may be shared. */
+  /** Returns whether the value came from {@link #snapshot}, and so may be shared. */
   boolean isSnapshot(Object value) {
     return snapshots.contains(value);
   }
@@ -216,10 +216,7 @@ public final class ValueTypes implements Codec<Object> {
     return fieldsEncoding.prependTypeName(fieldsEncoding.codec().encode(tree));
   }
 
-  /**
-   * Returns whether the JSON names every field. A round trip alone is no proof, because an
-   * initializer such as {@code now()} may have restored an omitted field by chance.
-   */
+  /** A round trip is no proof, because an initializer may restore an omitted field by chance. */
   private static boolean hasAllFields(byte[] payload, List<?> tree) {
     String json = new String(payload, UTF_8);
     return TreeWriter.fieldNames(tree)

@@ -110,7 +110,6 @@ record Database(
     return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
   }
 
-  /** Returns whether the two JDBC URLs are equal apart from their query parameters. */
   boolean mayBeSameAs(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
   }

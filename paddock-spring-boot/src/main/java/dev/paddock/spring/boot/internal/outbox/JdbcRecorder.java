@@ -46,7 +46,7 @@ final class JdbcRecorder implements OutboxRecorder {
   private final ChangeTracker changeTracker;
   private final long outboxStartNanos = System.nanoTime();
 
-  /** The names of the transactions that have already caused a warning, shared by all recorders. */
+  /** Shared by all recorders, so that each transaction name causes only one warning. */
   private final Set<String> warnedTransactions;
 
   JdbcRecorder(

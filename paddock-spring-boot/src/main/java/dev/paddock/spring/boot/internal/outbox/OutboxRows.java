@@ -28,11 +28,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox rows of one transaction, which are delivered right after its commit.
- *
- * <p>A rollback, a failed commit or a rollback to a savepoint evicts the values that the
- * transaction has cached since it began to evict, clear or put. Other callers can see those values
- * until then. After a rollback to a savepoint, recorded evictions are still delivered, and a
- * transaction-aware cache still puts at the commit.
+ * <p>Once the transaction has begun to evict, clear or put, the values that it caches may hold
+ * uncommitted data, and other callers can read them. A rollback or a failed commit therefore evicts
+ * those values. A rollback to a savepoint evicts only those cached after the savepoint. It does not
+ * cancel recorded evictions, or the puts that a transaction-aware cache defers to the commit.
  */
 final class OutboxRows extends OncePerTransaction {
   private static final ThreadLocal<@Nullable OutboxRows> INNERMOST_SUSPENDED = new ThreadLocal<>();
@@ -126,9 +125,8 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Like {@link #currentIfWritable}, but for the transaction that owns a bound resource. The owner
-   * may be suspended, because an inner transaction on another database leaves the outer connection
-   * bound.
+   * Returns the uncommitted read-write transaction that owns a bound resource, or null. It may be
+   * suspended, because an inner transaction on another database leaves the outer connection bound.
    */
   static @Nullable OutboxRows ownerOf(@Nullable Object resource) {
     OutboxRows owner = null;

@@ -70,7 +70,6 @@ final class Relays {
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox firstOutbox;
 
-  /** An outbox that inserts by the unqualified table name, or null if there is none. */
   private volatile @Nullable Outbox unqualifiedOutbox;
 
   private volatile boolean closed;

@@ -33,7 +33,6 @@ final class ScriptlessDelivery {
     this.store = store;
   }
 
-  /** Returns whether Redis refused the script that reads the server's {@link Generation}. */
   boolean isNeeded() {
     return scriptsRefused;
   }

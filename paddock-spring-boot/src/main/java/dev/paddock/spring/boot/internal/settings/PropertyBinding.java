@@ -234,7 +234,6 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       }
     }
 
-    /** Keeps Spring from reporting a blank or ignored property as unknown. */
     private void markBound(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
       super.onSuccess(name, target, context, "");

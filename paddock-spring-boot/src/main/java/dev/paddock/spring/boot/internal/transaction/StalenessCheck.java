@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 public interface StalenessCheck {
 
   /**
-   * Completes with true if no commit has outdated the value. The answer is conclusive once the
-   * value has been stored or its lease has been granted. Completes on a thread of the store.
+   * Completes with false if a commit may have outdated the value, or if the check fails. A true
+   * result is conclusive once the value has been stored or its lease has been granted. Completes on
+   * a thread of the store.
    */
   CompletableFuture<Boolean> isCurrent();
 

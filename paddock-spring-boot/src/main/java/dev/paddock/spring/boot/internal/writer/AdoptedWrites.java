@@ -67,7 +67,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     }
   }
 
-  /** Evicts, and throws unless Redis confirms that the values are gone. */
+  /** Throws unless Redis confirms that the values are gone. */
   public void deleteNow(KeyRange range) {
     cache
         .writes()
