@@ -76,10 +76,10 @@ public record Claimant(
         observer);
   }
 
-  public Claimant withInvocation(@Nullable Object other, @Nullable List<?> with) {
+  public Claimant withInvocation(@Nullable Object method, @Nullable List<?> arguments) {
     return new Claimant(
-        other,
-        with,
+        method,
+        arguments,
         holdsConnection,
         waitedNanos,
         loadsWithoutWaiting,
@@ -102,7 +102,7 @@ public record Claimant(
         observer);
   }
 
-  public Claimant observedBy(@Nullable WaitObserver waits) {
+  public Claimant observedBy(@Nullable WaitObserver observer) {
     return new Claimant(
         method,
         arguments,
@@ -112,6 +112,6 @@ public record Claimant(
         holdsLock,
         mayWrite,
         hasDeferredPuts,
-        waits);
+        observer);
   }
 }

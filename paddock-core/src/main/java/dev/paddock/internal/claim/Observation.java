@@ -131,13 +131,13 @@ public final class Observation {
   }
 
   /** Counts a load as avoidable if its own write found a value already stored. */
-  public void recordCheckedLoad(boolean stored) {
-    recordCheckedLoad(stored, 1);
+  public void recordCheckedLoad(boolean avoidable) {
+    recordCheckedLoad(avoidable, 1);
   }
 
-  private void recordCheckedLoad(boolean stored, int weight) {
+  private void recordCheckedLoad(boolean avoidable, int weight) {
     checkedLoads.add(weight);
-    avoidableLoads.add(stored ? weight : 0);
+    avoidableLoads.add(avoidable ? weight : 0);
   }
 
   private int nextSampleWeight() {

@@ -106,17 +106,17 @@ public final class ClaimLoop<V> {
 
   /** Asks to load the key, or only for a load permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
-    SharingScope reach = key.sharingScope();
+    SharingScope scope = key.sharingScope();
     permitOnly |=
         hitToRefresh == null
-            && (reach == SharingScope.CALLER || claimCount++ == MAX_CLAIMS_PER_CALL);
+            && (scope == SharingScope.CALLER || claimCount++ == MAX_CLAIMS_PER_CALL);
     if (permitOnly && config.loadLimit() == null) {
       return null;
     }
     Claimant claimant = nextClaimant();
     lastClaimant = claimant;
     Supplier<Claim> claim =
-        () -> OpenLoad.callInScope(permitScope, () -> claim(reach, blocking, claimant));
+        () -> OpenLoad.callInScope(permitScope, () -> claim(scope, blocking, claimant));
     Supplier<Claim> bounded =
         hitToRefresh != null || config.loadLimit() == null
             ? claim
@@ -139,7 +139,7 @@ public final class ClaimLoop<V> {
     return stoppedWaiting || permitOnly ? claimant.withoutWaiting() : claimant;
   }
 
-  private Claim claim(SharingScope reach, boolean blocking, Claimant claimant) {
+  private Claim claim(SharingScope scope, boolean blocking, Claimant claimant) {
     if (permitOnly) {
       return coordinator.acquirePermit(blocking, claimant);
     }
@@ -148,8 +148,8 @@ public final class ClaimLoop<V> {
       return requireNonNull(coordinator.refreshes())
           .claim(name, hitToRefresh.bytes(), hitToRefresh.timeToLive(), blocking, claimant);
     }
-    if (reach != SharingScope.FLEET) {
-      return coordinator.claimInProcess(name, blocking, reach == SharingScope.OUTAGE, claimant);
+    if (scope != SharingScope.FLEET) {
+      return coordinator.claimInProcess(name, blocking, scope == SharingScope.OUTAGE, claimant);
     }
     return unusableBytes == null
         ? coordinator.claim(name, blocking, key.unreadableBytes(), claimant)

@@ -454,9 +454,9 @@ public final class Barriers {
 
   private void cacheTimestamp(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
-    CachedBarrier by = barrierFor(label);
-    by.presentInStore = millis > 0;
-    by.timestamp.updateAndGet(
+    CachedBarrier barrier = barrierFor(label);
+    barrier.presentInStore = millis > 0;
+    barrier.timestamp.updateAndGet(
         before -> {
           if (before == null) {
             return new KnownTimestamp(millis, asOfNanos, now + CLOCK_TICK_WAIT_NANOS);
@@ -471,17 +471,17 @@ public final class Barriers {
 
   /** Applies an invalidation notification. Tags that this process has not cached are ignored. */
   public void onInvalidationNotified(String label, long millis) {
-    CachedBarrier by = label.equals(CACHE_LABEL) ? cacheBarrier : byLabel.getIfPresent(label);
-    if (by == null) {
+    CachedBarrier barrier = label.equals(CACHE_LABEL) ? cacheBarrier : byLabel.getIfPresent(label);
+    if (barrier == null) {
       return;
     }
-    KnownTimestamp last = by.timestamp.get();
+    KnownTimestamp last = barrier.timestamp.get();
     if (last == null || millis > last.invalidatedAtMillis) {
       versions.forget(label);
-      by.presentInStore = true;
+      barrier.presentInStore = true;
     }
     long now = env.nanoTime();
-    by.timestamp.updateAndGet(
+    barrier.timestamp.updateAndGet(
         before ->
             before == null
                 ? new KnownTimestamp(millis, now - LONG_AGO_NANOS, now + CLOCK_TICK_WAIT_NANOS)

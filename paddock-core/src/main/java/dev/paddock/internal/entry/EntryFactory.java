@@ -160,7 +160,7 @@ public final class EntryFactory {
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {
     long startMillis = engine.gateway().store().earliestMillis(key);
     long callNanos = engine.env().nanoTime();
-    long raises = barriers == null ? 0 : barriers.invalidationCount();
+    long count = barriers == null ? 0 : barriers.invalidationCount();
     StoredEntry entry =
         create(
             key,
@@ -178,7 +178,7 @@ public final class EntryFactory {
             true,
             (markers, error) ->
                 then.accept(
-                    markers == null ? null : markers.addVersionsToPut(entry, callNanos, raises),
+                    markers == null ? null : markers.addVersionsToPut(entry, callNanos, count),
                     error));
   }
 }

@@ -121,14 +121,14 @@ public final class MarkerSnapshot {
    * Adds the {@link MarkerVersions} to a put's entry, and dates it after all earlier invalidations.
    * If a tag or the cache was invalidated after the put was called, marks the entry as invalid.
    *
-   * @param raises the {@link Barriers#invalidationCount()} when the put was called
+   * @param invalidationCount the {@link Barriers#invalidationCount()} when the put was called
    */
-  StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long raises) {
+  StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long invalidationCount) {
     long start = entry.loadStartMillis();
     for (Map.Entry<String, Reply> each : initialMarkers.entrySet()) {
       Marker marker = each.getValue().marker();
       long queuedMillis = (each.getValue().sentNanos() - callNanos) / 1_000_000;
-      if (barriers.wasInvalidatedSince(each.getKey(), raises)
+      if (barriers.wasInvalidatedSince(each.getKey(), invalidationCount)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
         // The put predates an invalidation. Store it as invalid, in case Redis loses that record.

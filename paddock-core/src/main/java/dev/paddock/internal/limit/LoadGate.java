@@ -93,9 +93,9 @@ public final class LoadGate {
      *     returns
      * @return a ticket that the caller must give back, or null if the queue is full
      */
-    public @Nullable Ticket enter(boolean connected, Runnable onAdmitted) {
+    public @Nullable Ticket enter(boolean hasDbConnection, Runnable onAdmitted) {
       Ticket ticket = new Ticket(this, onAdmitted);
-      ticket.hasDbConnection = connected;
+      ticket.hasDbConnection = hasDbConnection;
       if (!isLimited()) {
         ticket.state = State.UNCOUNTED;
         return ticket;

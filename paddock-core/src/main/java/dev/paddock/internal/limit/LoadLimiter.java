@@ -163,20 +163,20 @@ public final class LoadLimiter {
     updateAndGrant(lease::suspectOutage);
   }
 
-  public void request(Permit permit, boolean parked) {
+  public void request(Permit permit, boolean awaitsBulkhead) {
     updateAndGrant(
         () -> {
           if (permit.released) {
             return;
           }
-          permit.awaitsBulkhead = parked;
+          permit.awaitsBulkhead = awaitsBulkhead;
           queued.add(permit);
-          if (!parked) {
+          if (!awaitsBulkhead) {
             unreportedRequests.add(permit);
           }
-          for (KeyDemand claim : permit.demands) {
-            claim.permit = permit;
-            mergeDemand(permit, claim);
+          for (KeyDemand demand : permit.demands) {
+            demand.permit = permit;
+            mergeDemand(permit, demand);
           }
           if (isAwaitedByPeer(permit, BlockedCalls.LOADER_WAIT_PREFIX)) {
             lease.reportSoon();
@@ -200,16 +200,16 @@ public final class LoadLimiter {
    *
    * @param withConnection whether the load can run on a connection that the call holds
    */
-  public void addWaiter(KeyDemand claim, Waiter call, boolean withConnection) {
+  public void addWaiter(KeyDemand demand, Waiter call, boolean withConnection) {
     boolean urgent = call.needsValue();
     updateAndGrant(
         () -> {
-          claim.foreground |= urgent;
-          claim.hasWaitingLoader |= call.isInsideLoader();
-          claim.hasDbConnection |= withConnection;
-          claim.borrowablePermits.addAll(permitsHeldBy(call));
-          if (claim.permit != null && queued.contains(claim.permit)) {
-            mergeDemand(claim.permit, claim);
+          demand.foreground |= urgent;
+          demand.hasWaitingLoader |= call.isInsideLoader();
+          demand.hasDbConnection |= withConnection;
+          demand.borrowablePermits.addAll(permitsHeldBy(call));
+          if (demand.permit != null && queued.contains(demand.permit)) {
+            mergeDemand(demand.permit, demand);
           }
         });
   }
@@ -220,11 +220,11 @@ public final class LoadLimiter {
     return lenders;
   }
 
-  private void mergeDemand(Permit permit, KeyDemand claim) {
-    permit.foreground |= claim.foreground;
-    permit.awaitedByLoader |= claim.hasWaitingLoader;
-    permit.hasDbConnection |= claim.hasDbConnection;
-    permit.borrowablePermits.addAll(claim.borrowablePermits);
+  private void mergeDemand(Permit permit, KeyDemand demand) {
+    permit.foreground |= demand.foreground;
+    permit.awaitedByLoader |= demand.hasWaitingLoader;
+    permit.hasDbConnection |= demand.hasDbConnection;
+    permit.borrowablePermits.addAll(demand.borrowablePermits);
     updateQueueSubsets(permit);
   }
 
@@ -450,9 +450,9 @@ public final class LoadLimiter {
     peerWaitTokens = new HashSet<>(waits);
     if (!peerWaitTokens.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
-        for (KeyDemand claim : permit.demands) {
-          if (peerWaitTokens.contains(BlockedCalls.LOADER_WAIT_PREFIX + claim.keyDigest)) {
-            claim.yieldLease.run();
+        for (KeyDemand demand : permit.demands) {
+          if (peerWaitTokens.contains(BlockedCalls.LOADER_WAIT_PREFIX + demand.keyDigest)) {
+            demand.yieldLease.run();
           }
         }
         if (!permit.foreground && isAwaitedByPeer(permit, BlockedCalls.CALLER_WAIT_PREFIX)) {
@@ -468,10 +468,10 @@ public final class LoadLimiter {
     queueOrRefuse(reportedRequests);
   }
 
-  private boolean isAwaitedByPeer(Permit permit, String how) {
+  private boolean isAwaitedByPeer(Permit permit, String tokenPrefix) {
     return !peerWaitTokens.isEmpty()
         && permit.demands.stream()
-            .anyMatch(claim -> peerWaitTokens.contains(how + claim.keyDigest));
+            .anyMatch(demand -> peerWaitTokens.contains(tokenPrefix + demand.keyDigest));
   }
 
   /** Runs one nested load beyond the limit if the queue is stuck, to break a deadlock. */

@@ -26,26 +26,26 @@ final class BatchPermit<K, V> {
   private boolean done;
 
   private BatchPermit(
-      CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> claims) {
+      CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> demands) {
     this.runs = new LinkedHashSet<>(runs);
     this.serial = new Serial(LoadLimiter::logBug);
     this.permit =
         new Permit(
             requireNonNull(cache.limiter()),
             cache.config(),
-            claims,
+            demands,
             outcome -> serial.execute(() -> onPermit(outcome)));
   }
 
   /** Creates the permit request for a batch. Returns null if its loads need no permit. */
   static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
-    List<Permit.KeyDemand> claims = new ArrayList<>();
+    List<Permit.KeyDemand> demands = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
       if (run.permits != null && run.permits.permitDemand != null) {
-        claims.add(run.permits.permitDemand);
+        demands.add(run.permits.permitDemand);
       }
     }
-    return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);
+    return demands.isEmpty() ? null : new BatchPermit<>(cache, runs, demands);
   }
 
   /** Requests the permit, and passes on the remaining loads when it is granted or not needed. */

@@ -134,9 +134,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.context = context;
   }
 
-  public void setNesting(boolean fromBatch, boolean direct) {
-    this.fromBulkLoader = fromBatch;
-    this.bypassesCache = direct;
+  public void setNesting(boolean fromBulkLoader, boolean bypassesCache) {
+    this.fromBulkLoader = fromBulkLoader;
+    this.bypassesCache = bypassesCache;
   }
 
   /**

@@ -68,8 +68,8 @@ public final class Flight<K, V> {
       FlightTable<K, V> table,
       StoreKey key,
       FlightMode mode,
-      @Nullable StoredEntry early,
-      boolean missKnown) {
+      @Nullable StoredEntry entryToRefresh,
+      boolean lastReadMissed) {
     this.id = id;
     this.mode = mode;
     this.table = table;
@@ -84,12 +84,12 @@ public final class Flight<K, V> {
     this.hedging = new Hedging<>(this, table, callers, responder, serial);
     FlightParts<K, V> parts =
         new FlightParts<>(
-            table, key, mode, early, serial, callers, responder, hedging, timeouts, lease);
-    this.acquisition = new Acquisition<>(this, parts, missKnown);
+            table, key, mode, entryToRefresh, serial, callers, responder, hedging, timeouts, lease);
+    this.acquisition = new Acquisition<>(this, parts, lastReadMissed);
     this.supervisor = new LoadSupervisor<>(this, parts);
   }
 
-  // ---------------------------------------------------------------- for any thread
+  // Any thread may call the methods from here up to and including detachOtherFlights.
 
   /** Starts the flight as soon as {@code limit}, if any, has a permit for it. */
   void begin(
@@ -202,8 +202,6 @@ public final class Flight<K, V> {
     table.detachLoads(key, this);
   }
 
-  // ---------------------------------------------------------------- admission
-
   private void awaitAdmission(LoadGate.Partition limit) {
     // Resume on the executor, so that a queue of flights that end immediately does not recurse.
     admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
@@ -238,8 +236,6 @@ public final class Flight<K, V> {
       admission = null;
     }
   }
-
-  // ---------------------------------------------------------------- callers join and leave
 
   private void onJoin(Call<K, V> call) {
     switch (state) {
@@ -352,8 +348,6 @@ public final class Flight<K, V> {
   private StoreCondition storeCondition() {
     return acquisition.storeCondition();
   }
-
-  // ---------------------------------------------------------------- transitions
 
   /** Asks for the value or the lease, for all callers so far. */
   void acquire() {
