@@ -28,10 +28,10 @@ public final class NestedShedLock extends ExtensibleShedLock {
    * @throws LockException if that lease was lost
    */
   public static Optional<SimpleLock> tryShareCallersLease(
-      LeaseLock leases, String name, LockConfiguration configuration) {
+      LeaseLock lock, String name, LockConfiguration configuration) {
     for (SharedLease outer : LeasedScopes.heldLeases()) {
       if (!outer.heldByShedLock
-          && outer.isFor(leases, name)
+          && outer.isFor(lock, name)
           && outer.tryAddNestedCall(
               () -> new LockException("The caller's lease on " + name + " was lost"))) {
         return Optional.of(new NestedShedLock(outer, configuration));

@@ -129,10 +129,10 @@ public final class SharedLease implements WorkScope.NestedCallLease {
    * Runs the listener at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
    * it can be removed, so that a long-held lease does not accumulate one for each nested call.
    */
-  void addLossListener(Runnable watcher) {
-    lossListeners.add(watcher);
+  void addLossListener(Runnable listener) {
+    lossListeners.add(listener);
     if (lost) {
-      watcher.run();
+      listener.run();
     } else if (!lossCallbackRegistered.getAndSet(true)) {
       lease.onLost(
           () -> {
@@ -143,7 +143,7 @@ public final class SharedLease implements WorkScope.NestedCallLease {
     }
   }
 
-  void removeLossListener(Runnable watcher) {
-    lossListeners.remove(watcher);
+  void removeLossListener(Runnable listener) {
+    lossListeners.remove(listener);
   }
 }

@@ -75,19 +75,19 @@ public final class StoreRetry {
    * @param hold how long the store may keep the lease after the release
    */
   public static LeaseOutcome awaitRelease(
-      LeaseLock leases, Lease lease, Duration hold, CompletableFuture<LeaseOutcome> release) {
+      LeaseLock lock, Lease lease, Duration hold, CompletableFuture<LeaseOutcome> release) {
     StoreRetry retry = new StoreRetry();
     LeaseOutcome outcome = release.join();
     boolean pending = outcome == LeaseOutcome.UNKNOWN;
     while (pending && retry.awaitRetry()) {
-      pending = isReleasePending(leases, lease, hold);
+      pending = isReleasePending(lock, lease, hold);
     }
     return outcome;
   }
 
-  private static boolean isReleasePending(LeaseLock leases, Lease lease, Duration hold) {
+  private static boolean isReleasePending(LeaseLock lock, Lease lease, Duration hold) {
     try {
-      LeaseInspection report = leases.inspect(lease.name()).join();
+      LeaseInspection report = lock.inspect(lease.name()).join();
       return report.verdict() == LeaseInspection.Verdict.UNKNOWN
           || report.nodes().stream()
               .anyMatch(

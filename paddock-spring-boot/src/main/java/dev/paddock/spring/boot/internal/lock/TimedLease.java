@@ -71,14 +71,14 @@ public final class TimedLease {
   }
 
   /** Releases the holder's share of the lease, but keeps other owners out for the given delay. */
-  public LeaseOutcome release(LeaseLock leases, Duration delay) {
+  public LeaseOutcome release(LeaseLock lock, Duration delay) {
     boolean expired;
     synchronized (this) {
       expired = remaining().isZero();
       ended = true;
       cancelTimer();
     }
-    LeaseOutcome outcome = StoreRetry.awaitRelease(leases, lease, delay, sharedLease.leave(delay));
+    LeaseOutcome outcome = StoreRetry.awaitRelease(lock, lease, delay, sharedLease.leave(delay));
     return expired ? LeaseOutcome.EXPIRED : outcome;
   }
 

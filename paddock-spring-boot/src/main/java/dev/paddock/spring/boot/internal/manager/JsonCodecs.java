@@ -35,12 +35,12 @@ public final class JsonCodecs {
   }
 
   public static ValueCodecs choose(PaddockProperties.Json wanted) {
-    boolean older = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
+    boolean boot3 = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
     boolean use2 =
         wanted == PaddockProperties.Json.JACKSON2
             || (wanted == PaddockProperties.Json.AUTO
                 && HAS_JACKSON_2
-                && (older || !HAS_JACKSON_3));
+                && (boot3 || !HAS_JACKSON_3));
     if (use2 ? !HAS_JACKSON_2 : !HAS_JACKSON_3) {
       throw new InvalidPropertyException(
           "paddock.json",

@@ -207,7 +207,7 @@ public final class ValueTypes implements Codec<Object> {
         byte[] payload =
             TreeWriter.hasReferences(tree)
                 ? null
-                : encoding.tryEncode(copy, back -> tree.equals(toTree(back)));
+                : encoding.tryEncode(copy, decoded -> tree.equals(toTree(decoded)));
         if (payload != null && hasAllFields(payload, tree)) {
           return payload;
         }
@@ -229,7 +229,7 @@ public final class ValueTypes implements Codec<Object> {
       allowClass(value.getClass());
     }
     for (Encoding encoding : encodingsFor(value)) {
-      byte[] payload = encoding.tryEncode(value, back -> isRestoredByCustomCodec(value, back));
+      byte[] payload = encoding.tryEncode(value, copy -> isRestoredByCustomCodec(value, copy));
       if (payload != null) {
         return payload;
       }
@@ -237,9 +237,9 @@ public final class ValueTypes implements Codec<Object> {
     throw new UnsupportedValueException("the application's ValueCodecs do not restore it");
   }
 
-  private static boolean isRestoredByCustomCodec(Object value, Object back) {
+  private static boolean isRestoredByCustomCodec(Object value, Object decoded) {
     try {
-      return value.equals(back) || TreeWriter.sameContent(value, back);
+      return value.equals(decoded) || TreeWriter.sameContent(value, decoded);
     } catch (UnsupportedValueException e) {
       // Trust the application's codec, because Paddock cannot compare the contents of this value.
       return true;

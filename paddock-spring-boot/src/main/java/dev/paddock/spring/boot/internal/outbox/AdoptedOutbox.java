@@ -130,15 +130,15 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
   }
 
   private static void putIfCurrent(AdoptedPut put, StalenessCheck check) throws Throwable {
-    CompletableFuture<Boolean> due = check.shouldSendPut();
+    CompletableFuture<Boolean> mayPut = check.shouldSendPut();
     try {
       if (!put.isFill()) {
-        put.sendOrEvict(due);
-      } else if (due.join()) {
+        put.sendOrEvict(mayPut);
+      } else if (mayPut.join()) {
         put.send();
       }
     } finally {
-      if (due.getNow(false)) {
+      if (mayPut.getNow(false)) {
         check.evictIfOutdated(() -> undoByEvicting(put));
       }
     }
@@ -146,8 +146,8 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
 
   private static CompletionStage<?> putIfCurrentAsync(
       AdoptedPut put, StalenessCheck check, boolean fill) {
-    CompletableFuture<Boolean> due = check.shouldSendPut();
-    return due.thenComposeAsync(
+    CompletableFuture<Boolean> mayPut = check.shouldSendPut();
+    return mayPut.thenComposeAsync(
         current -> {
           if (!current) {
             if (!fill) {
@@ -160,7 +160,7 @@ record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts delayedPuts) implement
               .thenApply(stored -> true);
         },
         // The put may block while it connects, so it must not run on a Redis I/O thread.
-        due.isDone() ? Runnable::run : executor(put));
+        mayPut.isDone() ? Runnable::run : executor(put));
   }
 
   private static void undoByEvicting(AdoptedPut put) {

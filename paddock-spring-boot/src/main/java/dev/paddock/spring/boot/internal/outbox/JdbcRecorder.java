@@ -70,13 +70,13 @@ final class JdbcRecorder implements OutboxRecorder {
   public void recordEviction(
       String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
     boolean inserted = insert(row);
-    boolean early = WriteIntent.current() == WriteIntent.OUTBOX_ONLY;
-    if (inserted != early || !checksStaleness()) {
+    boolean outboxOnly = WriteIntent.current() == WriteIntent.OUTBOX_ONLY;
+    if (inserted != outboxOnly || !checksStaleness()) {
       return;
     }
     ByteBuffer subject =
         changeTracker.changeLogSubject(name, engine, key == null ? null : key.get());
-    if (early) {
+    if (outboxOnly) {
       ExpectedEvictions.add(subject);
     } else if (!ExpectedEvictions.contains(subject)) {
       changeTracker.logChangeInBackground(subject, Thread.currentThread().getId());

@@ -196,8 +196,8 @@ final class OutboxRows extends OncePerTransaction {
         Math.min(actionCountBySavepoint.getOrDefault(savepoint, 0), rollbackActions.size()));
   }
 
-  private void runRollbackActionsFrom(int kept) {
-    List<Runnable> undone = rollbackActions.subList(kept, rollbackActions.size());
+  private void runRollbackActionsFrom(int fromIndex) {
+    List<Runnable> undone = rollbackActions.subList(fromIndex, rollbackActions.size());
     undone.forEach(Runnable::run);
     undone.clear();
   }

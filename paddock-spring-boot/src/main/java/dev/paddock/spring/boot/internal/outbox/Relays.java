@@ -220,10 +220,10 @@ final class Relays {
     }
   }
 
-  private void discoverTables(Database database, boolean alone) throws SQLException {
+  private void discoverTables(Database database, boolean onlyDatabase) throws SQLException {
     TableLocation home = new TableLocation(database, database.defaultSchema());
     Outbox opened = firstOutbox;
-    if (alone && opened != null && outboxes.isEmpty()) {
+    if (onlyDatabase && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
       relayedTables.put(List.of(database.source(), home), opened);
     }

@@ -47,10 +47,10 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
   void revokeMatching(KeyRange pattern) {
-    Pending fence = revokeLeases(List.of(pattern));
+    Pending pending = revokeLeases(List.of(pattern));
     Duration pingTimeout = store.commandTimeout().dividedBy(2);
-    while (!fence.isDone() && !store.isClosed() && store.route().answersPingWithin(pingTimeout)) {
-      fence.settled().join();
+    while (!pending.isDone() && !store.isClosed() && store.route().answersPingWithin(pingTimeout)) {
+      pending.settled().join();
     }
   }
 

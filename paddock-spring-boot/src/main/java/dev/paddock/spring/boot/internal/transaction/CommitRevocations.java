@@ -66,8 +66,8 @@ public final class CommitRevocations {
   }
 
   /** Revokes leases now and again at the commit, without waiting either time. */
-  public static void revokeInBackground(Revoker cache, List<KeyRange> ranges) {
-    Revoker unawaited = new BackgroundRevoker(cache);
+  public static void revokeInBackground(Revoker revoker, List<KeyRange> ranges) {
+    Revoker unawaited = new BackgroundRevoker(revoker);
     unawaited.revokeLeases(ranges);
     ranges.forEach(range -> revokeAgainLater(unawaited, range));
   }
@@ -76,13 +76,13 @@ public final class CommitRevocations {
    * Remembers evicted keys, so that their leases are revoked again when this thread's read-write
    * transaction commits. Without one, the enclosing {@link #collectEvictedKeys} call gets the keys.
    */
-  public static void revokeAgainLater(Revoker cache, KeyRange range) {
+  public static void revokeAgainLater(Revoker revoker, KeyRange range) {
     CommitRevocations own =
         CacheTransaction.isReadWrite()
             ? CacheTransaction.getOrRegister().revocations
             : CURRENT_METHOD_REVOCATIONS.get();
     if (own != null) {
-      own.evictions.computeIfAbsent(cache, any -> new LinkedHashSet<>()).add(range);
+      own.evictions.computeIfAbsent(revoker, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
         own.clearMatchers.computeIfAbsent(range, KeyRange::matcher);
       }
@@ -126,12 +126,12 @@ public final class CommitRevocations {
 
   /** Revokes the leases, and waits for as long as Redis keeps answering. */
   public void revokeAndWait() {
-    Map<Revoker, @Nullable Pending> fences = new LinkedHashMap<>();
-    evictions.forEach((cache, ranges) -> fences.put(cache, cache.revokeLeases(ranges)));
+    Map<Revoker, @Nullable Pending> started = new LinkedHashMap<>();
+    evictions.forEach((revoker, ranges) -> started.put(revoker, revoker.revokeLeases(ranges)));
     evictions.clear();
-    for (Map.Entry<Revoker, @Nullable Pending> each : fences.entrySet()) {
-      Pending fence = each.getValue();
-      if (fence != null && fence.settled().join() && !fence.isDone()) {
+    for (Map.Entry<Revoker, @Nullable Pending> each : started.entrySet()) {
+      Pending pending = each.getValue();
+      if (pending != null && pending.settled().join() && !pending.isDone()) {
         each.getKey().onRevocationTimeout();
         return;
       }

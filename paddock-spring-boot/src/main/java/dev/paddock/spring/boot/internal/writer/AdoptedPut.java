@@ -33,8 +33,8 @@ public record AdoptedPut(
    * or the circuit breaker is open. Returns false if the caller must still send the put.
    */
   public boolean tryHandleAsFill() {
-    WriterKey read = new WriterKey(writes.writer(), writes.cache(), key);
-    return ExpectedPut.tryStoreAsFill(read.id(), value, ttl) || (isFill() && read.skipsFills());
+    WriterKey entry = new WriterKey(writes.writer(), writes.cache(), key);
+    return ExpectedPut.tryStoreAsFill(entry.id(), value, ttl) || (isFill() && entry.skipsFills());
   }
 
   public void send() throws Throwable {

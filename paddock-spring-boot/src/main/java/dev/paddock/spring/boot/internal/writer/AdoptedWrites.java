@@ -62,8 +62,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     }
 
     @Override
-    public void awaitEarlierCommands(CompletableFuture<?> turn) {
-      Workers.awaitQuietly(turn, SCAN_TIMEOUT);
+    public void awaitEarlierCommands(CompletableFuture<?> earlier) {
+      Workers.awaitQuietly(earlier, SCAN_TIMEOUT);
     }
   }
 
@@ -81,8 +81,8 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
   public byte @Nullable [] readStoredValue(byte[] key) {
-    WriterKey read = new WriterKey(writer, cache, key);
-    return read.awaitPendingWrites() ? read.readAgain() : null;
+    WriterKey writerKey = new WriterKey(writer, cache, key);
+    return writerKey.awaitPendingWrites() ? writerKey.readAgain() : null;
   }
 
   public boolean sendsWritesInBackground() {

@@ -22,15 +22,15 @@ final class CustomWriterDeleter extends FactoryDeleter {
   }
 
   @Override
-  public CompletionStage<?> delete(byte[] engineKey, @Nullable String keep) {
+  public CompletionStage<?> delete(byte[] engineKey, @Nullable String keptDigest) {
     byte[] key = writer.applicationKey(engineKey);
     RedisCacheWriter target = writer.withoutStatistics();
     return writer
         .route()
         .submitTask(
             () -> {
-              byte[] stored = keep == null ? null : target.get(cacheName, key);
-              if (stored != null && RawValues.digest(stored).equals(keep)) {
+              byte[] stored = keptDigest == null ? null : target.get(cacheName, key);
+              if (stored != null && RawValues.digest(stored).equals(keptDigest)) {
                 return;
               }
               if (writer.targetWritesInBackground()) {

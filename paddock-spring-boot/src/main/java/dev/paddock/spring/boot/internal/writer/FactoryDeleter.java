@@ -134,11 +134,11 @@ public class FactoryDeleter extends KeyDeleter {
       while (keys.hasNext() && found.size() < BATCH_SIZE) {
         found.add(keys.next());
       }
-      List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
+      List<byte[]> batch = sweep.beginBatch(withoutChangeLogKey(found));
       try {
-        deleteReceipts(receiptKeys(sweep, due), connection);
+        deleteReceipts(receiptKeys(sweep, batch), connection);
         Long deleted =
-            due.isEmpty() ? null : connection.keyCommands().del(due.toArray(byte[][]::new));
+            batch.isEmpty() ? null : connection.keyCommands().del(batch.toArray(byte[][]::new));
         count += deleted == null ? 0 : deleted;
       } finally {
         sweep.endBatch();
@@ -187,10 +187,10 @@ public class FactoryDeleter extends KeyDeleter {
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
               found -> {
-                List<byte[]> due = sweep.beginBatch(withoutChangeLogKey(found));
-                return unlink(redis, receiptKeys(sweep, due))
+                List<byte[]> batch = sweep.beginBatch(withoutChangeLogKey(found));
+                return unlink(redis, receiptKeys(sweep, batch))
                     .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
-                    .then(unlink(redis, due.toArray(byte[][]::new)))
+                    .then(unlink(redis, batch.toArray(byte[][]::new)))
                     .doOnTerminate(sweep::endBatch);
               },
               false,

@@ -46,16 +46,16 @@ final class InterceptedWrites {
       implements CommitRevocations.Revoker {
     @Override
     public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
-      Writes.Pending fence =
+      Writes.Pending pending =
           writes.cache().writes().revokeLeases(ranges, writes.deleter(), writes.ownGrants(ranges));
       // With the outbox, do not make the commit wait for Redis: it holds a database connection.
-      return commitWaits && !storeWriters.hasOutbox() ? fence : null;
+      return commitWaits && !storeWriters.hasOutbox() ? pending : null;
     }
   }
 
-  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own)
+  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> command)
       throws Throwable {
-    AdoptedPut put = new AdoptedPut(writes, key, value, ttl, own);
+    AdoptedPut put = new AdoptedPut(writes, key, value, ttl, command);
     Bypass bypass = bypassForPut(key);
     if (bypass == null) {
       storeWriters.writeHooks().put(put);
@@ -68,7 +68,7 @@ final class InterceptedWrites {
           cache.writes().stopSharingLoads(change.range());
         }
       }
-      own.send();
+      command.send();
     }
     return null;
   }
@@ -105,8 +105,8 @@ final class InterceptedWrites {
     if (WriteIntent.current() == WriteIntent.OUTBOX_ONLY) {
       return nothingEvictedResult(call);
     }
-    boolean reports = call.getMethod().getReturnType() != void.class;
-    boolean waits = reports || !writes.sendsWritesInBackground();
+    boolean returnsResult = call.getMethod().getReturnType() != void.class;
+    boolean waits = returnsResult || !writes.sendsWritesInBackground();
     boolean directKey = writer.allowsDirectAccess() && !range.isPattern();
     Object result = null;
     if (!waits) {
@@ -122,8 +122,8 @@ final class InterceptedWrites {
           writes.newChange(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)),
           null);
       writer.statistics().incDeletesBy(cache.name(), deleted.get());
-      result = reports ? deleted.get() > 0 : null;
-    } else if (directKey && !reports) {
+      result = returnsResult ? deleted.get() > 0 : null;
+    } else if (directKey && !returnsResult) {
       writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), null);
       countEviction(range);
     } else if (directKey && mayUseProbingDeleter(range)) {
