@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>No method blocks. Futures complete on a thread of the store.
  */
 public interface ChangeLog {
-  /** The anonymous writer ID. Checks never treat its changes as the reader's own. */
+  /** Checks never treat this writer's changes as the reader's own. */
   long ANONYMOUS_WRITER = 0;
 
   String REDIS_KEY = "pdk:outbox:changes";

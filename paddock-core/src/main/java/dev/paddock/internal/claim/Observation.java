@@ -86,7 +86,6 @@ public final class Observation {
     samplingSuspended = true;
   }
 
-  /** Stops sampling avoidable loads until the next successful read. */
   public void suspendSampling() {
     samplingSuspended = true;
   }
@@ -130,7 +129,7 @@ public final class Observation {
     }
   }
 
-  /** Counts a load as avoidable if its own write found a value already stored. */
+  /** Counts a load that was checked by its own write: it was avoidable if that found a value. */
   public void recordCheckedLoad(boolean avoidable) {
     recordCheckedLoad(avoidable, 1);
   }

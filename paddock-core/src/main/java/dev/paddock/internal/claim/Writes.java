@@ -52,7 +52,6 @@ public interface Writes {
 
     void succeeded();
 
-    /** Ends a change that has failed and must not be replayed. */
     default void abandoned() {
       succeeded();
     }
@@ -142,7 +141,7 @@ public interface Writes {
    */
   CompletableFuture<?> resendUnconfirmed(Deleter spare);
 
-  /** Revokes the leases of running loads in the background, and deletes no values. */
+  /** Revokes leases in the background, except for the caller's {@code own}. Deletes no values. */
   Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
 
   default Pending revokeLeases(Change change) {

@@ -55,7 +55,6 @@ public final class OpenLoad {
     /** A miss in a transaction that has evicted the key. */
     EVICTED,
     REFRESH,
-    /** An unshared load, which only needs a permit of the load limit. */
     PERMIT,
     /** The engine runs the load itself, so there is no grant. */
     LOADER
@@ -189,10 +188,7 @@ public final class OpenLoad {
     return load == null ? LoadLimit.currentScope() : load.permitScope;
   }
 
-  /**
-   * Runs a task in a same-thread executor such as {@link Grant#permitScope}, and returns its
-   * result.
-   */
+  /** Returns the result of a task run in a same-thread executor, such as a permit scope. */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
   public static <T extends @Nullable Object, E extends Throwable> T callInScope(
       Executor scope, Method<T, E> task) throws E {

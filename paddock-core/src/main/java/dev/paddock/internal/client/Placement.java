@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.internal.claim.KeyRange;
 
-/** Where the engine finds a key's value. */
+/** Whether the engine or only the application can read and write a key's value. */
 public enum Placement {
   /** The engine reads and writes the value itself, under the application's own key. */
   DIRECT(""),

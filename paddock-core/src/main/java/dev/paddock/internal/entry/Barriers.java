@@ -100,7 +100,7 @@ public final class Barriers {
 
     /**
      * Whether the store had an invalidation timestamp at the last check. This cannot be derived
-     * from {@code state}, which keeps its timestamp even after the store has lost it.
+     * from {@code timestamp}, which keeps its value even after the store has lost it.
      */
     volatile boolean presentInStore;
   }

@@ -36,7 +36,6 @@ public final class LoadGate {
     this.maxQueued = maxQueued;
   }
 
-  /** The limits of one cache. */
   public final class Partition {
     private final int cacheMaxRunning;
     private final int cacheMaxQueued;
@@ -81,7 +80,6 @@ public final class LoadGate {
           && (ticket.hasDbConnection || !onlyReserve);
     }
 
-    /** Requests a permit for a load that has no database connection. */
     public @Nullable Ticket enter(Runnable onAdmitted) {
       return enter(false, onAdmitted);
     }

@@ -66,10 +66,7 @@ public final class LoadLimiter {
   private final Set<Permit> queuedPermitBorrowers = new LinkedHashSet<>();
   private final Set<Permit> queuedWithConnection = new LinkedHashSet<>();
 
-  /**
-   * New requests, which move to {@link #reportedRequests} when the next report is sent to the
-   * store.
-   */
+  /** New requests, which move to {@link #reportedRequests} with the next report to the store. */
   private final Set<Permit> unreportedRequests = new LinkedHashSet<>();
 
   private final Set<Permit> reportedRequests = new LinkedHashSet<>();

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 public final class TimeoutBalance {
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The cap on {@link #netTimeouts}, so that a recovery is noticed quickly. */
+  /** Caps {@link #netTimeouts}, so that a recovery is noticed quickly. */
   public static final int MAX_TIMEOUTS = 3;
 
   /** If no further load ends, the balance expires after this multiple of the last timeout. */

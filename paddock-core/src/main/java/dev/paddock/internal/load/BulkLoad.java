@@ -124,7 +124,6 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     return loader instanceof AsyncBulkLoader;
   }
 
-  /** Wraps a task so that its cache calls can borrow the permits of the bulk read's caller. */
   public Runnable inCallerScope(Runnable task) {
     return () -> LoadStack.runWithPermits(callerPermits, task);
   }

@@ -123,7 +123,7 @@ final class FillWriter {
     engine.schedule(retry, gateway.timeoutMillis() * 1_000_000L / (1L << retries));
   }
 
-  /** Releases a lease; completes with true if the owner still had it. Never fails. */
+  /** Releases a lease; completes with true if the store confirms the release. Never fails. */
   CompletionStage<Boolean> release(StoreKey key, String owner, long coolDownMillis) {
     long grace = graceMillis(leaseSizing.leaseMillis());
     return release(key, () -> gateway.store().release(key, owner, coolDownMillis, grace));
@@ -168,8 +168,7 @@ final class FillWriter {
   }
 
   /**
-   * Replaces the {@link LoadStatus} of a lease, or releases the lease if it was invalidated. Never
-   * fails.
+   * Replaces a lease's {@link LoadStatus}, or releases the lease if it was revoked. Never fails.
    *
    * @param minMillis how long the lease is to last from now, if that exceeds its usual length
    */
