@@ -395,7 +395,7 @@ final class RedlockAcquire {
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED_REPLY));
   }
 
-  /** Builds a HELD reply with the time until the lock expires on a majority of the servers. */
+  /** Builds a HELD reply with the time until the lock is free on a majority of the servers. */
   private LeaseReply heldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {

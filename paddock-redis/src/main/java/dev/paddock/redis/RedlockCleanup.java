@@ -42,7 +42,6 @@ final class RedlockCleanup {
               leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
       if (before == null) {
         if (deadlineNanosByRelease.size() >= MAX_PENDING_RELEASES) {
-          // Too many releases are pending, so send this one only once. The lease expires anyway.
           RedlockRelease.send(server, name, owner);
         } else {
           deadlineNanosByRelease.put(leftover, untilNanos);

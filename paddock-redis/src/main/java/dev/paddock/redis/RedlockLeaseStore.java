@@ -457,8 +457,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Map<String, Integer> owners = new HashMap<>();
       int heard = 0;
       for (LeaseInspection.Node node : all) {
-        // Count only healthy servers, because a server that lost its data may have forgotten a
-        // lease.
+        // Count only healthy servers, because one that lost its data may have forgotten a lease.
         heard += node.error() == null ? 1 : 0;
         if (node.owner() != null) {
           owners.merge(node.owner(), 1, Integer::sum);

@@ -86,7 +86,6 @@ final class RedlockMonitor {
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
     private boolean checkInProgress;
-    // Whether the server is waiting for old leases to expire, so that an early check is useless.
     private boolean awaitsLeaseExpiry;
     private long lastCheckNanos = group.environment().nanoTime();
 

@@ -31,8 +31,7 @@ final class RedlockNotifications implements HintSubscription {
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
-  // How many notifications each server has sent, and how many releases were reported to the waiter.
-  // Only tasks on `serial` access these fields.
+  // Only tasks on `serial` access the fields below.
   private final long[] notificationsByServer;
   private long reportedReleases;
   private Environment.@Nullable Timer timer;

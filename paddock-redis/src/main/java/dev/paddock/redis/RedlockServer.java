@@ -33,7 +33,6 @@ final class RedlockServer {
     this.environment = environment;
   }
 
-  /** Returns the server's position in the configured list. */
   int index() {
     return index;
   }

@@ -64,7 +64,6 @@ final class Replies {
     }
   }
 
-  /** Decodes a reply, and passes the server's time in it to {@code clock}. */
   static <T> T decode(@Nullable List<byte[]> reply, ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {

@@ -112,7 +112,6 @@ public final class RedisUriText {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  /** Returns whether a URI lists several seed nodes of a cluster. */
   public static boolean isSeedList(String text) {
     return isRedisUri(text)
         && !hasSentinelScheme(text)

@@ -62,7 +62,6 @@ public final class SlotSubscriptions<N> {
     return subscription;
   }
 
-  /** Moves subscriptions to the current primaries of their slots. */
   public void topologyChanged() {
     subscriptions.forEach(Subscription::resubscribeIfMoved);
   }

@@ -20,9 +20,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
-/**
- * Registers the {@code paddock} actuator endpoint and its listeners, if the endpoint is exposed.
- */
+/** Registers the {@code paddock} actuator endpoint and its listeners if the endpoint is exposed. */
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
 @ConditionalOnBean(Paddock.class)

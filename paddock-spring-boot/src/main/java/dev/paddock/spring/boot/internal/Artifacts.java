@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal;
 
-/** Detects by their marker files which of Paddock's Spring artifacts the application depends on. */
 public final class Artifacts {
   public static final String ADOPT_MARKER_FILE = "META-INF/paddock/adopt";
   public static final String MANAGER_MARKER_FILE = "META-INF/paddock/manager";

@@ -109,7 +109,6 @@ public final class SpringInternals {
     return ACCESSIBLE_FIELDS.get(type);
   }
 
-  /** Copies the accessible fields of {@code source} to {@code copy}, an instance of a subclass. */
   public static void copyFields(Object source, Object copy) throws IllegalAccessException {
     for (Field field : ACCESSIBLE_FIELDS.get(source.getClass())) {
       field.set(copy, field.get(source));
