@@ -67,10 +67,10 @@ public final class CommandCounter implements AutoCloseable {
     Set<String> ignoredClients = new HashSet<>(Arrays.asList(clientAddresses));
     ignoredClients.add(server.console().clientAddress());
     RedisCommands monitor = server.connect();
-    RedisCommands marker = server.connect();
-    ignoredClients.add(marker.clientAddress());
+    RedisCommands echo = server.connect();
+    ignoredClients.add(echo.clientAddress());
     monitor.text("MONITOR");
-    CommandCounter counter = new CommandCounter(monitor, marker, ignoredClients);
+    CommandCounter counter = new CommandCounter(monitor, echo, ignoredClients);
     counter.monitorThread.start();
     return counter;
   }
@@ -108,18 +108,18 @@ public final class CommandCounter implements AutoCloseable {
   }
 
   private void awaitMonitorCaughtUp() {
-    long mine;
+    long echoNumber;
     lock.lock();
     try {
-      mine = ++syncEchoesSent;
+      echoNumber = ++syncEchoesSent;
     } finally {
       lock.unlock();
     }
-    syncConnection.text("ECHO", "mark-" + mine);
+    syncConnection.text("ECHO", "mark-" + echoNumber);
     lock.lock();
     try {
       long left = TimeUnit.SECONDS.toNanos(CATCH_UP_TIMEOUT_SECONDS);
-      while (syncEchoesSeen < mine) {
+      while (syncEchoesSeen < echoNumber) {
         if (failure != null) {
           throw new IllegalStateException("the MONITOR connection was lost", failure);
         }

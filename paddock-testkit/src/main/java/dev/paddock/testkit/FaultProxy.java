@@ -146,12 +146,12 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Resets all open connections (RST). */
   public void reset() {
-    copyOpenConnections().forEach(link -> link.closeSockets(true));
+    copyOpenConnections().forEach(connection -> connection.closeSockets(true));
   }
 
   /** Closes all open connections gracefully (FIN). Bytes still in the proxy are lost. */
   public void cut() {
-    copyOpenConnections().forEach(link -> link.closeSockets(false));
+    copyOpenConnections().forEach(connection -> connection.closeSockets(false));
   }
 
   /** Returns a snapshot, so that a client that reconnects meanwhile is not disconnected again. */
@@ -187,8 +187,8 @@ public final class FaultProxy implements AutoCloseable {
     refusingConnections = false;
     old.retired = true;
     openConnections.stream()
-        .filter(link -> link.ownFaults.retired)
-        .forEach(link -> link.closeSockets(abruptly));
+        .filter(connection -> connection.ownFaults.retired)
+        .forEach(connection -> connection.closeSockets(abruptly));
   }
 
   /** Returns the number of open client connections. */
@@ -234,15 +234,15 @@ public final class FaultProxy implements AutoCloseable {
       closeQuietly(server::close);
       return;
     }
-    ProxiedConnection link = new ProxiedConnection(client, server);
-    openConnections.add(link);
+    ProxiedConnection connection = new ProxiedConnection(client, server);
+    openConnections.add(connection);
     // Check after registering the connection, so that a concurrent close or heal cannot miss it.
-    if (closed || link.ownFaults.retired) {
-      link.closeSockets(false);
+    if (closed || connection.ownFaults.retired) {
+      connection.closeSockets(false);
       return;
     }
-    link.startForwarding("up", client, server, link.ownFaults.toServer);
-    link.startForwarding("down", server, client, link.ownFaults.toClient);
+    connection.startForwarding("up", client, server, connection.ownFaults.toServer);
+    connection.startForwarding("down", server, client, connection.ownFaults.toClient);
   }
 
   private final class ProxiedConnection {

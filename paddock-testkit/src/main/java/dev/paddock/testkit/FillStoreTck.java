@@ -1837,8 +1837,8 @@ public abstract class FillStoreTck {
     }
   }
 
-  private AcquireReply acquire(AcquireBuilder ask) {
-    return await(store.acquire(ask.build()));
+  private AcquireReply acquire(AcquireBuilder request) {
+    return await(store.acquire(request.build()));
   }
 
   private AcquireReply acquireGranted(String ownerName) {

@@ -105,8 +105,8 @@ final class InMemoryConnection implements RedisTransport {
     return subscribe(channel, true, onMessage);
   }
 
-  private HintSubscription subscribe(byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
-    Subscription subscription = new Subscription(channel.clone(), plain, onMessage);
+  private HintSubscription subscribe(byte[] channel, boolean unsharded, Consumer<byte[]> listener) {
+    Subscription subscription = new Subscription(channel.clone(), unsharded, listener);
     RequestFate fate =
         server.intercept(
             server.newRequest(

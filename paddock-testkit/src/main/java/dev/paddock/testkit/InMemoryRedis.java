@@ -441,7 +441,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private @Nullable Object dispatch(byte[][] words, List<RedisKeyspace.PubSubMessage> messages) {
-    return switch (commandName(words)) {
+    return switch (new String(words[0], UTF_8).toUpperCase(Locale.ROOT)) {
       case "EVAL" -> runScript(words, ScriptCache.getOrCompile(words[1]), messages);
       case "EVALSHA" -> runScript(words, scripts.get(new String(words[1], UTF_8)), messages);
       case "SCRIPT" -> scripts.executeScriptCommand(words);
@@ -479,10 +479,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         yield reply;
       }
     };
-  }
-
-  private static String commandName(byte[][] words) {
-    return new String(words[0], UTF_8).toUpperCase(Locale.ROOT);
   }
 
   /**

@@ -198,15 +198,15 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     Acquisition own =
         new Acquisition(name, request.owner(), session, environment, this::releaseInBackground);
-    Acquisition before = acquisitionsByOwner.putIfAbsent(request.owner(), own);
-    return before == null
+    Acquisition earlier = acquisitionsByOwner.putIfAbsent(request.owner(), own);
+    return earlier == null
         ? translateErrors("ACQUIRE", name, createLockNode(request, create, own, true))
-        : answerRepeatedAcquire(request, before);
+        : answerRepeatedAcquire(request, earlier);
   }
 
   private CompletionStage<LeaseReply> answerRepeatedAcquire(
-      LeaseRequest request, Acquisition before) {
-    long token = before.token();
+      LeaseRequest request, Acquisition earlier) {
+    long token = earlier.token();
     if (token == 0) {
       return failed(
           new StoreException(

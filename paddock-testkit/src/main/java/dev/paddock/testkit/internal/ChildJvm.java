@@ -152,8 +152,8 @@ public final class ChildJvm {
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     pausingShell = helper;
-    String said = helper.inputReader(UTF_8).readLine();
-    if (!"stopped".equals(said)) {
+    String reply = helper.inputReader(UTF_8).readLine();
+    if (!"stopped".equals(reply)) {
       throw new IOException(name + " could not be stopped");
     }
   }

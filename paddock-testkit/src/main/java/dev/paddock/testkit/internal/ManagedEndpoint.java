@@ -95,14 +95,14 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   /** Silently drops all traffic on the current connections, as a NAT gateway sometimes does. */
   public void blackHoleConnections() {
-    openConnections.forEach(session -> session.replacementCommand = List.of());
+    openConnections.forEach(proxied -> proxied.replacementCommand = List.of());
   }
 
   /** Answers NOAUTH on the current connections. */
   public void expireCredentials() {
     openConnections.forEach(
-        session ->
-            session.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
+        proxied ->
+            proxied.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
   }
 
   public void closeConnections() {
@@ -112,10 +112,10 @@ public final class ManagedEndpoint implements AutoCloseable {
   private void acceptConnections() {
     try {
       while (true) {
-        ProxiedConnection session = new ProxiedConnection(listener.accept());
-        openConnections.add(session);
-        threads.execute(session::forwardCommands);
-        threads.execute(session::forwardReplies);
+        ProxiedConnection proxied = new ProxiedConnection(listener.accept());
+        openConnections.add(proxied);
+        threads.execute(proxied::forwardCommands);
+        threads.execute(proxied::forwardReplies);
       }
     } catch (IOException | RejectedExecutionException closed) {
       closeConnections();

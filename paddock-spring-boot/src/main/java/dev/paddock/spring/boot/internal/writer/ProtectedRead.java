@@ -172,7 +172,7 @@ final class ProtectedRead {
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
     WriterRead read = beginRead();
     WriterRead.Reply miss = read == null ? null : read.takeRejectedReply(key);
-    EarlyRefreshHit due = null;
+    EarlyRefreshHit refresh = null;
     if (miss != null) {
       miss.onLoad();
     } else if (OpenLoad.isReloadingKey(writerKey::id)) {
@@ -193,17 +193,17 @@ final class ProtectedRead {
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
           return miss.value();
         }
-        due = new EarlyRefreshHit(miss, miss.value(), () -> ttl);
+        refresh = new EarlyRefreshHit(miss, miss.value(), () -> ttl);
       }
     }
     onMiss(read);
-    return load(miss, due, loader, ttl);
+    return load(miss, refresh, loader, ttl);
   }
 
   /** Loads a value that is missing or due for a refresh, or waits for another caller's load. */
   private byte @Nullable [] load(
       WriterRead.Reply miss,
-      @Nullable EarlyRefreshHit due,
+      @Nullable EarlyRefreshHit refresh,
       Supplier<byte[]> loader,
       @Nullable Duration ttl) {
     WriterRead read = WriterRead.current();
@@ -228,7 +228,7 @@ final class ProtectedRead {
                     error -> {
                       throw error;
                     },
-                    due);
+                    refresh);
     SharedLoad load =
         new SharedLoad(
             entry,
@@ -242,16 +242,16 @@ final class ProtectedRead {
                 writerKey.putWithoutLease(bytes, ttl, false);
               }
             });
-    if (due == null && OpenLoad.skipsProtection(cache.engine())) {
+    if (refresh == null && OpenLoad.skipsProtection(cache.engine())) {
       byte[] value = loader.get();
       load.storeWithoutLease(value);
       return value;
     }
     try {
       return (byte[]) load.getOrLoad(open -> loader.get());
-    } catch (ClaimLoop.SharedFailureException passed) {
+    } catch (ClaimLoop.SharedFailureException shared) {
       throw new ValueRetrievalException(
-          StoreKey.of(key), loader::get, SharedLoad.unwrapSharedFailure(passed));
+          StoreKey.of(key), loader::get, SharedLoad.unwrapSharedFailure(shared));
     } catch (FillTimeoutException
         | LoadFailedException
         | TooManyLoadsException

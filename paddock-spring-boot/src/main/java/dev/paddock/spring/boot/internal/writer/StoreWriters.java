@@ -66,9 +66,9 @@ public final class StoreWriters {
   }
 
   /** Sets the outbox's hooks, and keeps the store open if its server or database changes. */
-  public void setWriteHooks(WriteHooks decorator) {
+  public void setWriteHooks(WriteHooks hooks) {
     store.route().followAddressChanges();
-    this.writeHooks = decorator;
+    this.writeHooks = hooks;
   }
 
   public boolean isEmpty() {

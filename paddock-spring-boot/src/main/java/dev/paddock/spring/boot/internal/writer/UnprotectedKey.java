@@ -31,18 +31,18 @@ record UnprotectedKey(
     @Nullable Observation observation) {
   @Nullable Object serveRead(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
-    boolean loads = call.getArguments().length == 5;
+    boolean getOrLoad = call.getArguments().length == 5;
     WriterRead lookup = WriterRead.current();
     if (lookup != null) {
-      lookup.onUnprotectedRead(key, loads ? null : observation);
+      lookup.onUnprotectedRead(key, getOrLoad ? null : observation);
     }
-    if (loads && (storeWriters.hasOutbox() || (observation != null && !writerMayLock(call)))) {
+    if (getOrLoad && (storeWriters.hasOutbox() || (observation != null && !writerMayLock(call)))) {
       return readLoadAndPut(call.getArguments());
     }
     if (observation == null) {
       return call.proceed();
     }
-    if (loads) {
+    if (getOrLoad) {
       return observeGetOrLoad(call, observation);
     }
     Object found;

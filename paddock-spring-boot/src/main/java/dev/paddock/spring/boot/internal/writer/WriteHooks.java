@@ -29,11 +29,11 @@ public interface WriteHooks {
 
   /** Returns the value that was present, or null. */
   default @Nullable Object putIfAbsent(
-      AdoptedWrites cache, byte[] key, byte[] value, Command<Throwable> put) throws Throwable {
+      AdoptedWrites writes, byte[] key, byte[] value, Command<Throwable> put) throws Throwable {
     return put.send();
   }
 
-  default void beforeStore(AdoptedWrites cache, byte[] key) {}
+  default void beforeStore(AdoptedWrites writes, byte[] key) {}
 
-  default void beforeEviction(AdoptedWrites cache, KeyRange range) {}
+  default void beforeEviction(AdoptedWrites writes, KeyRange range) {}
 }

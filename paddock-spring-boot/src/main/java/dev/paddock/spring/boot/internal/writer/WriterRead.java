@@ -137,8 +137,8 @@ public final class WriterRead {
   }
 
   /** Saves the first hit or failure of a {@code sync} lookup for {@link #rejectSyncReply}. */
-  void recordSyncReply(Reply ended) {
-    syncReply = syncReply == null ? ended : syncReply;
+  void recordSyncReply(Reply received) {
+    syncReply = syncReply == null ? received : syncReply;
   }
 
   /**
