@@ -437,8 +437,7 @@ public final class RedisServerProcess implements AutoCloseable {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
-      // NOAUTH counts as ready, although the pid cannot be checked. Other errors, such as LOADING,
-      // do not.
+      // NOAUTH is the only error that counts as ready, although the pid cannot be checked.
       return String.valueOf(e.getMessage()).startsWith("NOAUTH");
     } catch (RuntimeException e) {
       // The server is not listening yet.

@@ -13,8 +13,7 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Deletes a node that a closed store left in the application's session, retrying through outages.
- * It uses {@link CompletableFuture#delayedExecutor}, because the store's timers have been shut
- * down.
+ * It uses {@link CompletableFuture#delayedExecutor}, because the store's timers have stopped.
  */
 final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -200,7 +200,7 @@ final class Session {
                 path, version, (code, asked, context) -> answer.accept(code, asked, true), null));
   }
 
-  /** Sets a watch on a node, even if the node does not exist. */
+  /** Sets a watch on a node. A missing node is watched too, but the future fails with NONODE. */
   CompletableFuture<Stat> watch(String path, Watcher watcher) {
     return send(
         "WATCH",

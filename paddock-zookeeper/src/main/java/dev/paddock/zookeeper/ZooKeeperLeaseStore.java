@@ -409,8 +409,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         acquisitionsByOwner.remove(own.owner(), own);
         mine.complete(false);
       } else if (sessions.current() == null) {
-        // Fail now, because a disconnected client would queue the request. The release is retried
-        // later.
+        // Fail now and retry later, because a disconnected client would queue the request.
         mine.completeExceptionally(Failures.notConnected("RELEASE", own.lockName()));
       } else {
         CompletionStage<Boolean> freeing =

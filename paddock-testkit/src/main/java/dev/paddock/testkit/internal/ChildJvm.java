@@ -184,7 +184,6 @@ public final class ChildJvm {
     }
   }
 
-  /** Waits for the process to exit, and kills it after five seconds. */
   public void awaitExitOrKill() {
     try {
       if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -79,7 +79,7 @@ public final class StoreWriters {
     return !customWriters.isEmpty();
   }
 
-  /** Returns a cache's {@link AdoptedWrites} for each custom writer and one standard writer. */
+  /** Returns a cache's {@link AdoptedWrites} for each custom writer and one default writer. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.getOrOpenAdopted(name);
     List<WriterBinding> all = new ArrayList<>(customWriters);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
-/** One key of a cache whose protection is off. In observe mode, it counts reads and loads. */
+/** Reads a key of a cache whose protection is off. In observe mode, counts reads and loads. */
 @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
 record UnprotectedKey(
     WriterBinding writer,
@@ -134,7 +134,7 @@ record UnprotectedKey(
     }
   }
 
-  /** Stores a value synchronously, and in observe mode reports whether the key already had one. */
+  /** Stores a value, synchronously if the key is absent. Observe mode records whether it was. */
   private byte[] storeLoadedValue(byte[] value, @Nullable Duration ttl) {
     // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =

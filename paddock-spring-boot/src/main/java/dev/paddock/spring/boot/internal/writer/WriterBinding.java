@@ -119,7 +119,6 @@ public abstract sealed class WriterBinding {
 
   abstract boolean sendsWritesInBackground();
 
-  /** Returns whether revoking a key's lease and writing the key always use the same server. */
   abstract boolean revokesOnSameServer();
 
   /** Returns the cache's early refresh state, or null if this writer does not refresh early. */

@@ -19,7 +19,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
-/** Passes each call of an adopted cache writer to the class that serves it. */
 public final class WriterCalls {
   private final AdoptedStore store;
   private final StoreWriters storeWriters;

@@ -47,7 +47,6 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  /** Returns whether storing a loaded value is skipped because the circuit breaker is open. */
   boolean skipsFills() {
     Circuit circuit = circuit();
     return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
