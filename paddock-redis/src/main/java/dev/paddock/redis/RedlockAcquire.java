@@ -223,7 +223,7 @@ final class RedlockAcquire {
     }
     int grants = 0;
     int held = 0;
-    int open = 0;
+    int pending = 0;
     long greatest = 0;
     for (int i = 0; i < group.size(); i++) {
       Vote vote = votes[i];
@@ -233,7 +233,7 @@ final class RedlockAcquire {
       } else if (isHeldByOther(i)) {
         held++;
       } else if (!voteAnswered[i]) {
-        open++;
+        pending++;
       }
     }
     if (grants >= group.majority()) {
@@ -247,12 +247,12 @@ final class RedlockAcquire {
         commitDeadlineNanos = group.environment().nanoTime() + group.commandTimeoutNanos();
         startCommitRound(greatest);
       }
-    } else if (grants + open < group.majority()) {
+    } else if (grants + pending < group.majority()) {
       if (otherOwnerHasMajority()) {
         completeAsHeld();
-      } else if (grants + held + open < group.majority()) {
+      } else if (grants + held + pending < group.majority()) {
         fail("too few servers voted");
-      } else if (open == 0) {
+      } else if (pending == 0) {
         resolveSplitVote();
       }
     }
@@ -466,11 +466,11 @@ final class RedlockAcquire {
       Vote vote = votes[server.index()];
       StoreException failure = voteFailures[server.index()];
       // A server cannot hold this lease if it refused the request or certainly never ran it.
-      boolean not =
+      boolean ruledOut =
           vote != null
               ? vote.status() != VoteStatus.GRANTED
               : failure != null && !failure.mayHaveHappened();
-      if (!not) {
+      if (!ruledOut) {
         mayHold.add(server);
       }
     }

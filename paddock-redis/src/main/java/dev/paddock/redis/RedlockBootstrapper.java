@@ -73,7 +73,7 @@ final class RedlockBootstrapper {
 
   /** Sends a request to several servers. The result omits those that fail or time out. */
   private <T> CompletionStage<Map<RedlockServer, T>> sendToAll(
-      List<RedlockServer> servers, Function<RedlockServer, CompletionStage<T>> question) {
+      List<RedlockServer> servers, Function<RedlockServer, CompletionStage<T>> request) {
     CompletableFuture<Map<RedlockServer, T>> all = new CompletableFuture<>();
     // Sort the replies by server, so that later commands are sent in a deterministic order.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
@@ -86,7 +86,7 @@ final class RedlockBootstrapper {
             servers,
             group.size(),
             group.commandTimeoutNanos(),
-            question,
+            request,
             (server, reply, error) -> {
               if (reply != null) {
                 replies.put(server, reply);
@@ -122,7 +122,8 @@ final class RedlockBootstrapper {
   }
 
   private void bootstrapIfNeeded(Map<RedlockServer, CountersReply> all) {
-    long voting = countWithStatus(all, VotingStatus.VOTING);
+    long voting =
+        all.values().stream().filter(each -> each.votingStatus() == VotingStatus.VOTING).count();
     if (voting >= group.majority()) {
       votingServerCount.complete((int) voting);
       return;
@@ -150,11 +151,6 @@ final class RedlockBootstrapper {
           }
         });
     enableVoting(servers, all, "NEW");
-  }
-
-  private static long countWithStatus(
-      Map<RedlockServer, CountersReply> all, VotingStatus votingStatus) {
-    return all.values().stream().filter(each -> each.votingStatus() == votingStatus).count();
   }
 
   private void waitForLeasesToExpire(List<RedlockServer> servers) {

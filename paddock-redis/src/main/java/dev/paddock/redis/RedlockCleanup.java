@@ -36,42 +36,42 @@ final class RedlockCleanup {
   void release(Collection<RedlockServer> servers, String name, String owner, long forMillis) {
     long untilNanos = group.environment().nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
     for (RedlockServer server : servers) {
-      PendingRelease leftover = new PendingRelease(server, name, owner);
+      PendingRelease pending = new PendingRelease(server, name, owner);
       Long before =
           deadlineNanosByRelease.computeIfPresent(
-              leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
+              pending, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
       if (before == null) {
         if (deadlineNanosByRelease.size() >= MAX_PENDING_RELEASES) {
           RedlockRelease.send(server, name, owner);
         } else {
-          deadlineNanosByRelease.put(leftover, untilNanos);
-          release(leftover, 0);
+          deadlineNanosByRelease.put(pending, untilNanos);
+          release(pending, 0);
         }
       }
     }
   }
 
-  private void release(PendingRelease leftover, long pauseMillis) {
+  private void release(PendingRelease pending, long pauseMillis) {
     group
         .withTimeout(
             group.commandTimeoutNanos(),
-            leftover.server,
-            RedlockRelease.send(leftover.server, leftover.name, leftover.owner))
+            pending.server,
+            RedlockRelease.send(pending.server, pending.name, pending.owner))
         .whenComplete(
             (released, error) -> {
-              Long untilNanos = deadlineNanosByRelease.get(leftover);
+              Long untilNanos = deadlineNanosByRelease.get(pending);
               if (error == null
                   || group.isClosed()
                   || untilNanos == null
                   || untilNanos - group.environment().nanoTime() <= 0) {
-                deadlineNanosByRelease.remove(leftover);
+                deadlineNanosByRelease.remove(pending);
                 return;
               }
               long base = Math.max(MIN_BACKOFF_MILLIS, pauseMillis);
               long next = Math.min(MAX_BACKOFF_MILLIS, base + (long) (base * group.randomUnit()));
-              if (group.schedule(() -> release(leftover, next), TimeUnit.MILLISECONDS.toNanos(next))
+              if (group.schedule(() -> release(pending, next), TimeUnit.MILLISECONDS.toNanos(next))
                   == null) {
-                deadlineNanosByRelease.remove(leftover);
+                deadlineNanosByRelease.remove(pending);
               }
             });
   }

@@ -268,7 +268,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Duration timeout,
       List<RedlockNode> nodes,
       String what,
-      Consumer<T> closing) {
+      Consumer<T> closer) {
     PaddockException why;
     try {
       // Wait a little longer than the stage's own timeout, which has a better message.
@@ -284,7 +284,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       why = new PaddockInterruptedException("interrupted while " + what, e);
     }
     CompletionStage<T> late = stage;
-    late.thenAccept(closing);
+    late.thenAccept(closer);
     nodes.forEach(node -> node.transport().close());
     throw why;
   }
@@ -455,10 +455,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
     private LeaseInspection.Verdict verdict(List<LeaseInspection.Node> all) {
       Map<String, Integer> owners = new HashMap<>();
-      int heard = 0;
+      int healthy = 0;
       for (LeaseInspection.Node node : all) {
         // Count only healthy servers, because one that lost its data may have forgotten a lease.
-        heard += node.error() == null ? 1 : 0;
+        healthy += node.error() == null ? 1 : 0;
         if (node.owner() != null) {
           owners.merge(node.owner(), 1, Integer::sum);
         }
@@ -467,7 +467,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       if (most >= group.majority()) {
         return LeaseInspection.Verdict.HELD;
       }
-      if (heard < group.majority()) {
+      if (healthy < group.majority()) {
         return LeaseInspection.Verdict.UNKNOWN;
       }
       return most == 0 ? LeaseInspection.Verdict.FREE : LeaseInspection.Verdict.SPLIT;

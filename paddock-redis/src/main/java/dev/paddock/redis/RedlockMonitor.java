@@ -174,13 +174,13 @@ final class RedlockMonitor {
       };
     }
 
-    private CompletionStage<Long> restoreCounters(String run) {
-      CounterCollector collection = new CounterCollector(server);
-      return collection
+    private CompletionStage<Long> restoreCounters(String runId) {
+      CounterCollector collector = new CounterCollector(server);
+      return collector
           .start()
           .thenCompose(
               counters ->
-                  group.callReadmitScript(server, readmitArguments("REPAIR", run, counters)))
+                  group.callReadmitScript(server, readmitArguments("REPAIR", runId, counters)))
           .thenApply(
               repaired ->
                   repaired.status() == ReadmitStatus.VOTING
@@ -189,10 +189,10 @@ final class RedlockMonitor {
     }
   }
 
-  static byte[][] readmitArguments(String what, String run, Map<String, Long> counters) {
+  static byte[][] readmitArguments(String action, String runId, Map<String, Long> counters) {
     List<byte[]> all = new ArrayList<>();
-    all.add(RedlockGroup.ascii(what));
-    all.add(RedlockGroup.ascii(run));
+    all.add(RedlockGroup.ascii(action));
+    all.add(RedlockGroup.ascii(runId));
     counters.forEach(
         (bucket, token) -> {
           all.add(RedlockGroup.ascii(bucket));

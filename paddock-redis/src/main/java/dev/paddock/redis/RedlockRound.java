@@ -43,7 +43,7 @@ final class RedlockRound<T> {
       Serial serial,
       Environment environment,
       Collection<RedlockServer> servers,
-      int serversMax,
+      int groupSize,
       long timeoutNanos,
       Function<RedlockServer, CompletionStage<T>> sendRequest,
       Listener<T> listener) {
@@ -53,7 +53,7 @@ final class RedlockRound<T> {
     this.timeoutNanos = timeoutNanos;
     this.sendRequest = sendRequest;
     this.listener = listener;
-    this.awaitsReply = new boolean[serversMax];
+    this.awaitsReply = new boolean[groupSize];
   }
 
   /** Sends the requests. Must run on {@code serial}, so that no reply is handled meanwhile. */

@@ -64,8 +64,8 @@ final class RedlockServer {
     return inOtherGroup;
   }
 
-  void setMisconfiguration(@Nullable String why, boolean asForeign) {
-    inOtherGroup = asForeign;
+  void setMisconfiguration(@Nullable String why, boolean otherGroup) {
+    inOtherGroup = otherGroup;
     misconfiguration = why;
   }
 

@@ -69,13 +69,13 @@ final class Replies {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {
       throw new MalformedReply("it is not one string");
     }
-    Replies parts = new Replies(reply.get(0));
-    byte[] status = parts.nextField(MAX_STATUS_LENGTH, "its status is unknown");
-    long seconds = parts.nextNumber(1, MAX_SECONDS_DIGITS, "its time is invalid");
-    long micros = parts.nextNumber(1, MAX_MICROS_DIGITS, "its time is invalid");
-    parts.serverTimeMillis = seconds * 1000 + micros / 1000;
-    clock.recordMillis(parts.serverTimeMillis);
-    return decoder.decode(status, parts);
+    Replies parser = new Replies(reply.get(0));
+    byte[] status = parser.nextField(MAX_STATUS_LENGTH, "its status is unknown");
+    long seconds = parser.nextNumber(1, MAX_SECONDS_DIGITS, "its time is invalid");
+    long micros = parser.nextNumber(1, MAX_MICROS_DIGITS, "its time is invalid");
+    parser.serverTimeMillis = seconds * 1000 + micros / 1000;
+    clock.recordMillis(parser.serverTimeMillis);
+    return decoder.decode(status, parser);
   }
 
   static AcquireReply decodeAcquire(byte[] name, Replies rest, ValueForm form)
@@ -87,10 +87,10 @@ final class Replies {
     }
     long seq = rest.nextNumber(10, 10, "its seq is invalid");
     long leftMillis = rest.nextNumber(16, 16, "its remaining time is invalid");
-    Matcher marker =
+    Matcher details =
         ACQUIRE_DETAILS.matcher(
             new String(rest.nextField(51, "its marker is invalid"), ISO_8859_1));
-    if (!marker.matches()) {
+    if (!details.matches()) {
       throw new MalformedReply("its marker is invalid");
     }
     return new AcquireReply(
@@ -99,11 +99,11 @@ final class Replies {
         seq,
         leftMillis,
         decodeEntry(status, rest.remainder(), form),
-        marker.group().charAt(0) == 'U',
-        parseOrZero(marker.group(1)),
-        parseOrZero(marker.group(2)),
-        parseOrZero(marker.group(3)),
-        switch (marker.group(4)) {
+        details.group().charAt(0) == 'U',
+        parseOrZero(details.group(1)),
+        parseOrZero(details.group(2)),
+        parseOrZero(details.group(3)),
+        switch (details.group(4)) {
           case "D" -> AcquireReply.Reason.UNSEEN_DELETE;
           case "X" -> AcquireReply.Reason.REPEATED_DELETES;
           case "C" -> AcquireReply.Reason.CONFIRMATION;
@@ -203,29 +203,29 @@ final class Replies {
     throw new MalformedReply("its status is unknown");
   }
 
-  private byte[] nextField(int most, String otherwise) throws MalformedReply {
+  private byte[] nextField(int maxLength, String error) throws MalformedReply {
     int from = position;
     int end = from;
     while (end < bytes.length && bytes[end] != ' ') {
       end++;
-      if (end - from > most) {
-        throw new MalformedReply(otherwise);
+      if (end - from > maxLength) {
+        throw new MalformedReply(error);
       }
     }
     // Skip the separator even after the last field, so that the next call can tell a missing field
     // from an empty one.
     position = end + 1;
     if (from > bytes.length) {
-      throw new MalformedReply(otherwise);
+      throw new MalformedReply(error);
     }
     return Arrays.copyOfRange(bytes, from, end);
   }
 
-  private long nextNumber(int least, int most, String otherwise) throws MalformedReply {
-    byte[] digits = nextField(most, otherwise);
-    long value = digits.length < least ? -1 : Digits.parseDecimal(digits, 0, digits.length);
+  private long nextNumber(int minLength, int maxLength, String error) throws MalformedReply {
+    byte[] digits = nextField(maxLength, error);
+    long value = digits.length < minLength ? -1 : Digits.parseDecimal(digits, 0, digits.length);
     if (value < 0) {
-      throw new MalformedReply(otherwise);
+      throw new MalformedReply(error);
     }
     return value;
   }

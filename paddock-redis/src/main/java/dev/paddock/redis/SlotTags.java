@@ -38,10 +38,10 @@ final class SlotTags {
     return keyInSameSlot(FENCE_KEY_PREFIX, valueKey);
   }
 
-  static byte[] keyInSameSlot(byte[] before, byte[] valueKey) {
+  static byte[] keyInSameSlot(byte[] prefix, byte[] valueKey) {
     byte[] tag = TAG_BY_SLOT[slot(valueKey)];
-    byte[] key = new byte[before.length + tag.length + TAG_TERMINATOR.length + valueKey.length];
-    int at = append(key, 0, before);
+    byte[] key = new byte[prefix.length + tag.length + TAG_TERMINATOR.length + valueKey.length];
+    int at = append(key, 0, prefix);
     at = append(key, at, tag);
     at = append(key, at, TAG_TERMINATOR);
     append(key, at, valueKey);

@@ -35,7 +35,7 @@ final class StoreOpening {
       RedisTransport transport,
       StoreOptions options,
       CompletionStage<S> stage,
-      Consumer<S> closing) {
+      Consumer<S> closer) {
     CompletableFuture<S> opening = stage.toCompletableFuture();
     try {
       return opening.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
@@ -44,13 +44,13 @@ final class StoreOpening {
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
-      throw abandon(opening, transport, closing, connectTimeoutException(options.connectTimeout()));
+      throw abandon(opening, transport, closer, connectTimeoutException(options.connectTimeout()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw abandon(
           opening,
           transport,
-          closing,
+          closer,
           new PaddockInterruptedException("interrupted while opening the Redis store", e));
     }
   }
@@ -58,14 +58,14 @@ final class StoreOpening {
   private static <S> PaddockException abandon(
       CompletableFuture<S> opening,
       RedisTransport transport,
-      Consumer<S> closing,
+      Consumer<S> closer,
       PaddockException why) {
     if (!opening.completeExceptionally(why)) {
       CompletionStage<S> opened = opening;
       opened.whenComplete(
           (store, error) -> {
             if (error == null) {
-              closing.accept(store);
+              closer.accept(store);
             }
           });
     }
@@ -78,7 +78,7 @@ final class StoreOpening {
       RedisTransport transport,
       Environment environment,
       StoreOptions options,
-      Function<ServerClocks, S> make) {
+      Function<ServerClocks, S> factory) {
     requireNonNull(transport, "transport");
     requireNonNull(environment, "environment");
     Duration timeout = options.connectTimeout();
@@ -100,7 +100,7 @@ final class StoreOpening {
                 if (error != null) {
                   throw Failures.openFailure(Completions.unwrapAll(error));
                 }
-                opening.complete(make.apply(clocks));
+                opening.complete(factory.apply(clocks));
               } catch (RuntimeException e) {
                 if (opening.completeExceptionally(Failures.openFailure(e))) {
                   transport.close();

@@ -55,10 +55,10 @@ public record ClusterReply(Kind kind, String host, int port) {
     if (text.startsWith("TRYAGAIN")) {
       return Kind.TRY_AGAIN;
     }
-    boolean changes =
+    boolean failover =
         text.startsWith("CLUSTERDOWN")
             || text.startsWith("MASTERDOWN")
             || READ_ONLY_ERROR.matcher(text).find();
-    return changes && !PARTIAL_WRITE_ERROR.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
+    return failover && !PARTIAL_WRITE_ERROR.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
   }
 }

@@ -58,11 +58,7 @@ public final class RedisUriText {
   public static boolean hasRedlockScheme(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, REDLOCK_SCHEME, 0, REDLOCK_SCHEME.length())
-        || hasRedlockTlsScheme(uri);
-  }
-
-  private static boolean hasRedlockTlsScheme(String uri) {
-    return uri.regionMatches(true, 0, REDLOCK_TLS_SCHEME, 0, REDLOCK_TLS_SCHEME.length());
+        || uri.regionMatches(true, 0, REDLOCK_TLS_SCHEME, 0, REDLOCK_TLS_SCHEME.length());
   }
 
   /**

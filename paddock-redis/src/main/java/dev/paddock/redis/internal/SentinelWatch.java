@@ -156,13 +156,13 @@ public final class SentinelWatch {
   }
 
   private void onSwitchResult(Host next, @Nullable Throwable failure) {
-    String news =
+    String message =
         "The Sentinels name "
             + RedisUriText.formatAddress(next.name(), next.port())
             + " as the primary of "
             + primaryName;
     if (failure == null) {
-      log.log(Level.INFO, news + ", and Paddock has moved there");
+      log.log(Level.INFO, message + ", and Paddock has moved there");
       currentPrimary = next;
       lastFailedPrimary = null;
       switchingPrimary = false;
@@ -170,7 +170,7 @@ public final class SentinelWatch {
     }
     log.log(
         next.equals(lastFailedPrimary) ? Level.DEBUG : Level.WARNING,
-        news
+        message
             + ", but Paddock can't move there yet: "
             + OpenFailures.describeConnectFailure(failure, secrets));
     lastFailedPrimary = next;

@@ -37,16 +37,16 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
   @FunctionalInterface
   public interface CommandRunner<E extends Exception> {
     /** Returns the flattened reply, or throws {@link RedisReplyException} for an error reply. */
-    List<byte[]> call(String... words) throws E;
+    List<byte[]> call(String... command) throws E;
   }
 
   /** Checks the server, and throws a {@code StoreException} with the reason if it is unsuitable. */
   public static <E extends Exception> ServerCheck run(
-      CommandRunner<E> console, OpenFailures failures) throws E {
-    String info = replyOrErrorText(console, "INFO", "server");
+      CommandRunner<E> runner, OpenFailures failures) throws E {
+    String info = replyOrErrorText(runner, "INFO", "server");
     ServerVersion version = ServerVersion.parseInfo(info);
     if (version == null) {
-      info = replyOrErrorText(console, "HELLO");
+      info = replyOrErrorText(runner, "HELLO");
       Matcher field = Pattern.compile("(?:^|:)version:([^:]*)").matcher(info);
       version = field.find() ? ServerVersion.parse(field.group(1)) : null;
     }
@@ -61,15 +61,15 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
               + version.text()
               + ", which lacks commands that Paddock needs: upgrade it");
     }
-    probeScripts(console, failures);
+    probeScripts(runner, failures);
     return new ServerCheck(version, info.contains("mode:cluster"));
   }
 
   private static <E extends Exception> void probeScripts(
-      CommandRunner<E> console, OpenFailures failures) throws E {
+      CommandRunner<E> runner, OpenFailures failures) throws E {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
-      reply = replyOrErrorText(console, "EVAL", PROBE_SCRIPT, "1", key);
+      reply = replyOrErrorText(runner, "EVAL", PROBE_SCRIPT, "1", key);
       if (!reply.startsWith("MOVED")) {
         break;
       }
@@ -91,9 +91,9 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
   }
 
   private static <E extends Exception> String replyOrErrorText(
-      CommandRunner<E> console, String... words) throws E {
+      CommandRunner<E> runner, String... command) throws E {
     try {
-      return console.call(words).stream()
+      return runner.call(command).stream()
           .map(each -> new String(each, UTF_8))
           .collect(Collectors.joining(":"));
     } catch (RedisReplyException e) {

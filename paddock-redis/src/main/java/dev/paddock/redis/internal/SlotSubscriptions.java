@@ -151,11 +151,11 @@ public final class SlotSubscriptions<N> {
         started.close();
         return;
       }
-      started.ready().whenComplete((yes, never) -> onConfirmed(attempt, Boolean.TRUE.equals(yes)));
+      started.ready().whenComplete((ok, never) -> onConfirmed(attempt, Boolean.TRUE.equals(ok)));
     }
 
-    private void onConfirmed(long attempt, boolean yes) {
-      if (!yes) {
+    private void onConfirmed(long attempt, boolean ok) {
+      if (!ok) {
         return;
       }
       lock.lock();

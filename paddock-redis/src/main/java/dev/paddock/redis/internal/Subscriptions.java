@@ -77,19 +77,19 @@ public final class Subscriptions {
 
   public HintSubscription subscribe(byte[] channel, ChannelListener listener) {
     Subscription subscription;
-    boolean hopeless;
+    boolean failFast;
     boolean ended;
     synchronized (lock) {
       ended = closed;
       subscription =
           new Subscription(closed ? new Topic(channel) : getOrCreateTopic(channel), listener);
       subscription.topic.listeners.add(subscription);
-      hopeless =
+      failFast =
           (backingOff && lastConnectFailed) || subscription.topic.state == TopicState.REFUSED;
     }
     if (ended) {
       subscription.notifyEnded(false);
-    } else if (hopeless) {
+    } else if (failFast) {
       subscription.ready.complete(false);
     }
     connectIfNeeded();
@@ -354,7 +354,7 @@ public final class Subscriptions {
         onConnectionFailed(new IllegalStateException(error));
         return;
       }
-      boolean elsewhere = error.matches("(?s)(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\\b.*");
+      boolean routingError = error.matches("(?s)(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\\b.*");
       Topic topic;
       List<Subscription> ended = List.of();
       TopicState state;
@@ -371,7 +371,7 @@ public final class Subscriptions {
         } else if (state == TopicState.SUBSCRIBING) {
           // Drop the channel after a cluster routing error, or if the ACL has never allowed it.
           // Retry after any other error, because the listeners will not resubscribe by themselves.
-          if (elsewhere || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
+          if (routingError || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
             ended = removeTopic(topic);
           } else {
             topic.state = TopicState.REFUSED;
@@ -379,10 +379,10 @@ public final class Subscriptions {
         }
       }
       if (state == TopicState.SUBSCRIBING) {
-        if (!elsewhere) {
+        if (!routingError) {
           log.logRejection(error);
         }
-        ended.forEach(each -> each.notifyEnded(!elsewhere));
+        ended.forEach(each -> each.notifyEnded(!routingError));
         topic.listeners.forEach(each -> each.ready.complete(false));
         if (!topic.listeners.isEmpty()) {
           schedule(() -> retrySubscribe(topic), jittered(MAX_BACKOFF_NANOS));

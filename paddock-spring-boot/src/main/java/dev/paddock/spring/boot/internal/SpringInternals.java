@@ -109,9 +109,9 @@ public final class SpringInternals {
     return ACCESSIBLE_FIELDS.get(type);
   }
 
-  public static void copyFields(Object source, Object copy) throws IllegalAccessException {
+  public static void copyFields(Object source, Object subclassCopy) throws IllegalAccessException {
     for (Field field : ACCESSIBLE_FIELDS.get(source.getClass())) {
-      field.set(copy, field.get(source));
+      field.set(subclassCopy, field.get(source));
     }
   }
 

@@ -294,8 +294,8 @@ public final class PaddockEndpoint {
   }
 
   private List<Map<String, Object>> topKeys(
-      Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> most) {
-    return most.apply(Integer.MAX_VALUE).stream()
+      Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> ranking) {
+    return ranking.apply(Integer.MAX_VALUE).stream()
         .filter(hot -> engines.containsKey(hot.cache()))
         .limit(MAX_HOT_KEYS)
         .map(hot -> describe(hot, requireNonNull(engines.get(hot.cache()))))
