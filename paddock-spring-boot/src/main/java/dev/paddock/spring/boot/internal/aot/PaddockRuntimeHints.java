@@ -102,7 +102,6 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     }
   }
 
-  /** Registers the classes and files that {@link Capabilities} and {@link Artifacts} look for. */
   private static void registerFeatureDetectionHints(
       RuntimeHints hints, @Nullable ClassLoader loader) {
     hints

@@ -99,10 +99,6 @@ public final class OwnManagerConfiguration {
     }
   }
 
-  /**
-   * Wraps each cache operation source in a {@link RecordingCacheOperationSource}, and an
-   * application's own cache interceptor in {@link SubscriberContexts}.
-   */
   static final class CacheOperationSourceProcessor implements BeanPostProcessor, PriorityOrdered {
     private final Supplier<CacheMethods> methods;
 

@@ -21,7 +21,7 @@ final class CacheBehavior {
   private static final Log log = Logs.of(ForeignCaches.class);
 
   /**
-   * The cache is treated as local once it has failed this many times in a row to return a value
+   * The cache is treated as unshared once it has failed this many times in a row to return a value
    * that another process loaded. One miss is not enough, because the value may have been evicted.
    */
   private static final int MISSES_TO_ASSUME_LOCAL = 3;
@@ -91,7 +91,6 @@ final class CacheBehavior {
     return true;
   }
 
-  /** Returns whether the cache has recently failed to return values that other processes stored. */
   boolean seemsLocal() {
     return assumeLocalUntilNanos - System.nanoTime() > 0;
   }

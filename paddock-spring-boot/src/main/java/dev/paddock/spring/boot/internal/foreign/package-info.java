@@ -7,7 +7,7 @@
  *
  * <ul>
  *   <li>{@code ForeignCaches} selects the caches, and a {@code ForeignEntry} is one of their keys.
- *   <li>{@code ForeignProxies} intercepts direct calls, {@code CacheBehavior} recognizes local
+ *   <li>{@code ForeignProxies} intercepts direct calls, {@code CacheBehavior} recognizes unshared
  *       caches, and {@code LeaseRevoker} handles outages.
  * </ul>
  */

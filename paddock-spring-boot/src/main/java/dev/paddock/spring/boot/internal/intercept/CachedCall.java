@@ -236,7 +236,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     return atWriter.observe(getOrLoad);
   }
 
-  /** Returns whether a lookup has reached an adopted cache that is in OFF or OBSERVE mode. */
   private boolean hasReadUnprotectedCache() {
     return reads.stream().anyMatch(read -> read.writerRead.isUnprotected());
   }
@@ -473,7 +472,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
   }
 
-  /** Reports a miss unless protection is off. Pass null if the miss leads to a protected load. */
+  /** Reports a miss, except in OFF or OBSERVE mode. Pass null if it leads to a protected load. */
   void reportMiss(@Nullable Cache unprotected) {
     if (!hasReadUnprotectedCache()) {
       interceptor

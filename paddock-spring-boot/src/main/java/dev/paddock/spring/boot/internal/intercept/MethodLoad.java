@@ -132,7 +132,6 @@ final class MethodLoad {
     }
   }
 
-  /** Stores the result of a call that is nested too deeply to be protected. */
   void storeWithoutLease(@Nullable Object value) {
     onMethodResult(value);
     targets.forEach(target -> addSharedLoad(target, enclosingLoad).storeWithoutLease(value));

@@ -55,7 +55,6 @@ public class CallTrace {
     return method.run();
   }
 
-  /** Starts a method inside a load span, which ends when the method's result completes. */
   public CompletableFuture<@Nullable Object> traceLoadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
     return method.get();

@@ -22,7 +22,7 @@ public final class DefaultLock implements AutoCloseable {
   private final ReentrantLock buildLock = new ReentrantLock();
   private volatile @Nullable LeaseLock instance;
 
-  /** Creates the holder without building the lock. The builder must not look up any beans. */
+  /** Stores {@code lockFactory} for the first use. That function must not look up any beans. */
   public DefaultLock(
       ListenerBeans<LeaseListener> listeners,
       Function<List<LeaseListener>, LeaseLock> lockFactory) {

@@ -61,7 +61,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     return find(method, targetClass).isPresent();
   }
 
-  /** Creates the lock bean if any existing bean has a leased method. */
+  /** Switches calls over to the lock bean, and creates it now if any bean has a leased method. */
   public void connectIfUsed() {
     if (methodCache.values().stream().anyMatch(Optional::isPresent)) {
       var unused = lockBean.get();
