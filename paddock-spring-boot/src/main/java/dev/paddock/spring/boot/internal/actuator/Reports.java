@@ -67,7 +67,7 @@ final class Reports {
         : new Reports(beans).buildReports(UnaryOperator.identity()).get(name);
   }
 
-  private Map<String, CacheReport> buildReports(UnaryOperator<String> rows) {
+  private Map<String, CacheReport> buildReports(UnaryOperator<String> rowName) {
     Map<String, String> managed = new HashMap<>();
     managers.stream()
         .filter(
@@ -82,7 +82,7 @@ final class Reports {
       }
     }
     Map<String, CacheExpiry.ConfiguredExpiry> expiries =
-        CacheExpiry.configuredExpiries(managers, rows);
+        CacheExpiry.configuredExpiries(managers, rowName);
     Protection.adoptedStores(beans)
         .flatMap(
             store ->
@@ -91,7 +91,7 @@ final class Reports {
                     .map(
                         cache ->
                             new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
-        .collect(Collectors.groupingBy(each -> rows.apply(each.cache.name())))
+        .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
         .forEach(
             (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
     return all;

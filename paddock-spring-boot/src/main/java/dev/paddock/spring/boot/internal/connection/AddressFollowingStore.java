@@ -46,9 +46,9 @@ final class AddressFollowingStore {
 
   static FillStore of(
       FillStore originalStore,
-      AddressChangeDetector repointing,
+      AddressChangeDetector detector,
       Supplier<CompletionStage<? extends FillStore>> opener) {
-    return new AddressFollowingStore(originalStore, repointing, opener)
+    return new AddressFollowingStore(originalStore, detector, opener)
         .newProxy(FillStore.class, store -> store);
   }
 

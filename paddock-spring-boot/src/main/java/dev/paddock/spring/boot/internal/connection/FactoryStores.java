@@ -60,24 +60,24 @@ public final class FactoryStores {
     if (target == null) {
       return PaddockConnections.cacheStoreFactory(null);
     }
-    StoreFactory lent =
+    StoreFactory borrowing =
         (environment, options) ->
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
-    boolean lends = usesFactoryConnections(target, interception);
-    StoreFactory usual = lends ? lent : PaddockConnections.cacheStoreFactory(target);
+    boolean borrows = usesFactoryConnections(target, interception);
+    StoreFactory usual = borrows ? borrowing : PaddockConnections.cacheStoreFactory(target);
     if (!forManager || interception.areOwnCachesDisabled()) {
       return usual;
     }
-    AddressChangeDetector repointing = new AddressChangeDetector(target);
-    interception.ownCachesDisabled = repointing::hasAddressChanged;
+    AddressChangeDetector detector = new AddressChangeDetector(target);
+    interception.ownCachesDisabled = detector::hasAddressChanged;
     // Check the address on every attempt to open the store, because the address may change before
     // any attempt has succeeded.
     return (environment, options) ->
-        lends || repointing.hasAddressChanged()
-            ? lent.open(environment, options)
+        borrows || detector.hasAddressChanged()
+            ? borrowing.open(environment, options)
             : AddressFollowingStore.of(
                 usual.open(environment, options),
-                repointing,
+                detector,
                 () ->
                     RedisFillStore.openAsync(
                         new FactoryTransport(target, environment), environment, options));

@@ -54,9 +54,9 @@ final class FactorySubscriptions {
   }
 
   /** Gives the connection back while the application is stopped. Waiters poll meanwhile. */
-  void setPaused(boolean on) {
-    paused = on;
-    if (on && subscriptions.isConnected()) {
+  void setPaused(boolean pause) {
+    paused = pause;
+    if (pause && subscriptions.isConnected()) {
       subscriptions.reconnect();
       // Wait for the unsubscribe, which would never complete if the client shut down first.
       Workers.awaitQuietly(

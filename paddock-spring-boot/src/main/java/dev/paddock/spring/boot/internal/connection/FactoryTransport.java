@@ -222,7 +222,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       byte @Nullable [] key,
-      ConnectionKind lane,
+      ConnectionKind kind,
       Function<RedisConnection, T> blocking,
       Supplier<Function<ReactiveRedisConnection, Mono<T>>> reactive) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -231,7 +231,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         route
             .<T>send(
                 key,
-                lane,
+                kind,
                 connection -> {
                   connected.set(true);
                   return blocking.apply(connection);

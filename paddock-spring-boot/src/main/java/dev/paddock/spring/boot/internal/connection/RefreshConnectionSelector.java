@@ -42,9 +42,9 @@ final class RefreshConnectionSelector {
   private volatile boolean anyRefreshStarted;
 
   /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */
-  <T> T runOnConnection(ConnectionKind lane, Supplier<T> task) {
+  <T> T runOnConnection(ConnectionKind kind, Supplier<T> task) {
     anyRefreshStarted = true;
-    KIND_FOR_NEW_LEASE.set(lane);
+    KIND_FOR_NEW_LEASE.set(kind);
     try {
       return task.get();
     } finally {

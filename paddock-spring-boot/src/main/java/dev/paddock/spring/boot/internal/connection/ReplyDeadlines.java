@@ -38,10 +38,10 @@ final class ReplyDeadlines {
 
   /** Cancels a command if it becomes overdue, and fails it with {@link QueryTimeoutException}. */
   <T extends @Nullable Object> CompletableFuture<T> withDeadline(
-      CompletableFuture<T> reply, boolean sweep) {
+      CompletableFuture<T> reply, boolean isScan) {
     CompletableFuture<T> result = new CompletableFuture<>();
     deadlineByPendingReply.put(
-        reply, System.nanoTime() + timeoutNanos + (sweep ? EXTRA_SCAN_NANOS : 0));
+        reply, System.nanoTime() + timeoutNanos + (isScan ? EXTRA_SCAN_NANOS : 0));
     var unused =
         reply.whenComplete(
             (value, failure) -> {

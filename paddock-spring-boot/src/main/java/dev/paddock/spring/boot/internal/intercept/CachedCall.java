@@ -236,10 +236,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     return atWriter.observe(getOrLoad);
   }
 
-  private boolean hasReadUnprotectedCache() {
-    return reads.stream().anyMatch(read -> read.writerRead.isUnprotected());
-  }
-
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
   private <T> @Nullable T missIfRefreshDue(CacheRead read, T found, boolean async) {
     boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive();
@@ -313,34 +309,34 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
    * {@code get(key, Callable)}, which may hold a lock.
    */
   @SuppressWarnings("unchecked") // The cache holds the method's results.
-  <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> ownGet) {
+  <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> cacheGet) {
     Bypass bypass = foreign.bypass();
     if (bypass != null) {
-      return observedLoad.getOrLoad(bypass, ownGet);
+      return observedLoad.getOrLoad(bypass, cacheGet);
     }
     if (foreign.skipsExtraRead()) {
-      return ownGet.get();
+      return cacheGet.get();
     }
     Cache.ValueWrapper hit;
     try {
       hit = foreign.read(key);
     } catch (RuntimeException e) {
       // Ignore the failure of Paddock's extra read. The cache's own get may succeed or throw.
-      return ownGet.get();
+      return cacheGet.get();
     }
     if (hit != null) {
       // Call the cache's own get on a hit too, if that may refresh the value or extend its TTL.
-      return foreign.hasSideEffectFreeHits() ? (T) hit.get() : ownGet.get();
+      return foreign.hasSideEffectFreeHits() ? (T) hit.get() : cacheGet.get();
     }
     ProtectedEntry entry = foreign.entryForMiss(key, true);
     if (entry == null) {
-      return ownGet.get();
+      return cacheGet.get();
     }
     reportMiss(null);
     try {
       return (T)
           new SharedLoad(entry, caller(), enclosingLoad, value -> true, value -> {})
-              .getOrLoad(load -> ownGet.get());
+              .getOrLoad(load -> cacheGet.get());
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }
@@ -474,7 +470,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   /** Reports a miss, except in OFF or OBSERVE mode. Pass null if it leads to a protected load. */
   void reportMiss(@Nullable Cache unprotected) {
-    if (!hasReadUnprotectedCache()) {
+    if (reads.stream().noneMatch(read -> read.writerRead.isUnprotected())) {
       interceptor
           .protection()
           .summary()

@@ -198,12 +198,12 @@ final class IneffectiveProperties {
             || verdicts.stream()
                 .anyMatch(
                     each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
-    String idle = " has no effect on adopted caches, coordinated caches and cache-aside: ";
+    String noEffect = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
-      findings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + idle + LOAD_LIMIT_ADVICE);
+      findings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + noEffect + LOAD_LIMIT_ADVICE);
     }
     if (others && properties.getMaxQueuedLoads() != null) {
-      findings.add("paddock.max-queued-loads" + idle + "set paddock.defaults.max-queued-loads");
+      findings.add("paddock.max-queued-loads" + noEffect + "set paddock.defaults.max-queued-loads");
     }
   }
 
@@ -238,9 +238,9 @@ final class IneffectiveProperties {
     }
   }
 
-  private void addFindings(List<Setting> settings, Predicate<String> idle, String reason) {
+  private void addFindings(List<Setting> settings, Predicate<String> ignored, String reason) {
     for (Setting setting : settings) {
-      if (idle.test(setting.property)) {
+      if (ignored.test(setting.property)) {
         findings.add(setting.nameAsWritten + " has no effect: " + reason);
       }
     }

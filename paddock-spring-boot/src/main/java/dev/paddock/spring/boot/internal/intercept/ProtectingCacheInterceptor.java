@@ -58,8 +58,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     setBeanFactory(beans);
   }
 
-  public void setObserver(CallObserver calls) {
-    observer = calls;
+  public void setObserver(CallObserver hooks) {
+    observer = hooks;
   }
 
   Protection protection() {
@@ -70,10 +70,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected @Nullable Object execute(
       CacheOperationInvoker invoker, Object target, Method method, @Nullable Object[] args) {
     CachedCall call = new CachedCall(this, invoker, method, args);
-    CallObserver calls = observer;
-    return calls == null
+    CallObserver hooks = observer;
+    return hooks == null
         ? executeAsCurrentCall(call, target, args)
-        : calls.aroundCall(call, () -> executeAsCurrentCall(call, target, args));
+        : hooks.aroundCall(call, () -> executeAsCurrentCall(call, target, args));
   }
 
   private @Nullable Object executeAsCurrentCall(
@@ -302,11 +302,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 cache,
                 key,
                 () -> WriteIntent.UPDATE.run(cache, () -> super.doPut(cache, key, value)));
-    CallObserver calls = observer;
-    if (calls == null) {
+    CallObserver hooks = observer;
+    if (hooks == null) {
       update.run();
     } else {
-      calls.aroundCachePut(call, cache, key, update);
+      hooks.aroundCachePut(call, cache, key, update);
     }
   }
 
