@@ -10,7 +10,7 @@ package dev.paddock.spi;
  */
 public interface ChangeListener {
 
-  /** Called when a key was put, invalidated or expired. */
+  /** Called when a key was put, invalidated or marked as stale, but not when its TTL ends. */
   void changed(StoreKey key);
 
   /**

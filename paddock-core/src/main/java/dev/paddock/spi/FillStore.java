@@ -130,8 +130,8 @@ public interface FillStore {
 
   /**
    * Subscribes to the changes that any process makes to a cache. The listener is notified when a
-   * key is put, invalidated or expired, and when an invalidation timestamp advances. It is not
-   * notified of fills.
+   * key is put, invalidated or marked as stale, and when an invalidation timestamp advances. It is
+   * not notified of fills.
    *
    * <p>Notifications may be lost. They help a process notice a change sooner, but no guarantee
    * depends on them.

@@ -12,18 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The in-memory state of one attempt to acquire a lock, from its request to its release. */
 final class Acquisition {
-  /*
-   * The state goes from GRANTING through WRITING to HELD, or from GRANTING to STOPPED.
-   *
-   * GRANTING  The etcd lease has been requested. The key cannot exist yet.
-   * WRITING   The put has been sent. It can take effect for as long as the etcd lease lives.
-   * HELD      The key exists.
-   * STOPPED   The acquisition was abandoned before the put was sent.
-   */
   enum State {
     GRANTING,
+    /** The put has been sent. It can take effect for as long as the etcd lease lives. */
     WRITING,
     HELD,
+    /** The attempt ended while it awaited its etcd lease, so no put is sent. */
     STOPPED
   }
 
@@ -47,7 +41,7 @@ final class Acquisition {
     removalTimer.getAndSet(timer).cancel();
   }
 
-  /** Records the new etcd lease and enters WRITING. Returns false if already abandoned. */
+  /** Records the new etcd lease. Returns false if the attempt was already abandoned. */
   boolean tryBeginKeyWrite(KeyTtl granted, long seconds) {
     lock.lock();
     try {

@@ -82,7 +82,7 @@ final class Members {
     }
   }
 
-  /** Returns the gRPC channel of a client, which jetcd does not expose. */
+  /** Returns a client's gRPC channel by reflection, because jetcd does not expose it. */
   ManagedChannel channel(int index) throws ReflectiveOperationException {
     Client client = client(index);
     // Request the KV client first, which makes jetcd create the channel.

@@ -30,7 +30,7 @@ enum FlightMode {
 
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean affectsWaitPolicy() {
-    // Ignore refreshes, whose key still has a value, and private loads, which nobody can join.
+    // Ignore refreshes, whose key still has a value, and uncached loads, which nobody can join.
     return this != REFRESH && this != PRIVATE;
   }
 }

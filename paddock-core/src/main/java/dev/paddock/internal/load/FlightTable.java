@@ -52,8 +52,6 @@ public final class FlightTable<K, V> {
       new LoadGate(MAX_LOADER_THREADS, LoadGate.NO_LIMIT)
           .partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinableFlights = new ConcurrentHashMap<>();
-
-  /** The flights of calls that {@linkplain NextAttempt#isInProcess avoid the store}. */
   private final Map<StoreKey, Flight<K, V>> inProcessFlights = new ConcurrentHashMap<>();
 
   /** All flights by ID. They are sorted so that closing is deterministic. */
@@ -351,10 +349,7 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /**
-   * Returns a live view of the keys of {@link #inProcessFlights}. Removing a key keeps new callers
-   * from joining its flight.
-   */
+  /** Returns a live view. Removing a key from it keeps new callers from joining its flight. */
   public Set<StoreKey> inProcessFlightKeys() {
     return inProcessFlights.keySet();
   }

@@ -85,7 +85,6 @@ final class LoadAttempt<K, V> {
   /** Whether the flight was removed from the {@link FlightTable}, so that writes cannot find it. */
   volatile boolean flightUnregistered;
 
-  /** Whether this process has changed the key since the load began. */
   volatile boolean keyChangedLocally;
 
   /** The caller that runs the loader; null for a background load or a cache with load timeouts. */

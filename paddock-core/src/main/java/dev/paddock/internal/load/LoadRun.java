@@ -208,7 +208,6 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return requireNonNull(tags.get());
   }
 
-  /** Returns whether the loader has called {@link #notModified} to keep the stale value. */
   boolean isUnchanged() {
     return unchangedValue != null;
   }

@@ -19,7 +19,6 @@ record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
     QUEUED,
     WITHOUT_CONNECTION,
     WITH_CONNECTION,
-    /** The value is loaded, and is not stored until the caller's transaction commits. */
     COMMITTING
   }
 

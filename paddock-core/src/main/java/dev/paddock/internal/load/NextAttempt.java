@@ -45,7 +45,6 @@ public final class NextAttempt {
     loadForced = false;
   }
 
-  /** Makes an explicit refresh request the lease again, even if the stored value is fresh. */
   void forceIfRefresh() {
     loadForced = explicitRefresh;
   }
@@ -59,7 +58,7 @@ public final class NextAttempt {
     unusableEntry = entry;
   }
 
-  /** Sets whether the next attempt skips the GET, as it does after waiting for a vetoed result. */
+  /** Sets whether the next attempt skips the GET, for example after a vetoed result. */
   void expectMiss(boolean expected) {
     missExpected = expected;
   }

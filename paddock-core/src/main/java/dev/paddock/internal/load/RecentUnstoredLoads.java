@@ -94,7 +94,6 @@ public final class RecentUnstoredLoads {
     return historyByKey.isEmpty();
   }
 
-  /** Forgets a key because it now has a cacheable value. */
   public void forget(StoreKey key) {
     KeyHistory known = isEmpty() ? null : historyByKey.get(key);
     if (known != null) {

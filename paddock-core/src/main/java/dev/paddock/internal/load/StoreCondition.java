@@ -7,7 +7,7 @@ package dev.paddock.internal.load;
 /** The store's health, as one {@link Flight} has observed it. */
 enum StoreCondition {
   HEALTHY,
-  /** The store is out of memory. The flight's next attempt still uses the store. */
+  /** Unlike after {@link #FAILED}, the flight's next attempt still uses the store. */
   FULL,
   /** The flight loads without the store, because a command failed or its callers skip the store. */
   FAILED;

@@ -87,7 +87,6 @@ public final class DeferredStore implements FillStore {
     return new DeferredStore(opener, env, true);
   }
 
-  /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isUnused() {
     return opener.isDeferred();
   }
