@@ -71,6 +71,7 @@ final class HolderWatch {
     cancelTimer();
   }
 
+  /** Schedules the next poll, given the time that is left on the holder's lease. */
   void awaitHolder(long leftNanos) {
     awaitingNextPoll = true;
     if (notifiedDuringPoll) {
