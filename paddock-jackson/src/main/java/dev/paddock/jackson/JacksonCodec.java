@@ -310,7 +310,7 @@ public final class JacksonCodec<V> implements Codec<V> {
         message.append("...");
         return;
       }
-      Class<?> owner = classOf(step.from());
+      Class<?> owner = step.from() instanceof Class<?> c ? c : step.from().getClass();
       if (shown == 0) {
         message.append(owner.getSimpleName());
       }
@@ -322,10 +322,6 @@ public final class JacksonCodec<V> implements Codec<V> {
       }
       shown++;
     }
-  }
-
-  private static Class<?> classOf(Object from) {
-    return from instanceof Class<?> c ? c : from.getClass();
   }
 
   private static boolean declaresField(Class<?> owner, String name) {

@@ -319,7 +319,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
         message.append("...");
         return;
       }
-      Class<?> owner = classOf(step.getFrom());
+      Class<?> owner = step.getFrom() instanceof Class<?> c ? c : step.getFrom().getClass();
       if (shown == 0) {
         message.append(owner.getSimpleName());
       }
@@ -331,10 +331,6 @@ public final class Jackson2Codec<V> implements Codec<V> {
       }
       shown++;
     }
-  }
-
-  private static Class<?> classOf(Object from) {
-    return from instanceof Class<?> c ? c : from.getClass();
   }
 
   private static boolean declaresField(Class<?> owner, String name) {

@@ -59,9 +59,9 @@ final class DeliveryOutage {
    * evict a value that the thread puts after its commit.
    */
   void probe() {
-    Supplier<CompletionStage<?>> due = pingFailedServer;
-    if (due != null && probing.compareAndSet(false, true)) {
-      due.get()
+    Supplier<CompletionStage<?>> ping = pingFailedServer;
+    if (ping != null && probing.compareAndSet(false, true)) {
+      ping.get()
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {

@@ -194,9 +194,9 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public CompletableFuture<?> whenNoWaiters() {
-    CompletableFuture<Boolean> unawaited = new CompletableFuture<>();
-    attempt.supervisor.whenNoWaiters(attempt, unawaited);
-    return unawaited;
+    CompletableFuture<Boolean> noWaiters = new CompletableFuture<>();
+    attempt.supervisor.whenNoWaiters(attempt, noWaiters);
+    return noWaiters;
   }
 
   @Override

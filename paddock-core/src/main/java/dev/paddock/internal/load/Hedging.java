@@ -111,16 +111,16 @@ final class Hedging<K, V> {
     if (!policy.isAdaptive()) {
       return LeaseTerms.NONE;
     }
-    LeaseHolder overtaken = nanosUntilTakeover() <= 0 ? holder : null;
-    hedgeCount = overtaken != null ? overtaken.status.hedges() + 1 : hedgesWithoutLease();
+    LeaseHolder overdue = nanosUntilTakeover() <= 0 ? holder : null;
+    hedgeCount = overdue != null ? overdue.status.hedges() + 1 : hedgesWithoutLease();
     chooseLeader();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
     long encoded = policy.loadStatusFor(leader, hedgeCount).encode();
     leaseTerms =
-        overtaken == null
+        overdue == null
             ? new LeaseTerms(encoded, StoredEntry.NO_EPOCH, 0)
-            : new LeaseTerms(encoded, overtaken.epoch, overtaken.seq);
+            : new LeaseTerms(encoded, overdue.epoch, overdue.seq);
     return leaseTerms;
   }
 
@@ -154,12 +154,12 @@ final class Hedging<K, V> {
     takeoverRefused = same && (takeoverRefused || leaseTerms.takeOverEpoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
-      LoadStatus noted = LoadStatus.decode(reply.note());
+      LoadStatus published = LoadStatus.decode(reply.note());
       // Keep the load's original start time while it waits for its transaction to commit.
-      if (before != null && same && noted.phase() == Phase.COMMITTING) {
+      if (before != null && same && published.phase() == Phase.COMMITTING) {
         since = before.loadStartNanos;
       }
-      holder = new LeaseHolder(reply.epoch(), reply.seq(), noted, since);
+      holder = new LeaseHolder(reply.epoch(), reply.seq(), published, since);
     } else if (!same) {
       long usual = policy.loadStatusFor(callers.all().get(0), 0).usualLoadMillis();
       LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_CONNECTION);
@@ -331,11 +331,11 @@ final class Hedging<K, V> {
         ownedLease != null
             ? policy.waitersMayHoldConnections()
             : waiter.claimant().holdsConnection();
-    long patience =
+    long hedgeDelay =
         mayBeNested(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
             : WaitPolicy.hedgeDelayNanos(running, early);
-    return patience - (engine.env().nanoTime() - runningSinceNanos);
+    return hedgeDelay - (engine.env().nanoTime() - runningSinceNanos);
   }
 
   private boolean mayBeNested(Call<K, V> waiter) {

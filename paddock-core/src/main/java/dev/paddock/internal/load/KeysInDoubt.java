@@ -54,8 +54,8 @@ public final class KeysInDoubt {
     }
   }
 
-  public void setConfirmAlwaysSetting(Supplier<String> always) {
-    confirmAlwaysSetting = always;
+  public void setConfirmAlwaysSetting(Supplier<String> advice) {
+    confirmAlwaysSetting = advice;
   }
 
   public @Nullable String unseenDeleteMessage() {

@@ -73,18 +73,18 @@ final class LeaseRequests<K, V> {
   /**
    * Asks for the value or the lease.
    *
-   * @param early the fresh entry that is to be replaced, if any
+   * @param toRefresh the fresh entry that is to be replaced, if any
    * @param then receives the reply on any thread, or null if the store failed
    */
   void send(
       List<Call<K, V>> calls,
-      @Nullable StoredEntry early,
+      @Nullable StoredEntry toRefresh,
       boolean degraded,
-      Hedging.LeaseTerms bid,
+      Hedging.LeaseTerms args,
       Consumer<@Nullable AcquireReply> then) {
     AcquireRequest.Mode mode =
-        early == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
-    StoredEntry seen = early;
+        toRefresh == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
+    StoredEntry seen = toRefresh;
     for (Call<K, V> call : calls) {
       if (call.nextAttempt.isLoadForced()) {
         mode = AcquireRequest.Mode.FORCED;
@@ -96,14 +96,14 @@ final class LeaseRequests<K, V> {
         seen = call.nextAttempt.unusableEntry();
       }
     }
-    String asking = ownerId == null ? engine.newOwnerId() : ownerId;
-    ownerId = asking;
+    String owner = ownerId == null ? engine.newOwnerId() : ownerId;
+    ownerId = owner;
     leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
         new AcquireRequest(
             key,
-            asking,
+            owner,
             leaseMillis,
             FillWriter.graceMillis(leaseMillis),
             engine.newEpoch(),
@@ -111,9 +111,9 @@ final class LeaseRequests<K, V> {
             degraded,
             seen,
             gateway.timeoutMillis() + extraDeadlineMillis,
-            bid.encodedStatus(),
-            bid.takeOverEpoch(),
-            bid.takeOverSeq());
+            args.encodedStatus(),
+            args.takeOverEpoch(),
+            args.takeOverSeq());
     gateway.callIfAvailable(
         table.cache.config().name(),
         "GET_OR_ACQUIRE",
@@ -121,7 +121,7 @@ final class LeaseRequests<K, V> {
         () -> gateway.store().acquire(request),
         (reply, error) -> {
           if (error != null && error.mayHaveHappened() && !engine.isClosed()) {
-            table.fillWriter.release(key, asking, 0);
+            table.fillWriter.release(key, owner, 0);
           }
           if (reply != null
               && (reply.granted()
@@ -137,7 +137,7 @@ final class LeaseRequests<K, V> {
           // Release a lease that was granted after the timeout, or it blocks the key until it
           // expires.
           if (late.granted()) {
-            table.fillWriter.release(key, asking, 0);
+            table.fillWriter.release(key, owner, 0);
           }
         });
   }
@@ -192,8 +192,8 @@ final class LeaseRequests<K, V> {
     long before = lastUnstoredCounter;
     // Do not start counting while this process is still reporting its own failed load to the store,
     // or that failure would be counted twice.
-    boolean overtook = before < 0 && table.fillWriter.isReportingOutcome(key);
-    lastUnstoredCounter = isHeldByAnother(reply) && !overtook ? reply.tally() : -1;
+    boolean reporting = before < 0 && table.fillWriter.isReportingOutcome(key);
+    lastUnstoredCounter = isHeldByAnother(reply) && !reporting ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
     long grown =
         before < 0 ? 0 : Math.max(0, reply.tally() - (reply.epoch() == holderEpoch ? before : 0));

@@ -186,14 +186,14 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   boolean isNonBlocking() {
-    return loader instanceof BulkLoad<K, V> together
-        ? together.isNonBlocking() || (permits != null && permits.awaitsBatchPermit())
+    return loader instanceof BulkLoad<K, V> batch
+        ? batch.isNonBlocking() || (permits != null && permits.awaitsBatchPermit())
         : isAsynchronous(loader);
   }
 
   static boolean isAsynchronous(Loader<?, ?> loader) {
     return loader instanceof AsyncLoader
-        || (loader instanceof ClaimCall.GrantingLoader<?, ?> handover && !handover.blocking());
+        || (loader instanceof ClaimCall.GrantingLoader<?, ?> granting && !granting.blocking());
   }
 
   StoreKey storeKey() {

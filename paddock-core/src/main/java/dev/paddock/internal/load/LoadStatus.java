@@ -38,14 +38,14 @@ record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
     return usualLoadMillis * 1000 + hedges * 10L + digit;
   }
 
-  static LoadStatus decode(long note) {
+  static LoadStatus decode(long encoded) {
     Phase phase =
-        switch ((int) (note % 10)) {
+        switch ((int) (encoded % 10)) {
           case 1 -> Phase.QUEUED;
           case 2 -> Phase.WITHOUT_CONNECTION;
           case 4 -> Phase.COMMITTING;
           default -> Phase.WITH_CONNECTION;
         };
-    return new LoadStatus(note / 1000, (int) (note % 1000 / 10), phase);
+    return new LoadStatus(encoded / 1000, (int) (encoded % 1000 / 10), phase);
   }
 }

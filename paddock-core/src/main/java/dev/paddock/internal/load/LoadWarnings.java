@@ -136,19 +136,19 @@ public final class LoadWarnings {
     reportOverload(call, "loads keep timing out or finding their source unavailable in %s.", "");
   }
 
-  private void reportOverload(Call<?, ?> call, String what, String whyALimit) {
+  private void reportOverload(Call<?, ?> call, String what, String rationale) {
     emit(new CacheEvent.SourceOverloaded(cache.config().name(), call.storeKey.toString()));
-    warn(call, Kind.OVERLOADED, () -> what + limitAdvice(whyALimit));
+    warn(call, Kind.OVERLOADED, () -> what + limitAdvice(rationale));
   }
 
-  private String limitAdvice(String whyALimit) {
+  private String limitAdvice(String rationale) {
     if (cache.config().loadLimit() != null) {
       return wording.reword(" If the source does not recover, lower " + Wording.PERMITS_TERM + ".")
           + wording.rewordOrOmit(
               " Callers keep their threads while they wait for a permit, so keep"
                   + " maxQueuedLoads small.");
     }
-    return whyALimit
+    return rationale
         + " Add a load limit, and fit it to what the source can run concurrently. "
         + Coordinator.LOAD_LIMIT_CAVEAT
         + "\n"

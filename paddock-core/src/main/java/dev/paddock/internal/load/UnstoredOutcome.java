@@ -23,7 +23,7 @@ enum UnstoredOutcome {
     this.counterIncrement = counterIncrement;
   }
 
-  long decodeCount(long amount) {
-    return amount / counterIncrement % FAILED.counterIncrement;
+  long decodeCount(long counter) {
+    return counter / counterIncrement % FAILED.counterIncrement;
   }
 }

@@ -180,7 +180,7 @@ public final class Gateway {
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
         replayQueues.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
-    List<StoreKey> asked =
+    List<StoreKey> batched =
         keys.stream()
             .filter(key -> !breaker.isOpen(key))
             .filter(
@@ -189,9 +189,9 @@ public final class Gateway {
             .toList();
     Map<StoreKey, CompletionStage<ReadReply>> replies = new HashMap<>();
     try {
-      List<CompletionStage<ReadReply>> all = asked.isEmpty() ? List.of() : store.readAll(asked);
-      for (int i = 0; i < asked.size(); i++) {
-        replies.put(asked.get(i), all.get(i));
+      List<CompletionStage<ReadReply>> all = batched.isEmpty() ? List.of() : store.readAll(batched);
+      for (int i = 0; i < batched.size(); i++) {
+        replies.put(batched.get(i), all.get(i));
       }
     } catch (RuntimeException e) {
       return key -> CompletableFuture.failedFuture(e);
