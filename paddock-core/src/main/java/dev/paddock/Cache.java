@@ -100,9 +100,7 @@ public interface Cache<K, V> {
     return get(key, Loader.of(loader), options());
   }
 
-  /**
-   * Like {@link #get(Object, KeyLoader)}, with a loader that also receives a {@link LoadContext}.
-   */
+  /** Like {@link #get(Object, KeyLoader)}, but the loader also receives a {@link LoadContext}. */
   default @Nullable V get(K key, Loader<K, V> loader) {
     return get(key, loader, options());
   }

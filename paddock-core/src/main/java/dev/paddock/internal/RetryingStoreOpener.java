@@ -109,7 +109,6 @@ public final class RetryingStoreOpener<S> {
     return firstAttempt;
   }
 
-  /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isDeferred() {
     return deferredAttempt.get() != null;
   }
@@ -197,7 +196,6 @@ public final class RetryingStoreOpener<S> {
     firstAttempt.complete(true);
   }
 
-  /** Returns false if this opener has stopped and the store was therefore closed. */
   private boolean publishOrClose(S store) {
     boolean late;
     lock.lock();

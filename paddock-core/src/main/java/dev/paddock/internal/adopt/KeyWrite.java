@@ -9,9 +9,7 @@ import dev.paddock.internal.claim.KeyRange;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An unconfirmed put or eviction of a key. Guarded by the lock of its {@link UnconfirmedWrites}.
- */
+/** An unconfirmed put or eviction of a key. Guarded by the {@link UnconfirmedWrites} lock. */
 final class KeyWrite {
   /** How local reads treat the key until the write is confirmed, from least to most strict. */
   enum ReadGuard {

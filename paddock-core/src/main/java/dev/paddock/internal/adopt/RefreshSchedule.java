@@ -66,9 +66,8 @@ final class RefreshSchedule {
   }
 
   /**
-   * Counts a hit, and returns whether the key is due for a refresh. {@code earlyRefresh} applies
-   * only to hot keys, because other keys rarely have waiters. {@code earlyRefreshAt} applies to
-   * all.
+   * With {@code earlyRefresh}, only hot keys become due, because other keys rarely have waiters.
+   * With {@code earlyRefreshAt}, any key can become due.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
   boolean onHit(KeyState key) {

@@ -61,7 +61,7 @@ final class UnconfirmedWrites {
   private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
   private final List<PendingClear> pendingClears = new CopyOnWriteArrayList<>();
 
-  /** For each key, a future that completes when its running background put or delete ends. */
+  /** For each key, a future that completes when its background put, delete or replay ends. */
   private final Map<KeyRange, CompletableFuture<Boolean>> commandsInFlight = new HashMap<>();
 
   private long nextSequence;
@@ -312,9 +312,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  /**
-   * Creates a clear, and tracks it unless {@link #MAX_TRACKED_CLEARS} clears are already tracked.
-   */
+  /** Creates a clear, and tracks it unless {@link #MAX_TRACKED_CLEARS} has been reached. */
   PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
         () -> {

@@ -5,7 +5,7 @@
 
 /**
  * Cache-aside on an application's own keys, for plain Java and Spring. It builds on the {@code
- * claim} package.
+ * claim} and {@code client} packages.
  *
  * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
  * writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.

@@ -50,7 +50,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   final WritePath writePath;
   private final CacheCoordinator<K, V> coordinator;
 
-  /** Batches single reads for the cache's bulk loader; null if it has none. */
+  /** Null if the cache has no bulk loader. */
   private final @Nullable CoalescedLoads<K, V> coalescingLoader;
 
   CacheEngine(CacheParts<K, V> parts, LoadGate gate) {

@@ -32,9 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Invalidations {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /**
-   * An unconfirmed invalidation. {@link #toStoreException} creates the exception that callers see.
-   */
+  /** An unconfirmed invalidation. Callers get the result of {@link #toStoreException} instead. */
   static final class Failure extends Exception {
     private static final long serialVersionUID = 1;
 
