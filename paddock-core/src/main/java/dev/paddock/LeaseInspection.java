@@ -104,11 +104,8 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
     }
     List<Node> all = new ArrayList<>(nodes);
     all.addAll(other.nodes);
-    return new LeaseInspection(name, mergeVerdicts(verdict, other.verdict, countHolders(all)), all);
-  }
-
-  private static long countHolders(List<Node> nodes) {
-    return nodes.stream().map(Node::owner).filter(Objects::nonNull).distinct().count();
+    long holders = all.stream().map(Node::owner).filter(Objects::nonNull).distinct().count();
+    return new LeaseInspection(name, mergeVerdicts(verdict, other.verdict, holders), all);
   }
 
   private static Verdict mergeVerdicts(Verdict one, Verdict other, long holders) {

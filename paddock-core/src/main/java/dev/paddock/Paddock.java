@@ -410,21 +410,21 @@ public final class Paddock implements AutoCloseable {
           new StoreOptions(
               connectTimeout == null ? Duration.ofSeconds(10) : connectTimeout,
               commandTimeout == null ? Duration.ofSeconds(1) : commandTimeout);
-      Environment surroundings = environment == null ? SystemEnvironment.create() : environment;
+      Environment env = environment == null ? SystemEnvironment.create() : environment;
       StoreFactory factory = storeFactory;
       FillStore opened;
       try {
         opened =
             startWithoutStore != null && startWithoutStore
-                ? DeferredStore.open(factory, surroundings, options)
-                : Wording.current().openRewordingErrors(() -> factory.open(surroundings, options));
+                ? DeferredStore.open(factory, env, options)
+                : Wording.current().openRewordingErrors(() -> factory.open(env, options));
       } catch (RuntimeException e) {
-        surroundings.close();
+        env.close();
         throw e;
       }
       Engine engine =
           new Engine(
-              surroundings,
+              env,
               opened,
               options,
               maxConcurrentLoads == null ? Integer.MAX_VALUE : maxConcurrentLoads,

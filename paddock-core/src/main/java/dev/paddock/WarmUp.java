@@ -41,7 +41,7 @@ final class WarmUp {
     try (Paddock paddock =
         builder
             .environment(environment)
-            .store((surroundings, options) -> new WarmUpStore(surroundings))
+            .store((env, options) -> new WarmUpStore(env))
             .commandTimeout(Duration.ofHours(1)) // Avoids outage logs on a slow JVM.
             .closeOnShutdown(false)
             .build()) {

@@ -267,14 +267,14 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @SuppressWarnings("unchecked") // The byte[] key is cast to K, but never reaches user code.
   private ClaimCall<K, V> newCall(
       byte[] key,
-      CallOptions<K, V> terms,
+      CallOptions<K, V> callOptions,
       boolean blocking,
       Claimant claimant,
       GrantObserver observer) {
     return ClaimCall.of(
         (K) key,
         storeKey(key),
-        terms,
+        callOptions,
         cache.engine().env().nanoTime(),
         blocking,
         claimant,

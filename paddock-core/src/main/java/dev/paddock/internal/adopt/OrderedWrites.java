@@ -151,7 +151,7 @@ final class OrderedWrites implements Writes {
           ? revocations.evictInOneCommand(change)
           : revoke()
               .thenCompose(revoked -> whenReadyToSend())
-              .thenCompose(turn -> write.deleter.delete(write.key.bytes(), null));
+              .thenCompose(ready -> write.deleter.delete(write.key.bytes(), null));
     }
 
     @Override
@@ -195,7 +195,7 @@ final class OrderedWrites implements Writes {
       return revoke()
           .thenCompose(revoked -> whenReadyToSend())
           .thenCompose(
-              turn -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.Sweep() {}));
+              ready -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.Sweep() {}));
     }
 
     @Override
@@ -416,17 +416,17 @@ final class OrderedWrites implements Writes {
       return null;
     }
     KeyRange key = KeyRange.key(bytes);
-    WriteAttempt fence = revocations.revocationToAwait(key);
+    WriteAttempt revocation = revocations.revocationToAwait(key);
     KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
     }
     KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
     if (write == null || unconfirmedWrites.withLock(() -> write.readGuard == ReadGuard.NONE)) {
-      return fence;
+      return revocation;
     }
     WriteAttempt attempt = retryIfFailed(write, write.deleter);
-    return fence == null ? attempt : attempt.alsoWaitingFor(fence);
+    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
   }
 
   private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {

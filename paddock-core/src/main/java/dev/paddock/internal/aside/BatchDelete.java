@@ -32,15 +32,15 @@ final class BatchDelete<V> {
   }
 
   void run() {
-    boolean replayed = firstKey.hasEngine();
-    if (replayed) {
+    boolean tracked = firstKey.hasEngine();
+    if (tracked) {
       keys.forEach(key -> OpenLoad.markKeyChanged(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::toKeyRange).toList();
-      replayed = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedWrite(ranges, true);
+      tracked = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedWrite(ranges, true);
     }
     for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
-      if (!replayed) {
+      if (!tracked) {
         sendPlainDelete(batch);
         continue;
       }
@@ -66,11 +66,11 @@ final class BatchDelete<V> {
 
   private void deleteTracked(List<AsideKey<V>> batch, List<Write> writes) {
     // In a transaction, use the application's delete, which may be deferred until the commit.
-    boolean own = firstKey.isInTransaction();
+    boolean inTransaction = firstKey.isInTransaction();
     Function<Deleter, CompletableFuture<?>> start =
         deleter -> {
           batch.forEach(key -> writes.add(registerDelete(key, deleter)));
-          return runOnAll(writes, own ? Write::revoke : Write::revokeAndDelete);
+          return runOnAll(writes, inTransaction ? Write::revoke : Write::revokeAndDelete);
         };
     try {
       firstKey.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
@@ -79,7 +79,7 @@ final class BatchDelete<V> {
           ? cause
           : new StoreException("a delete failed", e.getCause(), true);
     }
-    if (own) {
+    if (inTransaction) {
       runOnAll(writes, Write::whenReadyToSend).join();
       sendPlainDelete(batch);
     }

@@ -117,7 +117,7 @@ final class BulkRead<K, V> {
             blocking && !cache.loadsOnExecutor() ? CallerContext.NONE : context,
             cache.loadsOnExecutor() ? onExecutor : this::tryScheduleStep,
             this::onKeysCollected,
-            this::onForegroundLoadIdle);
+            () -> serialExecutor.execute(this::startNextChunk));
     this.backgroundRefresh =
         new BulkLoad<>(
             cache, loader, context, readPath.flights::trySubmitRefreshBatch, () -> {}, () -> {});
@@ -163,10 +163,6 @@ final class BulkRead<K, V> {
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
   private void onKeysCollected() {
     backgroundRefresh.resume();
-  }
-
-  private void onForegroundLoadIdle() {
-    serialExecutor.execute(this::startNextChunk);
   }
 
   private void onInternalFailure(Throwable bug) {

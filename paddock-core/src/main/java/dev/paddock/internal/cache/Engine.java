@@ -164,11 +164,11 @@ public final class Engine {
     return limiters.states();
   }
 
-  private List<Flight<?, ?>> flights(@Nullable String only) {
+  private List<Flight<?, ?>> flights(@Nullable String cacheName) {
     List<Flight<?, ?>> flights = new ArrayList<>();
     caches.forEach(
         (name, cache) -> {
-          if (only == null || only.equals(name)) {
+          if (cacheName == null || cacheName.equals(name)) {
             flights.addAll(cache.readPath.flights.allFlights());
           }
         });
@@ -181,13 +181,13 @@ public final class Engine {
   }
 
   /** Returns a non-atomic snapshot. If a cache name is given, only that cache's loads count. */
-  public PaddockState state(@Nullable String only) {
+  public PaddockState state(@Nullable String cacheName) {
 
     int all = 0;
     int leases = 0;
     int overdue = 0;
     long longest = 0;
-    for (Flight<?, ?> flight : flights(only)) {
+    for (Flight<?, ?> flight : flights(cacheName)) {
       all++;
       leases += flight.holdsLease() ? 1 : 0;
       overdue += flight.isOverdue() ? 1 : 0;

@@ -79,7 +79,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
           "cache "
               + cache.name()
               + " was built without tags: set tagLag to use "
-              + apiMethodName(tag));
+              + (tag == null ? "clear" : "invalidateTag"));
     }
     BarrierRequest request = barriers.request(labelOf(tag));
     StoreKey target = StoreKey.of(request.space(), tag == null ? new byte[0] : tag.getBytes(UTF_8));
@@ -198,10 +198,6 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
 
   private static String labelOf(@Nullable String tag) {
     return tag == null ? Barriers.CACHE_LABEL : Barriers.labelOf(tag);
-  }
-
-  private static String apiMethodName(@Nullable String tag) {
-    return tag == null ? "clear" : "invalidateTag";
   }
 
   /**

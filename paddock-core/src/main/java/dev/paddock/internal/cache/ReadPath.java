@@ -245,9 +245,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return;
     }
 
-    int[] tagStamps = tagInvalidationCounts(entry);
+    int[] tagCounts = tagInvalidationCounts(entry);
     if (validateSchemaAndTags(call, entry, () -> serveAcquiredEntry(call, entry))) {
-      serveFresh(call, entry, tagStamps);
+      serveFresh(call, entry, tagCounts);
     }
   }
 
@@ -276,7 +276,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   private void onEntryRead(Call<K, V> call, StoredEntry entry) {
-    int[] tagStamps = tagInvalidationCounts(entry);
+    int[] tagCounts = tagInvalidationCounts(entry);
     if (!validateSchemaAndTags(call, entry, () -> onEntryRead(call, entry))) {
       return;
     }
@@ -297,7 +297,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (due && onCaller && flights.tryStartRefresh(call, entry, fresh)) {
       return;
     }
-    boolean answered = fresh ? serveFresh(call, entry, tagStamps) : serveStale(call, entry, now);
+    boolean answered = fresh ? serveFresh(call, entry, tagCounts) : serveStale(call, entry, now);
     if (answered && due && !onCaller) {
       flights.tryStartRefresh(call, entry, fresh);
     }
@@ -354,10 +354,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   /**
    * Answers the call with a fresh entry. Returns false if the entry cannot be decoded.
    *
-   * @param tagStamps the near cache's invalidation counters for the entry's tags, from before the
+   * @param tagCounts the near cache's invalidation counters for the entry's tags, from before the
    *     entry was validated
    */
-  private boolean serveFresh(Call<K, V> call, StoredEntry entry, int @Nullable [] tagStamps) {
+  private boolean serveFresh(Call<K, V> call, StoredEntry entry, int @Nullable [] tagCounts) {
     Lookup<V> answer;
     if (entry.negative()) {
       answer = new Lookup<>(Lookup.State.ABSENT, null, false);
@@ -381,7 +381,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
           entry.softExpiryMillis() - gateway.store().nowMillis(call.storeKey),
           call.startNanos,
           call.nearInvalidationCount,
-          tagStamps);
+          tagCounts);
     }
     call.answerInline(answer);
     return true;
