@@ -42,9 +42,7 @@ final class RefreshTable {
 
     volatile boolean refreshing;
 
-    /**
-     * The load time as measured in this process, or 0 if it has not loaded the key after a miss.
-     */
+    /** The duration of this process's last load of the key after a miss; 0 if none. */
     volatile long missLoadNanos;
 
     /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
