@@ -4,10 +4,11 @@
  * so for {@link dev.paddock.Paddock#connect(String)}. Tools can use {@link
  * dev.paddock.redis.lettuce.LettuceServers} to reach the individual servers behind a URI.
  *
- * <p>Internally, {@code LettuceTransport} sends each command as a {@code RedisCall} through a {@code
- * CommandGate}, which queues it during a reconnect. {@code SentinelPrimary} and {@code PrimaryCheck}
- * follow failovers, {@code ReplicaReads} reads from replicas, and {@code LettucePubSub} carries
- * subscriptions. {@code OwnedClient} configures the clients that Paddock creates.
+ * <p>Internally, {@code LettuceTransport} sends each command as a {@code RedisCall} through a
+ * {@code CommandGate}, which queues it during a reconnect. {@code SentinelPrimary} and {@code
+ * PrimaryCheck} follow failovers, {@code ReplicaReads} reads from replicas, and {@code
+ * LettucePubSub} carries subscriptions. {@code OwnedClient} configures the clients that Paddock
+ * creates.
  *
  * <p>On a cluster, {@code ClusterTransport} routes commands to a {@code ClusterNode} by the slot
  * map in {@code ClusterTopology}, and {@code ClusterSubscriptions} manages subscriptions.

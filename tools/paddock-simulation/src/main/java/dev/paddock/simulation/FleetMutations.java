@@ -178,7 +178,7 @@ final class FleetMutations {
             "the reserved permit is added to the limit",
             ENGINE + "limit/PermitLease.java",
             WorldType.LIMIT,
-            "size--;",
+            "limitSize--;",
             ""),
         Mutation.of(
             "permit-lent-twice",

@@ -28,6 +28,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * The outbox rows of one transaction, which are delivered right after its commit.
+ *
  * <p>Once the transaction has begun to evict, clear or put, the values that it caches may hold
  * uncommitted data, and other callers can read them. A rollback or a failed commit therefore evicts
  * those values. A rollback to a savepoint evicts only those cached after the savepoint. It does not
