@@ -7,7 +7,7 @@ package dev.paddock;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.cache.StoreCacheAside;
 import dev.paddock.internal.claim.RawValues;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CacheAsideBuilder<V> {
   /** Keeps messages from suggesting options that only a {@link Cache} has. */
-  private static final class AsideWording extends Wording {
+  private static final class AsideWording extends OptionWording {
     private static final List<String> UNSUPPORTED_OPTIONS =
         List.of(
             "failSafeFor",
@@ -139,7 +139,7 @@ public final class CacheAsideBuilder<V> {
     }
     return StoreCacheAside.of(
         new AsideWording()
-            .buildWithWording(
+            .applyWhileBuilding(
                 () ->
                     RawValues.build(
                         cacheBuilder, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),

@@ -6,7 +6,7 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -146,7 +146,7 @@ public final class CacheBuilder<K, V> {
    *     queued.
    */
   public CacheBuilder<K, V> bulkWindow(Duration duration) {
-    bulkWindow = setOnce("bulkWindow", bulkWindow, Limits.checkBulkWindow(duration));
+    bulkWindow = setOnce("bulkWindow", bulkWindow, Checks.checkBulkWindow(duration));
     return this;
   }
 
@@ -195,7 +195,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 10 years; 5 minutes by default
    */
   public CacheBuilder<K, V> timeToLive(Duration duration) {
-    timeToLive = setOnce("timeToLive", timeToLive, Limits.checkTimeToLive(duration, "timeToLive"));
+    timeToLive = setOnce("timeToLive", timeToLive, Checks.checkTimeToLive(duration, "timeToLive"));
     return this;
   }
 
@@ -208,7 +208,7 @@ public final class CacheBuilder<K, V> {
   public CacheBuilder<K, V> serveStaleFor(Duration duration) {
     serveStaleFor =
         setOnce(
-            "serveStaleFor", serveStaleFor, Limits.checkUpToTenYears(duration, "serveStaleFor"));
+            "serveStaleFor", serveStaleFor, Checks.checkUpToTenYears(duration, "serveStaleFor"));
     return this;
   }
 
@@ -225,7 +225,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> failSafeFor(Duration duration) {
     failSafeFor =
-        setOnce("failSafeFor", failSafeFor, Limits.checkUpToTenYears(duration, "failSafeFor"));
+        setOnce("failSafeFor", failSafeFor, Checks.checkUpToTenYears(duration, "failSafeFor"));
     return this;
   }
 
@@ -291,7 +291,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "negativeTimeToLive",
             negativeTimeToLive,
-            Limits.checkUpToTenYears(duration, "negativeTimeToLive"));
+            Checks.checkUpToTenYears(duration, "negativeTimeToLive"));
     return this;
   }
 
@@ -310,7 +310,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    */
   public CacheBuilder<K, V> maxWait(Duration duration) {
-    maxWait = setOnce("maxWait", maxWait, Limits.checkMaxWait(duration));
+    maxWait = setOnce("maxWait", maxWait, Checks.checkMaxWait(duration));
     return this;
   }
 
@@ -354,7 +354,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> leaseTime(Duration duration) {
     leaseTime =
-        setOnce("leaseTime", leaseTime, Limits.checkPositiveUpToOneDay(duration, "leaseTime"));
+        setOnce("leaseTime", leaseTime, Checks.checkPositiveUpToOneDay(duration, "leaseTime"));
     return this;
   }
 
@@ -367,7 +367,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> leaseFloor(Duration duration) {
     leaseFloor =
-        setOnce("leaseFloor", leaseFloor, Limits.checkPositiveUpToOneDay(duration, "leaseFloor"));
+        setOnce("leaseFloor", leaseFloor, Checks.checkPositiveUpToOneDay(duration, "leaseFloor"));
     return this;
   }
 
@@ -380,7 +380,7 @@ public final class CacheBuilder<K, V> {
    *     #leaseTime} is set, renewal is off, or {@code maxWait} does not exceed the floor.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
-    leaseCap = setOnce("leaseCap", leaseCap, Limits.checkPositiveUpToOneDay(duration, "leaseCap"));
+    leaseCap = setOnce("leaseCap", leaseCap, Checks.checkPositiveUpToOneDay(duration, "leaseCap"));
     return this;
   }
 
@@ -408,7 +408,7 @@ public final class CacheBuilder<K, V> {
   public CacheBuilder<K, V> maxLoadTime(Duration duration) {
     maxLoadTime =
         setOnce(
-            "maxLoadTime", maxLoadTime, Limits.checkPositiveUpToOneDay(duration, "maxLoadTime"));
+            "maxLoadTime", maxLoadTime, Checks.checkPositiveUpToOneDay(duration, "maxLoadTime"));
     return this;
   }
 
@@ -428,7 +428,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "softLoadTimeout",
             softLoadTimeout,
-            Limits.checkPositiveUpToOneDay(duration, "softLoadTimeout"));
+            Checks.checkPositiveUpToOneDay(duration, "softLoadTimeout"));
     return this;
   }
 
@@ -449,7 +449,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "hardLoadTimeout",
             hardLoadTimeout,
-            Limits.checkPositiveUpToOneDay(duration, "hardLoadTimeout"));
+            Checks.checkPositiveUpToOneDay(duration, "hardLoadTimeout"));
     return this;
   }
 
@@ -465,7 +465,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 (no backoff) to 1 day; 1 second by default
    */
   public CacheBuilder<K, V> coolDown(Duration duration) {
-    coolDown = setOnce("coolDown", coolDown, Limits.checkUpToOneDay(duration, "coolDown"));
+    coolDown = setOnce("coolDown", coolDown, Checks.checkUpToOneDay(duration, "coolDown"));
     return this;
   }
 
@@ -477,7 +477,7 @@ public final class CacheBuilder<K, V> {
    * @param duration 0 to 1 day; 0 by default
    */
   public CacheBuilder<K, V> holdOff(Duration duration) {
-    holdOff = setOnce("holdOff", holdOff, Limits.checkUpToOneDay(duration, "holdOff"));
+    holdOff = setOnce("holdOff", holdOff, Checks.checkUpToOneDay(duration, "holdOff"));
     return this;
   }
 
@@ -495,7 +495,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "outageTimeToLive",
             outageTimeToLive,
-            Limits.checkUpToOneDay(duration, "outageTimeToLive"));
+            Checks.checkUpToOneDay(duration, "outageTimeToLive"));
     return this;
   }
 
@@ -522,7 +522,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "maxConcurrentLoads",
             maxConcurrentLoads,
-            Limits.checkAtLeast(loads, 1, "maxConcurrentLoads"));
+            Checks.checkAtLeast(loads, 1, "maxConcurrentLoads"));
     return this;
   }
 
@@ -535,7 +535,7 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxQueuedLoads(int loads) {
     maxQueuedLoads =
-        setOnce("maxQueuedLoads", maxQueuedLoads, Limits.checkAtLeast(loads, 0, "maxQueuedLoads"));
+        setOnce("maxQueuedLoads", maxQueuedLoads, Checks.checkAtLeast(loads, 0, "maxQueuedLoads"));
     return this;
   }
 
@@ -630,7 +630,7 @@ public final class CacheBuilder<K, V> {
   public CacheBuilder<K, V> nearMaxEntries(long entries) {
     nearMaxEntries =
         setOnce(
-            "nearMaxEntries", nearMaxEntries, Limits.checkAtLeast(entries, 1, "nearMaxEntries"));
+            "nearMaxEntries", nearMaxEntries, Checks.checkAtLeast(entries, 1, "nearMaxEntries"));
     return this;
   }
 
@@ -648,7 +648,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "nearMaxWeight",
             narrowed.nearMaxWeight,
-            Limits.checkAtLeast(weight, 1, "nearMaxWeight"));
+            Checks.checkAtLeast(weight, 1, "nearMaxWeight"));
     narrowed.nearWeigher = requireNonNull(weigher, "weigher");
     return narrowed;
   }
@@ -665,7 +665,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "nearTimeToLive",
             nearTimeToLive,
-            Limits.checkPositiveUpToOneDay(duration, "nearTimeToLive"));
+            Checks.checkPositiveUpToOneDay(duration, "nearTimeToLive"));
     return this;
   }
 
@@ -682,7 +682,7 @@ public final class CacheBuilder<K, V> {
    * @param lag 0 to 1 hour; 1 second suits most caches
    */
   public CacheBuilder<K, V> tagLag(Duration lag) {
-    tagLag = setOnce("tagLag", tagLag, Limits.checkUpToOneHour(lag, "tagLag"));
+    tagLag = setOnce("tagLag", tagLag, Checks.checkUpToOneHour(lag, "tagLag"));
     return this;
   }
 
@@ -695,7 +695,7 @@ public final class CacheBuilder<K, V> {
    * @param skew 0 to 1 hour; 100 ms by default
    */
   public CacheBuilder<K, V> tagSkew(Duration skew) {
-    tagSkew = setOnce("tagSkew", tagSkew, Limits.checkUpToOneHour(skew, "tagSkew"));
+    tagSkew = setOnce("tagSkew", tagSkew, Checks.checkUpToOneHour(skew, "tagSkew"));
     return this;
   }
 
@@ -770,7 +770,7 @@ public final class CacheBuilder<K, V> {
         setOnce(
             "maxQueuedInvalidations",
             maxQueuedInvalidations,
-            Limits.checkAtLeast(invalidations, 1, "maxQueuedInvalidations"));
+            Checks.checkAtLeast(invalidations, 1, "maxQueuedInvalidations"));
     return this;
   }
 
@@ -800,7 +800,7 @@ public final class CacheBuilder<K, V> {
       throw new IllegalArgumentException(
           "keyPrefix must have at most 200 characters, has " + prefix.length());
     }
-    Limits.encodeUtf8("keyPrefix", prefix);
+    Checks.encodeUtf8("keyPrefix", prefix);
     return prefix;
   }
 
@@ -823,7 +823,7 @@ public final class CacheBuilder<K, V> {
   public <K1 extends K> Cache<K1, V> build() {
     Duration ttl = orDefault(timeToLive, Duration.ofMinutes(5));
     Duration stale = orDefault(serveStaleFor, Duration.ZERO);
-    Duration cap = orDefault(leaseCap, Limits.MAX_DEFAULT_LEASE_CAP);
+    Duration cap = orDefault(leaseCap, Checks.MAX_DEFAULT_LEASE_CAP);
     Duration usualFloor =
         leaseTime == null ? min(Duration.ofSeconds(1), cap) : Duration.ofMillis(100);
     Duration floor = orDefault(leaseFloor, usualFloor);
@@ -840,7 +840,7 @@ public final class CacheBuilder<K, V> {
     Duration lease = leaseTime;
     if (lease == null) {
       if (leaseCap == null && renewed) {
-        cap = Limits.defaultLeaseCap(wait, floor);
+        cap = Checks.defaultLeaseCap(wait, floor);
       }
       lease = min(max(Duration.ofSeconds(10), floor), cap);
     } else if (lease.compareTo(floor) < 0 || lease.compareTo(cap) > 0) {

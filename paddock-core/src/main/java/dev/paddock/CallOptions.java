@@ -6,7 +6,7 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,7 @@ public final class CallOptions<K, V> {
    */
   public CallOptions<K, V> maxWait(Duration duration) {
     return new CallOptions<>(
-        Limits.checkMaxWait(duration),
+        Checks.checkMaxWait(duration),
         otherwise,
         staleAllowed,
         timeToLive,
@@ -115,7 +115,7 @@ public final class CallOptions<K, V> {
         maxWait,
         otherwise,
         staleAllowed,
-        Limits.checkTimeToLive(duration, "timeToLive"),
+        Checks.checkTimeToLive(duration, "timeToLive"),
         missExpected,
         bypassed,
         tags);
@@ -151,7 +151,7 @@ public final class CallOptions<K, V> {
         timeToLive,
         missExpected,
         bypassed,
-        Limits.mergeTags(List.of(), names));
+        Checks.mergeTags(List.of(), names));
   }
 
   /** Returns how long the call waits for another caller's load. */

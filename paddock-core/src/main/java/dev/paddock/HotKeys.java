@@ -4,7 +4,7 @@
  */
 package dev.paddock;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class HotKeys implements PaddockListener {
   private static final int DEFAULT_MAX_KEYS = 10_000;
   private static final long SCORE_PER_EVENT = 1_024;
 
-  private record CacheAndKey(String cache, String key) {}
+  private record CacheAndKey(String cacheName, String key) {}
 
   private static final class KeyStats {
     /** Grows with each event and decays at each eviction, so that formerly hot keys drop out. */
@@ -43,7 +43,7 @@ public final class HotKeys implements PaddockListener {
     final LongAdder loadNanos = new LongAdder();
     final LongAdder waits = new LongAdder();
     final LongAdder waitNanos = new LongAdder();
-    final LongAdder contentions = new LongAdder();
+    final LongAdder leaseContentions = new LongAdder();
   }
 
   /**
@@ -86,7 +86,7 @@ public final class HotKeys implements PaddockListener {
    * @throws IllegalArgumentException if it is less than 1
    */
   public static HotKeys create(int trackedKeys) {
-    return new HotKeys(Limits.checkAtLeast(trackedKeys, 1, "trackedKeys"));
+    return new HotKeys(Checks.checkAtLeast(trackedKeys, 1, "trackedKeys"));
   }
 
   @Override
@@ -100,7 +100,7 @@ public final class HotKeys implements PaddockListener {
       stats.waits.increment();
       stats.waitNanos.add(ended.duration().toNanos());
     } else if (event instanceof CacheEvent.LeaseContended) {
-      recordActivity(event).contentions.increment();
+      recordActivity(event).leaseContentions.increment();
     }
   }
 
@@ -164,18 +164,18 @@ public final class HotKeys implements PaddockListener {
   }
 
   private List<HotKey> topKeysBy(int most, ToLongFunction<HotKey> by) {
-    Limits.checkAtLeast(most, 1, "most");
+    Checks.checkAtLeast(most, 1, "most");
     return statsByKey.entrySet().stream()
         .map(
             entry ->
                 new HotKey(
-                    entry.getKey().cache,
+                    entry.getKey().cacheName,
                     entry.getKey().key,
                     entry.getValue().loads.sum(),
                     Duration.ofNanos(entry.getValue().loadNanos.sum()),
                     entry.getValue().waits.sum(),
                     Duration.ofNanos(entry.getValue().waitNanos.sum()),
-                    entry.getValue().contentions.sum()))
+                    entry.getValue().leaseContentions.sum()))
         .filter(key -> by.applyAsLong(key) > 0)
         .sorted(
             Comparator.comparingLong(by)

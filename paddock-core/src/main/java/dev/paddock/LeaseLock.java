@@ -6,11 +6,11 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.SystemEnvironment;
-import dev.paddock.internal.lease.LeaseConnection;
+import dev.paddock.internal.lease.LeaseEngineOpener;
 import dev.paddock.internal.lease.LeaseIdentity;
-import dev.paddock.internal.lease.LeasedWork;
+import dev.paddock.internal.lease.LeaseWorkRunner;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.LeaseStoreProvider;
@@ -63,14 +63,14 @@ import org.jspecify.annotations.Nullable;
  * {@link LeaseListener} must not.
  */
 public final class LeaseLock implements AutoCloseable {
-  private final LeaseConnection connection;
+  private final LeaseEngineOpener connection;
 
-  private LeaseLock(LeaseConnection connection) {
+  private LeaseLock(LeaseEngineOpener connection) {
     this.connection = connection;
   }
 
-  private LeasedWork newLeasedWork(String name) {
-    return new LeasedWork(this, connection.engine(name));
+  private LeaseWorkRunner newLeasedWork(String name) {
+    return new LeaseWorkRunner(this, connection.engine(name));
   }
 
   /**
@@ -222,7 +222,7 @@ public final class LeaseLock implements AutoCloseable {
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
     requireNonNull(work, "work");
     return connection.withEngine(
-        name, engine -> new LeasedWork(this, engine).runAsync(name, options, work, false));
+        name, engine -> new LeaseWorkRunner(this, engine).runAsync(name, options, work, false));
   }
 
   /**
@@ -236,7 +236,7 @@ public final class LeaseLock implements AutoCloseable {
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
     requireNonNull(work, "work");
     return connection.withEngine(
-        name, engine -> new LeasedWork(this, engine).runAsync(name, options, work, true));
+        name, engine -> new LeaseWorkRunner(this, engine).runAsync(name, options, work, true));
   }
 
   /**
@@ -307,7 +307,7 @@ public final class LeaseLock implements AutoCloseable {
     public Builder store(String uri) {
       requireNonNull(uri, "uri");
       LeaseStoreProvider chosen =
-          Providers.findUnique(
+          ProviderLookup.findUnique(
               ServiceLoader.load(LeaseStoreProvider.class), provider -> provider.accepts(uri), uri);
       if (chosen != null) {
         return store(chosen.factory(uri));
@@ -354,7 +354,7 @@ public final class LeaseLock implements AutoCloseable {
           setOnce(
               "connectTimeout",
               connectTimeout,
-              Limits.checkPositiveUpToOneDay(duration, "connectTimeout"));
+              Checks.checkPositiveUpToOneDay(duration, "connectTimeout"));
       return this;
     }
 
@@ -370,7 +370,7 @@ public final class LeaseLock implements AutoCloseable {
           setOnce(
               "commandTimeout",
               commandTimeout,
-              Limits.checkPositiveUpToOneDay(duration, "commandTimeout"));
+              Checks.checkPositiveUpToOneDay(duration, "commandTimeout"));
       return this;
     }
 
@@ -444,7 +444,7 @@ public final class LeaseLock implements AutoCloseable {
       Environment env = environment == null ? SystemEnvironment.create() : environment;
       try {
         return new LeaseLock(
-            new LeaseConnection(
+            new LeaseEngineOpener(
                 storeFactory,
                 env,
                 options,

@@ -6,8 +6,8 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Limits;
-import dev.paddock.internal.lease.LeaseTerms;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.lease.LeaseDurations;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +42,7 @@ public final class LeaseOptions {
   private final boolean interruptOnLoss;
   private final @Nullable Consumer<Lease> onLost;
   private final Duration holdAtLeast;
-  private final boolean leaseTimePortable;
+  private final boolean fitLeaseToStore;
 
   private LeaseOptions(
       Duration leaseTime,
@@ -51,14 +51,14 @@ public final class LeaseOptions {
       boolean interruptOnLoss,
       @Nullable Consumer<Lease> onLost,
       Duration holdAtLeast,
-      boolean leaseTimePortable) {
+      boolean fitLeaseToStore) {
     this.leaseTime = leaseTime;
     this.waitTime = waitTime;
     this.holdTimeMax = holdTimeMax;
     this.interruptOnLoss = interruptOnLoss;
     this.onLost = onLost;
     this.holdAtLeast = holdAtLeast;
-    this.leaseTimePortable = leaseTimePortable;
+    this.fitLeaseToStore = fitLeaseToStore;
   }
 
   /** Returns the default options: a lease time of 30 seconds, no waiting and no renewal. */
@@ -85,7 +85,7 @@ public final class LeaseOptions {
    */
   public LeaseOptions leaseTime(Duration duration) {
     return new LeaseOptions(
-        Limits.checkPositiveUpToOneDay(duration, "leaseTime"),
+        Checks.checkPositiveUpToOneDay(duration, "leaseTime"),
         waitTime,
         holdTimeMax,
         interruptOnLoss,
@@ -105,12 +105,12 @@ public final class LeaseOptions {
   public LeaseOptions waitTime(Duration duration) {
     return new LeaseOptions(
         leaseTime,
-        Limits.checkUpToOneDay(duration, "waitTime"),
+        Checks.checkUpToOneDay(duration, "waitTime"),
         holdTimeMax,
         interruptOnLoss,
         onLost,
         holdAtLeast,
-        leaseTimePortable);
+        fitLeaseToStore);
   }
 
   /**
@@ -124,11 +124,11 @@ public final class LeaseOptions {
     return new LeaseOptions(
         leaseTime,
         waitTime,
-        Limits.checkPositiveUpToOneDay(longest, "renewFor"),
+        Checks.checkPositiveUpToOneDay(longest, "renewFor"),
         interruptOnLoss,
         onLost,
         holdAtLeast,
-        leaseTimePortable);
+        fitLeaseToStore);
   }
 
   /**
@@ -139,7 +139,7 @@ public final class LeaseOptions {
    */
   public LeaseOptions interruptOnLoss() {
     return new LeaseOptions(
-        leaseTime, waitTime, holdTimeMax, true, onLost, holdAtLeast, leaseTimePortable);
+        leaseTime, waitTime, holdTimeMax, true, onLost, holdAtLeast, fitLeaseToStore);
   }
 
   /**
@@ -156,7 +156,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         requireNonNull(callback, "callback"),
         holdAtLeast,
-        leaseTimePortable);
+        fitLeaseToStore);
   }
 
   /**
@@ -169,7 +169,7 @@ public final class LeaseOptions {
    */
   public LeaseOptions portableLeaseTime(Duration duration) {
     return new LeaseOptions(
-        LeaseTerms.checkDuration(duration, "leaseTime", 1),
+        LeaseDurations.checkDuration(duration, "leaseTime", 1),
         waitTime,
         holdTimeMax,
         interruptOnLoss,
@@ -190,7 +190,7 @@ public final class LeaseOptions {
         interruptOnLoss,
         onLost,
         holdAtLeast,
-        leaseTimePortable);
+        fitLeaseToStore);
   }
 
   /**
@@ -211,8 +211,8 @@ public final class LeaseOptions {
         holdTimeMax,
         interruptOnLoss,
         onLost,
-        LeaseTerms.checkDuration(duration, "holdAtLeast", 0),
-        leaseTimePortable);
+        LeaseDurations.checkDuration(duration, "holdAtLeast", 0),
+        fitLeaseToStore);
   }
 
   /** Returns the minimum time for which others are kept out, or zero if there is none. */
@@ -226,7 +226,7 @@ public final class LeaseOptions {
    * @return true for the default and after {@link #portableLeaseTime}
    */
   public boolean isLeaseTimePortable() {
-    return leaseTimePortable;
+    return fitLeaseToStore;
   }
 
   /** Returns how long the lease lasts unless it is renewed or extended. */

@@ -6,9 +6,9 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.SystemEnvironment;
-import dev.paddock.internal.Wording;
 import dev.paddock.internal.cache.Engine;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.store.DeferredStore;
@@ -117,7 +117,7 @@ public final class Paddock implements AutoCloseable {
               + StoreKey.of(name)
               + "\"");
     }
-    Limits.encodeUtf8("the name of a cache", name);
+    Checks.encodeUtf8("the name of a cache", name);
     return name;
   }
 
@@ -251,7 +251,7 @@ public final class Paddock implements AutoCloseable {
     public Builder store(String uri) {
       requireNonNull(uri, "uri");
       StoreProvider chosen =
-          Providers.findUnique(
+          ProviderLookup.findUnique(
               ServiceLoader.load(StoreProvider.class), provider -> provider.accepts(uri), uri);
       if (chosen != null) {
         return store(chosen.factory(uri));
@@ -301,7 +301,7 @@ public final class Paddock implements AutoCloseable {
           setOnce(
               "connectTimeout",
               connectTimeout,
-              Limits.checkPositiveUpToOneDay(duration, "connectTimeout"));
+              Checks.checkPositiveUpToOneDay(duration, "connectTimeout"));
       return this;
     }
 
@@ -324,7 +324,7 @@ public final class Paddock implements AutoCloseable {
           setOnce(
               "commandTimeout",
               commandTimeout,
-              Limits.checkPositiveUpToOneDay(duration, "commandTimeout"));
+              Checks.checkPositiveUpToOneDay(duration, "commandTimeout"));
       return this;
     }
 
@@ -370,7 +370,7 @@ public final class Paddock implements AutoCloseable {
           setOnce(
               "maxConcurrentLoads",
               maxConcurrentLoads,
-              Limits.checkAtLeast(loads, 1, "maxConcurrentLoads"));
+              Checks.checkAtLeast(loads, 1, "maxConcurrentLoads"));
       return this;
     }
 
@@ -385,7 +385,7 @@ public final class Paddock implements AutoCloseable {
     public Builder maxQueuedLoads(int loads) {
       maxQueuedLoads =
           setOnce(
-              "maxQueuedLoads", maxQueuedLoads, Limits.checkAtLeast(loads, 0, "maxQueuedLoads"));
+              "maxQueuedLoads", maxQueuedLoads, Checks.checkAtLeast(loads, 0, "maxQueuedLoads"));
       return this;
     }
 
@@ -417,7 +417,7 @@ public final class Paddock implements AutoCloseable {
         opened =
             startWithoutStore != null && startWithoutStore
                 ? DeferredStore.open(factory, env, options)
-                : Wording.current().openRewordingErrors(() -> factory.open(env, options));
+                : OptionWording.current().withRewordedErrors(() -> factory.open(env, options));
       } catch (RuntimeException e) {
         env.close();
         throw e;
@@ -431,10 +431,10 @@ public final class Paddock implements AutoCloseable {
               maxQueuedLoads == null ? 10_000 : maxQueuedLoads,
               List.copyOf(listeners));
       if (closeOnShutdown == null || closeOnShutdown) {
-        engine.closeOnShutdown();
+        engine.addShutdownHook();
       }
       if (environment == null) {
-        WarmUp.startOnce();
+        JvmWarmUp.startOnce();
       }
       return new Paddock(engine);
     }

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scripted store of {@link WarmUp}. Every read misses. The first load gets the lease, and later
- * ones wait and are notified of the first one's value.
+ * The scripted store of {@link JvmWarmUp}. Every read misses. The first load gets the lease, and
+ * later ones wait and are notified of the first one's value.
  */
 final class WarmUpStore implements FillStore {
   private static final long LEASE_EPOCH = 1;

@@ -7,7 +7,7 @@ package dev.paddock;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ final class LimitsTest {
     "PT87600H, 315360000000"
   })
   void millis_areRoundedUp_soThatNothingBecomesZero(Duration duration, long millis) {
-    assertThat(Limits.millisRoundedUp(duration)).isEqualTo(millis);
+    assertThat(Checks.millisRoundedUp(duration)).isEqualTo(millis);
   }
 
   @Test
@@ -40,7 +40,7 @@ final class LimitsTest {
       Duration duration =
           Duration.ofSeconds(random.nextInt(315_360_000), random.nextInt(1_000_000_000));
 
-      long millis = Limits.millisRoundedUp(duration);
+      long millis = Checks.millisRoundedUp(duration);
 
       assertThat(Duration.ofMillis(millis)).isGreaterThanOrEqualTo(duration);
       assertThat(Duration.ofMillis(millis - 1)).isLessThan(duration);
@@ -50,7 +50,7 @@ final class LimitsTest {
   @Test
   void tag_withAnUnpairedSurrogate_isRefused_asATag_andNotRepeated() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Limits.checkTag("author:\uD800"))
+        .isThrownBy(() -> Checks.checkTag("author:\uD800"))
         .withMessageContaining("tag of 8 characters")
         .withMessageContaining("surrogate")
         .withMessageNotContaining("author");

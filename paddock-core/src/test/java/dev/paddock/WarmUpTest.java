@@ -21,7 +21,7 @@ final class WarmUpTest {
     Queue<CacheEvent> events = new ConcurrentLinkedQueue<>();
     Environment environment = SystemEnvironment.create();
 
-    WarmUp.run(environment, Paddock.newBuilder().listener(events::add));
+    JvmWarmUp.run(environment, Paddock.newBuilder().listener(events::add));
 
     assertThat(events)
         .filteredOn(CacheEvent.LoadStarted.class::isInstance)

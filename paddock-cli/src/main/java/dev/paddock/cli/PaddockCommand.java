@@ -61,9 +61,11 @@ public final class PaddockCommand implements Runnable {
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");
       System.exit(ExitCodes.USAGE);
     }
-    // Hide the messages that the library logs through its Problems class. The commands report store
+    // Hide the messages that the library logs through its ProblemTracker class. The commands report
+    // store
     // failures themselves, and the demo and the soak test cause such failures on purpose.
-    ENGINE_LOG.setFilter(line -> !String.valueOf(line.getSourceClassName()).endsWith(".Problems"));
+    ENGINE_LOG.setFilter(
+        line -> !String.valueOf(line.getSourceClassName()).endsWith(".ProblemTracker"));
     System.exit(commandLine().execute(args));
   }
 

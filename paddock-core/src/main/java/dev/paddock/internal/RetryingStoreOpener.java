@@ -67,7 +67,7 @@ public final class RetryingStoreOpener<S> {
     deferredAttempt.set(
         () -> {
           try {
-            publishOrClose(openStore.get());
+            keepUnlessClosed(openStore.get());
           } catch (StoreException e) {
             onFirstFailure(e, outageText);
           } catch (RuntimeException | Error e) {
@@ -97,7 +97,7 @@ public final class RetryingStoreOpener<S> {
    * attempt ends, and never fails.
    */
   public CompletableFuture<Boolean> startIfDeferred() {
-    Runnable attempt = isDeferred() ? deferredAttempt.getAndSet(null) : null;
+    Runnable attempt = awaitsFirstUse() ? deferredAttempt.getAndSet(null) : null;
     if (attempt != null) {
       try {
         env.executor().execute(attempt);
@@ -109,7 +109,7 @@ public final class RetryingStoreOpener<S> {
     return firstAttempt;
   }
 
-  public boolean isDeferred() {
+  public boolean awaitsFirstUse() {
     return deferredAttempt.get() != null;
   }
 
@@ -179,7 +179,7 @@ public final class RetryingStoreOpener<S> {
       scheduleRetry(this::retryOpen);
       return;
     }
-    if (publishOrClose(store)) {
+    if (keepUnlessClosed(store)) {
       LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
   }
@@ -187,7 +187,7 @@ public final class RetryingStoreOpener<S> {
   private void tryOpenQuietly() {
     try {
       if (!isClosed()) {
-        publishOrClose(openStore.get());
+        keepUnlessClosed(openStore.get());
       }
     } catch (RuntimeException e) {
       lastFailure = e;
@@ -196,7 +196,7 @@ public final class RetryingStoreOpener<S> {
     firstAttempt.complete(true);
   }
 
-  private boolean publishOrClose(S store) {
+  private boolean keepUnlessClosed(S store) {
     boolean late;
     lock.lock();
     try {

@@ -2,9 +2,10 @@
  * The engine. Not for use from outside: no compatibility is promised.
  *
  * <ul>
- *   <li>{@code Serial} runs tasks one at a time without a lock, and {@code Deadlines} times out
- *       commands.
- *   <li>{@code Events} notifies listeners, and {@code Limits} checks the ranges of options.
+ *   <li>{@code SerialExecutor} runs tasks one at a time without a lock, and {@code DeadlineTimer}
+ *       times out commands.
+ *   <li>{@code EventDispatcher} notifies listeners, and {@code Checks} checks the ranges of
+ *       options.
  *   <li>{@code SystemEnvironment} supplies real clocks and threads. Without virtual threads, its
  *       executor is a {@code WorkerPool}.
  * </ul>

@@ -4,7 +4,7 @@
  */
 package dev.paddock.badexamples;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.SystemEnvironment;
 import java.util.function.Supplier;
 
@@ -44,7 +44,7 @@ public class ExposesInternals {
    * @param <T> the type
    * @return one
    */
-  public <T extends Limits> Class<T> bounded() {
+  public <T extends Checks> Class<T> bounded() {
     throw new UnsupportedOperationException();
   }
 }

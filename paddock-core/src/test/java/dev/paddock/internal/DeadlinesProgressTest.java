@@ -42,10 +42,10 @@ class DeadlinesProgressTest implements Environment {
   private long expiryMillis(long progressUntilMillis, long pauseMillis) {
     now = 0;
     long[] expiredAt = {-1};
-    new Deadlines(this, 1000 * MS)
+    new DeadlineTimer(this, 1000 * MS)
         .start(
             "key",
-            new Deadlines.Deadline() {
+            new DeadlineTimer.Deadline() {
               @Override
               public void onExpired() {
                 expiredAt[0] = now / MS;

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Turns of a {@link Serial} under every schedule that the model checker tries. */
+/** Turns of a {@link SerialExecutor} under every schedule that the model checker tries. */
 @Tag("ci")
 final class SerialLincheckTest {
   @Test
@@ -24,7 +24,7 @@ final class SerialLincheckTest {
   void turnThatSubmits_isFollowedByWhatItSubmitted() {
     Interleavings.all(
         () -> {
-          Serial serial = serial();
+          SerialExecutor serial = serial();
           List<String> order = new ArrayList<>();
           AtomicInteger others = new AtomicInteger();
           Interleavings.atOnce(
@@ -46,7 +46,7 @@ final class SerialLincheckTest {
         () -> {
           AtomicInteger failures = new AtomicInteger();
           AtomicInteger turns = new AtomicInteger();
-          Serial serial = new Serial(error -> failures.incrementAndGet());
+          SerialExecutor serial = new SerialExecutor(error -> failures.incrementAndGet());
           Interleavings.atOnce(
               () ->
                   serial.execute(
@@ -81,14 +81,14 @@ final class SerialLincheckTest {
                 }));
   }
 
-  private static Serial serial() {
-    return new Serial(
+  private static SerialExecutor serial() {
+    return new SerialExecutor(
         error -> {
           throw new AssertionError(error);
         });
   }
 
-  private static void run(Serial serial) {
+  private static void run(SerialExecutor serial) {
     run(serial::execute);
   }
 

@@ -53,7 +53,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
    *            started its own countdown. The read is confirmed by a majority, so if both replies
    *            have the same Raft term, no new leader had been elected.
    *          - A new leader that has not caught up can wrongly reply "no such lease".
-   *          To extend by a different duration, the key moves to a new etcd lease; see KeyTtl.
+   *          To extend by a different duration, the key moves to a new etcd lease; see KeyLeaseTracker.
    * EXPIRE   Reads the key, grants an etcd lease, then moves the key to it in a transaction if the
    *          key is unchanged. A move keeps the create revision, and therefore the token.
    * RELEASE  Deletes the key in a transaction if its value is ours, then revokes the etcd lease.
@@ -66,15 +66,15 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
   private static final int MAX_ROUND_TRIPS = 3;
 
-  private final Members members;
+  private final EtcdClients members;
   private final long operationTimeoutMillis;
   private final boolean ownsClients;
   private final String address;
   private final Environment environment;
-  private final Commands commands;
-  private final Watches watches;
+  private final CommandSender commands;
+  private final WatchRegistry watches;
 
-  private final Map<String, Acquisition> acquisitions = new ConcurrentHashMap<>();
+  private final Map<String, LockAttempt> attempts = new ConcurrentHashMap<>();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   EtcdLeaseStore(
@@ -83,23 +83,23 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       String address,
       Environment environment,
       StoreOptions options) {
-    this.members = new Members(clients, environment);
+    this.members = new EtcdClients(clients, environment);
     this.operationTimeoutMillis = options.commandTimeout().toMillis() * MAX_ROUND_TRIPS;
     this.ownsClients = ownsClients;
     this.address = address;
     this.environment = environment;
-    this.commands = new Commands(members, environment, options.commandTimeout());
-    this.watches = new Watches(members, environment);
+    this.commands = new CommandSender(members, environment, options.commandTimeout());
+    this.watches = new WatchRegistry(members, environment);
   }
 
   /** Tests the connection with a read, which needs a majority of the members. */
   CompletionStage<?> checkConnection(Duration timeout) {
-    return new Commands(members, environment, timeout)
+    return new CommandSender(members, environment, timeout)
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
   }
 
   CompletableFuture<Boolean> checkVersions(Duration timeout) {
-    return new ServerVersions(members, address, timeout).warnIfUnsafe();
+    return new VersionChecker(members, address, timeout).warnIfUnsafe();
   }
 
   @Override
@@ -131,11 +131,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   @Override
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("ACQUIRE", request.name()));
+      return CompletableFuture.failedFuture(EtcdErrors.closed("ACQUIRE", request.name()));
     }
     long askedNanos = environment.nanoTime();
-    Acquisition own = new Acquisition(request.holder());
-    acquisitions.putIfAbsent(request.owner(), own);
+    LockAttempt own = new LockAttempt(request.holder());
+    attempts.putIfAbsent(request.owner(), own);
     scheduleRemoval(request.owner(), own, request.leaseMillis());
     CompletableFuture<LeaseReply> reply =
         grantEtcdLease("ACQUIRE", request.name(), request.leaseMillis())
@@ -145,13 +145,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         answer.getID(),
                         answer.getTTL(),
                         own.tryBeginKeyWrite(
-                            new KeyTtl(environment, answer.getID(), request.leaseMillis()),
+                            new KeyLeaseTracker(environment, answer.getID(), request.leaseMillis()),
                             answer.getTTL())))
             .thenCompose(
                 lease -> {
                   if (!lease.stillNeeded()) {
                     revokeInBackground(lease.id());
-                    throw Failures.abandoned(request.name());
+                    throw EtcdErrors.abandoned(request.name());
                   }
                   long waited = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - askedNanos);
                   if (waited > request.validForMillis()) {
@@ -168,8 +168,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             return;
           }
           boolean notWritten =
-              own.abandonIfUnsent() == Acquisition.State.GRANTING
-                  || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
+              own.abandonIfUnsent() == LockAttempt.State.AWAITING_LEASE
+                  || !EtcdErrors.of("ACQUIRE", request.name(), error).mayHaveHappened();
           // If the key may have been written, keep the acquisition for the release that LeaseLock
           // sends next.
           if (notWritten) {
@@ -182,7 +182,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private record GrantedLease(long id, long ttlSeconds, boolean stillNeeded) {}
 
   private CompletableFuture<LeaseReply> putKeyIfAbsent(
-      LeaseRequest request, Acquisition own, GrantedLease lease) {
+      LeaseRequest request, LockAttempt own, GrantedLease lease) {
     ByteSequence key = LeaseRecord.key(request.name());
     ByteSequence value =
         new LeaseRecord(request.owner(), lease.ttlSeconds(), request.holder()).value();
@@ -205,7 +205,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             answer -> {
               KeyValue found = firstOrNull(answer.getGetResponses().get(0));
               if (found != null && found.getLease() == lease.id()) {
-                acquisitions.put(request.owner(), own);
+                attempts.put(request.owner(), own);
                 return CompletableFuture.completedFuture(
                     own.markHeld(found.getCreateRevision(), validMillis));
               }
@@ -243,31 +243,31 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return commands.send(
         operation,
         name,
-        client -> client.getLeaseClient().grant(KeyTtl.ceilSeconds(millis)),
+        client -> client.getLeaseClient().grant(KeyLeaseTracker.ceilSeconds(millis)),
         surplus -> revokeInBackground(surplus.getID()));
   }
 
   /** Schedules the removal of an acquisition from memory, for after its lease has expired. */
-  private void scheduleRemoval(String owner, Acquisition own, long leaseMillis) {
+  private void scheduleRemoval(String owner, LockAttempt own, long leaseMillis) {
     try {
       own.replaceRemovalTimer(
           environment.schedule(
-              () -> removeAcquisition(owner, own),
+              () -> removeAttempt(owner, own),
               TimeUnit.MILLISECONDS.toNanos(leaseMillis + operationTimeoutMillis)));
     } catch (RejectedExecutionException e) {
-      removeAcquisition(owner, own);
+      removeAttempt(owner, own);
     }
   }
 
-  private void removeAcquisition(String owner, @Nullable Acquisition own) {
+  private void removeAttempt(String owner, @Nullable LockAttempt own) {
     if (own != null) {
       own.replaceRemovalTimer(() -> {});
-      acquisitions.remove(owner, own);
+      attempts.remove(owner, own);
     }
   }
 
-  private void removeAndRevoke(String owner, Acquisition own, long etcdLease) {
-    removeAcquisition(owner, own);
+  private void removeAndRevoke(String owner, LockAttempt own, long etcdLease) {
+    removeAttempt(owner, own);
     revokeInBackground(etcdLease);
   }
 
@@ -282,10 +282,10 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("EXTEND", name));
+      return CompletableFuture.failedFuture(EtcdErrors.closed("EXTEND", name));
     }
-    Acquisition own = acquisitions.get(owner);
-    KeyTtl ttl = own == null ? null : own.keyTtl();
+    LockAttempt own = attempts.get(owner);
+    KeyLeaseTracker ttl = own == null ? null : own.leaseTracker();
     if (own != null && ttl != null) {
       scheduleRemoval(owner, own, ttl.recordExtension(leaseMillis));
       long etcdLease = ttl.leaseToKeepAlive(leaseMillis);
@@ -304,17 +304,17 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   private CompletableFuture<LeaseExtension> extendWithNewEtcdLease(
-      String name, String owner, long token, long leaseMillis, KeyTtl ttl) {
+      String name, String owner, long token, long leaseMillis, KeyLeaseTracker ttl) {
     return readLockKey("EXTEND", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
-              KeyTtl.LeaseMove move =
+              KeyLeaseTracker.LeaseMove move =
                   found != null && isSameLease(owner, token, found)
                       ? ttl.beginMove(leaseMillis)
                       : null;
               if (found == null || move == null) {
-                removeAcquisition(owner, acquisitions.get(owner));
+                removeAttempt(owner, attempts.get(owner));
                 return CompletableFuture.completedFuture(LeaseExtension.LOST);
               }
               return moveToNewLease("EXTEND", name, found, move.ttlMillis())
@@ -351,14 +351,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         response -> {
                           KeyValue found = firstOrNull(response);
                           if (found == null || !isSameLease(owner, token, found)) {
-                            removeAcquisition(owner, acquisitions.get(owner));
+                            removeAttempt(owner, attempts.get(owner));
                             return LeaseExtension.LOST;
                           }
                           if (kept.ttlSeconds() <= 0) {
-                            throw Failures.unknownLeaseId(name);
+                            throw EtcdErrors.unknownLeaseId(name);
                           }
                           if (kept.raftTerm() != response.getHeader().getRaftTerm()) {
-                            throw Failures.leaderChanged(name);
+                            throw EtcdErrors.leaderChanged(name);
                           }
                           return new LeaseExtension(
                               true, validMillis(leaseMillis, kept.ttlSeconds()));
@@ -381,7 +381,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         (answer, error) -> {
           if (error == null) {
             result.complete(KeepAliveReply.of(answer));
-          } else if (Failures.isNotFound(error)) {
+          } else if (EtcdErrors.isNotFound(error)) {
             result.complete(KeepAliveReply.UNKNOWN_LEASE);
           } else {
             result.completeExceptionally(error);
@@ -393,22 +393,22 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("RELEASE", name));
+      return CompletableFuture.failedFuture(EtcdErrors.closed("RELEASE", name));
     }
-    Acquisition own = acquisitions.get(owner);
+    LockAttempt own = attempts.get(owner);
     if (own == null) {
       return releaseUntracked(name, owner);
     }
-    Acquisition.State before = own.abandonIfUnsent();
-    if (before == Acquisition.State.GRANTING || before == Acquisition.State.STOPPED) {
-      removeAcquisition(owner, own);
+    LockAttempt.State before = own.abandonIfUnsent();
+    if (before == LockAttempt.State.AWAITING_LEASE || before == LockAttempt.State.ABANDONED) {
+      removeAttempt(owner, own);
       return CompletableFuture.completedFuture(false);
     }
-    ByteSequence value = new LeaseRecord(owner, own.initialTtlSeconds(), own.holder()).value();
+    ByteSequence value = new LeaseRecord(owner, own.initialTtlSeconds(), own.holderLabel()).value();
     return deleteIfValueMatches(name, value)
         .thenCompose(
             deleted -> {
-              if (before == Acquisition.State.HELD) {
+              if (before == LockAttempt.State.HELD) {
                 removeAndRevoke(owner, own, own.etcdLeaseId());
                 return CompletableFuture.completedFuture(deleted);
               }
@@ -416,7 +416,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
               return revokeEtcdLease(name, own.etcdLeaseId())
                   .thenApply(
                       revoked -> {
-                        removeAcquisition(owner, own);
+                        removeAttempt(owner, own);
                         return deleted;
                       });
             });
@@ -463,14 +463,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("RELEASE", name));
+      return CompletableFuture.failedFuture(EtcdErrors.closed("RELEASE", name));
     }
-    Acquisition own = acquisitions.get(owner);
-    KeyTtl ttl = own == null ? null : own.keyTtl();
+    LockAttempt own = attempts.get(owner);
+    KeyLeaseTracker ttl = own == null ? null : own.leaseTracker();
     if (ttl != null) {
       ttl.forbidMoves();
     }
-    removeAcquisition(owner, own);
+    removeAttempt(owner, own);
     return readLockKey("RELEASE", name)
         .thenCompose(
             response -> {
@@ -530,7 +530,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           CompletionStage<LeaseRevokeResponse> sent = client.getLeaseClient().revoke(etcdLease);
           sent.whenComplete(
               (answer, error) -> {
-                if (error == null || Failures.isNotFound(error)) {
+                if (error == null || EtcdErrors.isNotFound(error)) {
                   result.complete(true);
                 } else {
                   result.completeExceptionally(error);
@@ -547,13 +547,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
-    Acquisition own = acquisitions.get(owner);
+    LockAttempt own = attempts.get(owner);
     return watches.watchForLoss(
         name,
         own == null ? 0 : own.fencingToken() + 1,
         signal -> {
           if (signal == Signal.LOST) {
-            removeAcquisition(owner, acquisitions.get(owner));
+            removeAttempt(owner, attempts.get(owner));
           }
           onSignal.accept(signal);
         });
@@ -562,7 +562,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed("INSPECT", name));
+      return CompletableFuture.failedFuture(EtcdErrors.closed("INSPECT", name));
     }
     return readLockKey("INSPECT", name)
         .thenCompose(
@@ -609,7 +609,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   public void close() {
     if (closed.compareAndSet(false, true)) {
       watches.close();
-      acquisitions.clear();
+      attempts.clear();
       if (ownsClients) {
         members.close();
       }

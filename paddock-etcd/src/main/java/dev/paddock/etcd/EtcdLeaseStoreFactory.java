@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -75,12 +75,13 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
       throw unreachable(options, null);
     } catch (ExecutionException e) {
       store.close();
-      Throwable cause = Completions.unwrapAll(e).getCause();
-      if (cause == null || (Failures.isUnavailable(cause) && Failures.tlsCause(cause) == null)) {
+      Throwable cause = FutureErrors.unwrapAll(e).getCause();
+      if (cause == null
+          || (EtcdErrors.isUnavailable(cause) && EtcdErrors.tlsCause(cause) == null)) {
         throw unreachable(options, cause);
       }
       throw new StoreException(
-          "etcd at " + this + " can't be opened: " + Failures.message(cause), cause, false);
+          "etcd at " + this + " can't be opened: " + EtcdErrors.message(cause), cause, false);
     }
   }
 
@@ -90,7 +91,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             + this
             + " can't be opened: no answer within "
             + options.connectTimeout()
-            + (cause == null ? "" : " (" + Failures.message(cause) + ")")
+            + (cause == null ? "" : " (" + EtcdErrors.message(cause) + ")")
             + "; check the address, the scheme (etcds:// for TLS) and that a majority of the members"
             + " runs, or raise connectTimeout",
         cause,
@@ -138,7 +139,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
     if (builder.authInterceptors() != null) {
       login.addAll(builder.authInterceptors());
     }
-    login.add(new SharedLogin(options.connectTimeout()));
+    login.add(new LoginCoalescer(options.connectTimeout()));
     return builder.authInterceptors(login).build();
   }
 

@@ -19,7 +19,7 @@ public final class EtcdLeaseStoreProvider implements LeaseStoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return EtcdUris.hasOurScheme(uri);
+    return EtcdUris.hasEtcdScheme(uri);
   }
 
   @Override

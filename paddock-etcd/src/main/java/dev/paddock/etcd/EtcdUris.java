@@ -43,14 +43,14 @@ final class EtcdUris {
     }
   }
 
-  static boolean hasOurScheme(String uri) {
+  static boolean hasEtcdScheme(String uri) {
     return uri.regionMatches(true, 0, "etcd://", 0, 7)
         || uri.regionMatches(true, 0, "etcds://", 0, 8);
   }
 
   static Parsed parse(String uri) {
     requireNonNull(uri, "uri");
-    if (!hasOurScheme(uri)) {
+    if (!hasEtcdScheme(uri)) {
       throw malformed("it does not begin with etcd:// or etcds://");
     }
     int colon = uri.indexOf(':');

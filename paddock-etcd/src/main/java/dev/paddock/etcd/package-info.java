@@ -9,9 +9,9 @@ package dev.paddock.etcd;
 import org.jspecify.annotations.NullMarked;
 
 /*
- * - EtcdLeaseStore describes the protocol in its comment, and KeyTtl changes a lease's duration.
- * - Watches notifies waiters and holders, with one KeyWatch for each.
- * - Commands and Members fail over, and ServerVersions warns of unsafe versions.
+ * - EtcdLeaseStore describes the protocol, and KeyLeaseTracker changes a lease's duration.
+ * - WatchRegistry notifies waiters and holders, with one KeyWatch for each.
+ * - CommandSender and EtcdClients fail over, and VersionChecker warns of unsafe versions.
  *
  * There is one jetcd client per member, because a partitioned member keeps a healthy connection,
  * and round robin would keep using it. The gRPC reconnect backoff is reset by reflection, because

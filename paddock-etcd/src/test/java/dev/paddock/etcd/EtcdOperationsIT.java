@@ -102,8 +102,8 @@ final class EtcdOperationsIT {
         Client client =
             Client.builder().endpoints("http://127.0.0.1:" + server.getLocalPort()).build()) {
       server.setSoTimeout(20);
-      Commands commands =
-          new Commands(new Members(List.of(client), time), time, Duration.ofSeconds(1));
+      CommandSender commands =
+          new CommandSender(new EtcdClients(List.of(client), time), time, Duration.ofSeconds(1));
       AtomicInteger connections = new AtomicInteger();
       await()
           .atMost(LIMIT)
@@ -269,7 +269,7 @@ final class EtcdOperationsIT {
 
     assertThat(warnings)
         .filteredOn(line -> line.contains("has version " + version) && line.contains("3.5.13"))
-        .hasSize(ServerVersions.revokesRenewedLeases(version) ? 1 : 0);
+        .hasSize(VersionChecker.revokesRenewedLeases(version) ? 1 : 0);
   }
 
   @Test

@@ -88,12 +88,13 @@ final class StrictMapper {
     private static final long serialVersionUID = 1;
 
     /** {@code JsonProperty.isRequired} was added in Jackson 2.19. */
-    private static final boolean HAS_IS_REQUIRED = PackageVersion.VERSION.getMinorVersion() >= 19;
+    private static final boolean SUPPORTS_IS_REQUIRED =
+        PackageVersion.VERSION.getMinorVersion() >= 19;
 
     @Override
     public @Nullable Boolean hasRequiredMarker(AnnotatedMember member) {
       JsonProperty property = member.getAnnotation(JsonProperty.class);
-      if (property != null && HAS_IS_REQUIRED && property.isRequired() != OptBoolean.DEFAULT) {
+      if (property != null && SUPPORTS_IS_REQUIRED && property.isRequired() != OptBoolean.DEFAULT) {
         return property.isRequired().asBoolean();
       }
       if (member instanceof AnnotatedParameter parameter && !mayBeMissing(parameter, property)) {

@@ -34,52 +34,51 @@ final class NextDueRowFinder {
   private final OutboxStore store;
   private final Environment env;
 
-  private final Map<Long, Long> searchStartMillisByState = new ConcurrentSkipListMap<>();
+  private final Map<Long, Long> minDueAtByState = new ConcurrentSkipListMap<>();
 
   // These fields need no lock, because each poll happens-before the next.
-  private long lastSweepNanos;
+  private long lastSweepEndNanos;
   private long lastSweepCostNanos;
   private long sweepPauseNanos;
 
   NextDueRowFinder(OutboxStore store, Environment env) {
     this.store = store;
     this.env = env;
-    this.lastSweepNanos = env.nanoTime();
+    this.lastSweepEndNanos = env.nanoTime();
   }
 
   List<OutboxRow> findFirstDuePerState(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
-        env.nanoTime() - lastSweepNanos >= sweepPauseNanos
+        env.nanoTime() - lastSweepEndNanos >= sweepPauseNanos
             ? sweepAllStates(roundTripNanos)
             : searchKnownStates(recent);
-    if (searchStartMillisByState.size() > heads.size() + MAX_TRACKED_EMPTY_STATES) {
-      searchStartMillisByState.clear();
+    if (minDueAtByState.size() > heads.size() + MAX_TRACKED_EMPTY_STATES) {
+      minDueAtByState.clear();
     }
-    searchStartMillisByState.replaceAll((state, start) -> recent);
-    searchStartMillisByState.put(OutboxRow.NEW, recent);
-    searchStartMillisByState.put(OutboxRow.CLAIMED, recent);
-    heads.forEach(
-        head -> searchStartMillisByState.put(head.state(), Math.min(head.dueAt(), recent)));
+    minDueAtByState.replaceAll((state, start) -> recent);
+    minDueAtByState.put(OutboxRow.NEW, recent);
+    minDueAtByState.put(OutboxRow.CLAIMED, recent);
+    heads.forEach(head -> minDueAtByState.put(head.state(), Math.min(head.dueAt(), recent)));
     return heads;
   }
 
   /** Includes a state in future searches. The relay calls this when it moves rows to the state. */
   void trackState(long state, long nowMillis) {
-    searchStartMillisByState.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
+    minDueAtByState.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
-  long backlogSearchStartMillis() {
+  long minBacklogDueAt() {
     return Math.min(
-        searchStartMillisByState.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
-        searchStartMillisByState.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
+        minDueAtByState.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
+        minDueAtByState.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
   }
 
   private List<OutboxRow> sweepAllStates(long roundTripNanos) throws SQLException {
     long began = env.nanoTime();
     List<OutboxRow> heads = store.findFirstDuePerState();
-    lastSweepNanos = env.nanoTime();
-    long cost = lastSweepNanos - began - (heads.size() + 1) * roundTripNanos;
+    lastSweepEndNanos = env.nanoTime();
+    long cost = lastSweepEndNanos - began - (heads.size() + 1) * roundTripNanos;
     // Back off only after two slow sweeps in a row, because a JVM pause can slow a single sweep.
     long lowerCost = Math.min(cost, lastSweepCostNanos);
     lastSweepCostNanos = cost;
@@ -92,7 +91,7 @@ final class NextDueRowFinder {
 
   private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
-    for (Map.Entry<Long, Long> start : searchStartMillisByState.entrySet()) {
+    for (Map.Entry<Long, Long> start : minDueAtByState.entrySet()) {
       // Always search the last ten seconds, in case the database's clock was set back.
       OutboxRow head = store.findFirstDue(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {

@@ -37,25 +37,26 @@ final class OutboxDelivery {
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
-  record ConfirmedRow(byte[] id, long state) {}
+  record ConfirmedRow(byte[] id, long nextState) {}
 
   final LongAdder deliveredRows = new LongAdder();
   final LongAdder failedDeliveries = new LongAdder();
 
-  final DeliveryOutage outage;
+  final OutageDetector outage;
   private final BlockingQueue<ConfirmedRow> confirmedRows =
       new LinkedBlockingQueue<>(CONFIRMED_QUEUE_CAPACITY);
   private final Invalidator invalidator;
   private final Outbox.@Nullable CustomHandler handler;
   private final Map<Outbox.CustomHandler, CustomHandlerExecutor> handlerExecutors =
       new ConcurrentHashMap<>();
-  private final OutboxLog log;
+  private final OutboxLogger log;
 
-  OutboxDelivery(Invalidator invalidator, Outbox.@Nullable CustomHandler handler, OutboxLog log) {
+  OutboxDelivery(
+      Invalidator invalidator, Outbox.@Nullable CustomHandler handler, OutboxLogger log) {
     this.invalidator = invalidator;
     this.handler = handler;
     this.log = log;
-    this.outage = new DeliveryOutage(invalidator.environment());
+    this.outage = new OutageDetector(invalidator.environment());
   }
 
   List<ConfirmedRow> takeConfirmedRows() {
@@ -260,7 +261,7 @@ final class OutboxDelivery {
 
   /** Describes a failure without the key or tag, which may be personal data. */
   private static String describeFailure(OutboxRow row, Throwable error) {
-    String text = OutboxLog.describe(error);
+    String text = OutboxLogger.describe(error);
     return "cache "
         + StoreKey.of(row.cache())
         + ", "

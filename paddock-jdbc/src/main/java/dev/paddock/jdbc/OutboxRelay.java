@@ -45,15 +45,15 @@ final class OutboxRelay {
   private final OutboxStore store;
   private final NextDueRowFinder dueRowFinder;
   private final Environment env;
-  private final OutboxLog log;
+  private final OutboxLogger log;
   private final long retentionMillis;
   private final long pollIntervalNanos;
   private final long takeoverDelayMillis;
-  private final LongAdder repeatedRows = new LongAdder();
+  private final LongAdder redeliveredRows = new LongAdder();
 
   private volatile long databaseClockOffsetMillis;
   private volatile OutboxStore.Backlog backlog = new OutboxStore.Backlog(0, 0, 0);
-  private volatile long lastBacklogCountNanos;
+  private volatile long backlogCountedAtNanos;
   private volatile boolean databaseAvailable = true;
   private volatile boolean closed;
   private volatile Environment.Timer nextPollTimer = () -> {};
@@ -68,7 +68,7 @@ final class OutboxRelay {
     this.store = store;
     this.env = invalidator.environment();
     this.dueRowFinder = new NextDueRowFinder(store, env);
-    this.log = new OutboxLog(name, env);
+    this.log = new OutboxLogger(name, env);
     this.delivery = new OutboxDelivery(invalidator, handler, log);
     this.retentionMillis = retention.toMillis();
     this.pollIntervalNanos = pollInterval.toNanos();
@@ -99,7 +99,7 @@ final class OutboxRelay {
         id, cache, payload, OutboxRow.NEW, now + takeoverDelayMillis + extraMillis);
   }
 
-  List<OutboxRow> withNewDueTimes(List<OutboxRow> rows) {
+  List<OutboxRow> withNewIdsAndDueTimes(List<OutboxRow> rows) {
     long extraMillis = delivery.extraTakeoverDelayMillis(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
   }
@@ -111,7 +111,7 @@ final class OutboxRelay {
         known.rows(),
         Duration.ofMillis(age),
         delivery.deliveredRows.sum(),
-        repeatedRows.sum(),
+        redeliveredRows.sum(),
         delivery.failedDeliveries.sum(),
         databaseAvailable);
   }
@@ -122,7 +122,8 @@ final class OutboxRelay {
     try {
       markDelivered();
     } catch (SQLException | RuntimeException e) {
-      log.warn("cannot mark its last rows, so they will be delivered again", OutboxLog.describe(e));
+      log.warn(
+          "cannot mark its last rows, so they will be delivered again", OutboxLogger.describe(e));
     }
   }
 
@@ -145,7 +146,7 @@ final class OutboxRelay {
                   databaseAvailable = error == null;
                   schedulePoll(error == null && more ? 0 : pollIntervalNanos);
                   if (error != null && !closed) {
-                    log.warn("cannot poll its table and will retry", OutboxLog.describe(error));
+                    log.warn("cannot poll its table and will retry", OutboxLogger.describe(error));
                   }
                 });
   }
@@ -156,7 +157,7 @@ final class OutboxRelay {
     long roundTripNanos = syncDatabaseClock();
     markDelivered();
     List<OutboxRow> heads = dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
-    if (env.nanoTime() - lastBacklogCountNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
+    if (env.nanoTime() - backlogCountedAtNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       countBacklog();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
@@ -210,7 +211,7 @@ final class OutboxRelay {
       return completedFuture(full);
     }
     if (state > OutboxRow.CLAIMED) {
-      repeatedRows.add(rows.size());
+      redeliveredRows.add(rows.size());
     }
     return thenOnExecutor(
         delivery.deliver(rows, DeliveryRoute.RELAY_WRITER_ID),
@@ -231,7 +232,7 @@ final class OutboxRelay {
   private void markDelivered() throws SQLException {
     Map<Long, List<byte[]>> byState = new TreeMap<>();
     for (OutboxDelivery.ConfirmedRow row : delivery.takeConfirmedRows()) {
-      byState.computeIfAbsent(row.state(), state -> new ArrayList<>()).add(row.id());
+      byState.computeIfAbsent(row.nextState(), state -> new ArrayList<>()).add(row.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
       dueRowFinder.trackState(group.getKey(), nowMillis());
@@ -261,8 +262,8 @@ final class OutboxRelay {
   }
 
   private void countBacklog() throws SQLException {
-    backlog = store.backlog(dueRowFinder.backlogSearchStartMillis());
-    lastBacklogCountNanos = env.nanoTime();
+    backlog = store.backlog(dueRowFinder.minBacklogDueAt());
+    backlogCountedAtNanos = env.nanoTime();
   }
 
   private static List<byte[]> ids(List<OutboxRow> rows) {

@@ -23,16 +23,16 @@ final class OutboxTable implements OutboxStore {
   private static final String COLUMNS = "id, cache_name, payload, state, due_at";
 
   private final DataSource dataSource;
-  private final String table;
+  private final String tableName;
   private final String outboxName;
   private final OutboxDialect dialect;
   private final int poolIsolationLevel;
   private final String insertSql;
   private final String selectSqlPrefix;
 
-  OutboxTable(DataSource dataSource, String table, String outboxName) throws SQLException {
+  OutboxTable(DataSource dataSource, String tableName, String outboxName) throws SQLException {
     this.dataSource = dataSource;
-    this.table = table;
+    this.tableName = tableName;
     this.outboxName = outboxName;
     try (Connection connection = dataSource.getConnection()) {
       this.dialect = OutboxDialect.of(connection);
@@ -40,8 +40,9 @@ final class OutboxTable implements OutboxStore {
     }
     this.insertSql =
         "INSERT INTO %s (%s, outbox_name, created_at) VALUES (?, ?, ?, ?, ?, ?, ?)"
-            .formatted(table, COLUMNS);
-    this.selectSqlPrefix = "SELECT " + COLUMNS + " FROM " + table + " WHERE outbox_name = ? AND ";
+            .formatted(tableName, COLUMNS);
+    this.selectSqlPrefix =
+        "SELECT " + COLUMNS + " FROM " + tableName + " WHERE outbox_name = ? AND ";
   }
 
   void requireTable() {
@@ -49,7 +50,7 @@ final class OutboxTable implements OutboxStore {
     if (problem != null) {
       throw new IllegalStateException(
           "The outbox table %s is missing or unreadable. Create it with Outbox.createTable, or add %s to your migrations:%n%s"
-              .formatted(table, dialect.ddlResourcePath(), dialect.ddl(table)),
+              .formatted(tableName, dialect.ddlResourcePath(), dialect.ddl(tableName)),
           problem);
     }
   }
@@ -60,7 +61,7 @@ final class OutboxTable implements OutboxStore {
       return;
     }
     try {
-      for (String statement : dialect.ddl(table).split(";\\s+", -1)) {
+      for (String statement : dialect.ddl(tableName).split(";\\s+", -1)) {
         execute(statement.replace(";", ""), List.of(), Statement::getUpdateCount);
       }
     } catch (SQLException e) {
@@ -116,7 +117,7 @@ final class OutboxTable implements OutboxStore {
     // Query each state separately, or PostgreSQL may read the index entries of all states.
     String oneState =
         "SELECT created_at, due_at FROM "
-            + table
+            + tableName
             + " WHERE outbox_name = ? AND state = ? AND due_at >= ?";
     return query(
             "SELECT COUNT(*), MIN(created_at), MAX(due_at) FROM (%1$s UNION ALL %1$s) backlog"
@@ -181,7 +182,7 @@ final class OutboxTable implements OutboxStore {
     List<byte[]> existing =
         dialect == OutboxDialect.MYSQL
             ? query(
-                "SELECT id FROM " + table + " WHERE" + idInClause(ids),
+                "SELECT id FROM " + tableName + " WHERE" + idInClause(ids),
                 paddedIds(ids),
                 row -> row.getBytes(1))
             : ids;
@@ -192,11 +193,11 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public void delete(List<byte[]> ids, long state) throws SQLException {
-    executeForIds(dialect.deleteFrom(table) + " WHERE state = ? AND", ids, state);
+    executeForIds(dialect.deleteFrom(tableName) + " WHERE state = ? AND", ids, state);
   }
 
   private String updateSqlPrefix() {
-    return "UPDATE " + dialect.withPrimaryKeyHint(table) + " SET state = ?, due_at = ? WHERE";
+    return "UPDATE " + dialect.withPrimaryKeyHint(tableName) + " SET state = ?, due_at = ? WHERE";
   }
 
   private int executeForIds(String prefix, List<byte[]> ids, Object... values) throws SQLException {

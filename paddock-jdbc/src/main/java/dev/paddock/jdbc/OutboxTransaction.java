@@ -78,7 +78,7 @@ public final class OutboxTransaction {
   public void flush() throws SQLException {
     if (!bufferedRows.isEmpty()) {
       // Reset the due times, so that no relay takes the rows before this transaction sends them.
-      insertRows(relay.withNewDueTimes(bufferedRows));
+      insertRows(relay.withNewIdsAndDueTimes(bufferedRows));
       bufferedRows.clear();
     }
   }
@@ -164,7 +164,7 @@ public final class OutboxTransaction {
   /** As {@link #afterCommit}, without blocking. The future completes on Paddock's executor. */
   public CompletableFuture<Boolean> afterCommitAsync() {
     CompletableFuture<Boolean> delivered = deliver();
-    if (relay.delivery.outage.isActive()) {
+    if (relay.delivery.outage.isInOutage()) {
       return completedFuture(false);
     }
     Executor next =

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of one cache. They are registered up front, so an event needs no registry lookup. */
 final class CacheMeters {
-  /** The {@code operation} tags of store failures. {@link OwnCacheMeters} adds more. */
+  /** The {@code operation} tags of store failures. {@link NativeCacheMeters} adds more. */
   private static final String[] STORE_OPERATIONS = {
     "get",
     "get_or_acquire",
@@ -32,13 +32,13 @@ final class CacheMeters {
     "invalidate",
     "extend",
     "release",
-    Meters.OTHER_TAG_VALUE
+    MeterFactory.OTHER_TAG_VALUE
   };
 
   private static final double[] LEASE_USE_BUCKETS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
 
-  private final Meters meters;
-  private volatile @Nullable OwnCacheMeters ownCacheMeters;
+  private final MeterFactory meters;
+  private volatile @Nullable NativeCacheMeters nativeMeters;
   private final SpringCounters springCounters;
 
   private final Counter hits;
@@ -58,8 +58,8 @@ final class CacheMeters {
   private final DistributionSummary leaseFractionUsed;
   private final Counter leaseTooShortWarnings;
 
-  private final Counter loadsLeased;
-  private final Counter loadsUnleased;
+  private final Counter loadsWithLease;
+  private final Counter loadsWithoutLease;
   private final AtomicInteger loadsActive = new AtomicInteger();
   private final Map<LoadEnd, Timer> loadTimeByOutcome = new EnumMap<>(LoadEnd.class);
   private final Counter loadsAvoided;
@@ -85,9 +85,9 @@ final class CacheMeters {
   private final Map<String, Counter> failuresByOperation;
   private final Map<String, Counter> unknownOutcomesByOperation;
 
-  CacheMeters(Meters all, String cache, SpringCounters springCounters, boolean adopted) {
+  CacheMeters(MeterFactory all, String cache, SpringCounters springCounters, boolean adopted) {
     this.springCounters = springCounters;
-    Meters meters = all.withTag("cache", cache);
+    MeterFactory meters = all.withTag("cache", cache);
 
     this.meters = meters;
     hits = registerReadCounter(meters, "hit");
@@ -123,8 +123,8 @@ final class CacheMeters {
 
     String started = "paddock.load.started";
     String aboutStarted = "Loads started, with or without a lease";
-    loadsLeased = meters.counter(started, aboutStarted, "leased", "true");
-    loadsUnleased = meters.counter(started, aboutStarted, "leased", "false");
+    loadsWithLease = meters.counter(started, aboutStarted, "leased", "true");
+    loadsWithoutLease = meters.counter(started, aboutStarted, "leased", "false");
     meters.gauge("paddock.load.active", "Loads in progress in this process", loadsActive);
     for (LoadEnd end : EnumSet.complementOf(EnumSet.of(LoadEnd.AVOIDED))) {
       loadTimeByOutcome.put(
@@ -145,13 +145,13 @@ final class CacheMeters {
     String fill = "paddock.fill";
     String aboutFill = "Attempts to store a loaded value, by outcome";
     fillsByOutcome =
-        Meters.meterPerEnumConstant(
+        MeterFactory.meterPerEnumConstant(
             FillOutcome.class, outcome -> meters.counter(fill, aboutFill, "outcome", outcome));
     fillsWithUnknownOutcome = meters.counter(fill, aboutFill, "outcome", "unknown");
     valuesNotStored = meters.counter("paddock.not.stored", "Loaded values that may not be stored");
 
     waitTimeByOutcome =
-        Meters.meterPerEnumConstant(
+        MeterFactory.meterPerEnumConstant(
             WaitEnd.class,
             end ->
                 meters.timer(
@@ -159,7 +159,7 @@ final class CacheMeters {
     degradedToFailure = registerDegradedCounter(meters, Degraded.How.FAILED);
     degradedToLoad = registerDegradedCounter(meters, Degraded.How.LOAD);
     extraLoads =
-        Meters.meterPerEnumConstant(
+        MeterFactory.meterPerEnumConstant(
             ExtraLoad.Cause.class,
             cause ->
                 meters.counter(
@@ -180,24 +180,24 @@ final class CacheMeters {
     failuresByOperation = registerFailureCounters(meters, "failed", STORE_OPERATIONS);
     unknownOutcomesByOperation = registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
     if (!adopted) {
-      var unused = ownCacheMeters();
+      var unused = nativeMeters();
     }
   }
 
-  static Counter registerReadCounter(Meters meters, String result) {
+  static Counter registerReadCounter(MeterFactory meters, String result) {
     return meters.counter("paddock.read", "Cache reads, by result", "result", result);
   }
 
-  static Counter registerDegradedCounter(Meters meters, Degraded.How how) {
+  static Counter registerDegradedCounter(MeterFactory meters, Degraded.How how) {
     return meters.counter(
         "paddock.degraded", "Calls that got a degraded result, by kind", "how", how);
   }
 
   static Map<String, Counter> registerFailureCounters(
-      Meters meters, String outcome, String[] operations) {
+      MeterFactory meters, String outcome, String[] operations) {
     String about = "Commands that failed, or had no answer in time (unknown)";
-    Meters ended = meters.withTag("outcome", outcome);
-    return Meters.meterPerName(
+    MeterFactory ended = meters.withTag("outcome", outcome);
+    return MeterFactory.meterPerName(
         operations, op -> ended.counter("paddock.store.failed", about, "operation", op));
   }
 
@@ -205,11 +205,11 @@ final class CacheMeters {
    * Registers the meters on first use, because an adopted cache normally never needs them. If two
    * threads race, registering twice is harmless.
    */
-  private OwnCacheMeters ownCacheMeters() {
-    OwnCacheMeters known = ownCacheMeters;
+  private NativeCacheMeters nativeMeters() {
+    NativeCacheMeters known = nativeMeters;
     if (known == null) {
-      known = new OwnCacheMeters(meters, springCounters);
-      ownCacheMeters = known;
+      known = new NativeCacheMeters(meters, springCounters);
+      nativeMeters = known;
     }
     return known;
   }
@@ -223,9 +223,9 @@ final class CacheMeters {
       misses.increment();
       springCounters.recordMiss();
     } else if (event instanceof CacheEvent.NearHit) {
-      ownCacheMeters().count(event);
+      nativeMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
-      Meters.meterFor(waitTimeByOutcome, wait.end()).record(wait.duration());
+      MeterFactory.meterFor(waitTimeByOutcome, wait.end()).record(wait.duration());
     } else if (!countIfLoadEvent(event) && !countIfLeaseEvent(event)) {
       countOtherEvent(event);
     }
@@ -233,12 +233,12 @@ final class CacheMeters {
 
   private boolean countIfLoadEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LoadStarted started) {
-      (started.leased() ? loadsLeased : loadsUnleased).increment();
+      (started.leased() ? loadsWithLease : loadsWithoutLease).increment();
       loadsActive.incrementAndGet();
     } else if (event instanceof CacheEvent.LoadEnded ended) {
       loadsActive.decrementAndGet();
       if (ended.end() != LoadEnd.AVOIDED) {
-        Meters.meterFor(loadTimeByOutcome, ended.end()).record(ended.duration());
+        MeterFactory.meterFor(loadTimeByOutcome, ended.end()).record(ended.duration());
       }
     } else if (event instanceof CacheEvent.LoadAvoided) {
       loadsAvoided.increment();
@@ -253,7 +253,7 @@ final class CacheMeters {
       // Count the refused write here. When Redis is out of memory, it refuses the lease too, so no
       // FillEnded event follows.
       if (Coordinator.STORE_FULL_REASON.equals(skipped.reason())) {
-        Meters.meterFor(fillsByOutcome, FillOutcome.REFUSED).increment();
+        MeterFactory.meterFor(fillsByOutcome, FillOutcome.REFUSED).increment();
       }
     } else {
       return false;
@@ -263,7 +263,7 @@ final class CacheMeters {
 
   private void countFill(CacheEvent.FillEnded fill) {
     FillOutcome outcome = fill.outcome();
-    (outcome == null ? fillsWithUnknownOutcome : Meters.meterFor(fillsByOutcome, outcome))
+    (outcome == null ? fillsWithUnknownOutcome : MeterFactory.meterFor(fillsByOutcome, outcome))
         .increment();
     if (outcome == FillOutcome.STORED_LATE) {
       duplicateLoadsStoredLate.increment();
@@ -289,7 +289,7 @@ final class CacheMeters {
       (lost.outcome() == null ? leasesExpired : taken).increment();
     } else if (event instanceof CacheEvent.LeaseEnded ended) {
       leaseHoldTime.record(ended.held());
-      leaseTimeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
+      leaseTimeLeftAtEnd.record(MeterFactory.atLeastZero(ended.margin()));
       leaseFractionUsed.record(
           (double) ended.held().toNanos() / Math.max(1, ended.leaseTime().toNanos()));
     } else if (event instanceof CacheEvent.LeaseTooShort) {
@@ -308,12 +308,12 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.Unreadable) {
       unreadableEntries.increment();
     } else if (event instanceof ExtraLoad extra) {
-      Meters.meterFor(extraLoads, extra.cause()).increment();
+      MeterFactory.meterFor(extraLoads, extra.cause()).increment();
     } else if (event instanceof CacheEvent.SourceOverloaded) {
       sourceOverloads.increment();
     } else if (event instanceof CacheEvent.StoreFailed failed
-        && !OwnCacheMeters.coversOperation(failed)) {
-      Meters.meterForNameOrOther(
+        && !NativeCacheMeters.coversOperation(failed)) {
+      MeterFactory.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
               failed.operation())
           .increment();
@@ -326,7 +326,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
       invalidationQueueOverflows.increment();
     } else {
-      ownCacheMeters().count(event);
+      nativeMeters().count(event);
     }
   }
 }

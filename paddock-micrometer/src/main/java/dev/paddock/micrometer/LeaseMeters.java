@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** The meters of the locks that share a {@code lease} tag, or of all locks if tagging is off. */
 final class LeaseMeters {
   private static final String[] STORE_OPERATIONS = {
-    "acquire", "extend", "release", Meters.OTHER_TAG_VALUE
+    "acquire", "extend", "release", MeterFactory.OTHER_TAG_VALUE
   };
 
-  private final Timer waitUntilAcquired;
-  private final Timer waitUntilRefused;
+  private final Timer acquiredWaitTime;
+  private final Timer refusedWaitTime;
   private final AtomicInteger activeLeases = new AtomicInteger();
   private final Map<LeaseOutcome, Timer> holdTimeByOutcome;
   private final Timer timeLeftAtEnd;
@@ -30,14 +30,14 @@ final class LeaseMeters {
   private final Counter cleanupsThatFoundNoLease;
   private final Counter cleanupsWithUnknownOutcome;
 
-  LeaseMeters(Meters meters) {
+  LeaseMeters(MeterFactory meters) {
     String wait = "paddock.lease.wait";
     String aboutWait = "How long callers asked and waited for a lease, by outcome";
-    waitUntilAcquired = meters.timer(wait, aboutWait, "outcome", "acquired");
-    waitUntilRefused = meters.timer(wait, aboutWait, "outcome", "refused");
+    acquiredWaitTime = meters.timer(wait, aboutWait, "outcome", "acquired");
+    refusedWaitTime = meters.timer(wait, aboutWait, "outcome", "refused");
     meters.gauge("paddock.lease.active", "Leases held by this process", activeLeases);
     holdTimeByOutcome =
-        Meters.meterPerEnumConstant(
+        MeterFactory.meterPerEnumConstant(
             LeaseOutcome.class,
             outcome ->
                 meters.timer(
@@ -47,20 +47,20 @@ final class LeaseMeters {
             "paddock.lease.margin", "Validity remaining when leases were released; 0 if expired");
     extensionCount = meters.counter("paddock.lease.extended", "Extensions of leases");
     lossesByReason =
-        Meters.meterPerEnumConstant(
+        MeterFactory.meterPerEnumConstant(
             LeaseEvent.LossReason.class,
             reason ->
                 meters.counter(
                     "paddock.lease.lost", "Leases lost while they were held", "reason", reason));
     String failed = "paddock.lease.store.failed";
     String aboutFailed = "Operations that failed, or had no answer in time (unknown)";
-    Meters surelyFailed = meters.withTag("outcome", "failed");
-    Meters perhapsDone = meters.withTag("outcome", "unknown");
+    MeterFactory surelyFailed = meters.withTag("outcome", "failed");
+    MeterFactory perhapsDone = meters.withTag("outcome", "unknown");
     failuresByOperation =
-        Meters.meterPerName(
+        MeterFactory.meterPerName(
             STORE_OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
     unknownOutcomesByOperation =
-        Meters.meterPerName(
+        MeterFactory.meterPerName(
             STORE_OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
     String aboutCleaned = "Releases retried after an unknown outcome, by result";
@@ -72,19 +72,19 @@ final class LeaseMeters {
   void count(LeaseEvent event) {
     if (event instanceof LeaseEvent.Acquired acquired) {
       activeLeases.incrementAndGet();
-      waitUntilAcquired.record(acquired.waited());
+      acquiredWaitTime.record(acquired.waited());
     } else if (event instanceof LeaseEvent.Refused refused) {
-      waitUntilRefused.record(refused.waited());
+      refusedWaitTime.record(refused.waited());
     } else if (event instanceof LeaseEvent.Extended) {
       extensionCount.increment();
     } else if (event instanceof LeaseEvent.Lost loss) {
-      Meters.meterFor(lossesByReason, loss.reason()).increment();
+      MeterFactory.meterFor(lossesByReason, loss.reason()).increment();
     } else if (event instanceof LeaseEvent.Ended ended) {
       activeLeases.decrementAndGet();
-      Meters.meterFor(holdTimeByOutcome, ended.outcome()).record(ended.held());
-      timeLeftAtEnd.record(Meters.atLeastZero(ended.margin()));
+      MeterFactory.meterFor(holdTimeByOutcome, ended.outcome()).record(ended.held());
+      timeLeftAtEnd.record(MeterFactory.atLeastZero(ended.margin()));
     } else if (event instanceof LeaseEvent.StoreFailed failed) {
-      Meters.meterForNameOrOther(
+      MeterFactory.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
               failed.operation())
           .increment();

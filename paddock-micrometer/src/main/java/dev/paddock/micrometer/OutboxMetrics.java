@@ -22,7 +22,7 @@ public final class OutboxMetrics {
    */
   public static void monitor(PaddockMetrics metrics, String name, Supplier<OutboxState> state) {
     requireNonNull(state, "state");
-    Meters meters = metrics.meters().withTag("outbox", name);
+    MeterFactory meters = metrics.meters().withTag("outbox", name);
     meters.gauge(
         "paddock.outbox.backlog", "Undelivered rows", null, () -> (double) state.get().backlog());
     meters.gauge(

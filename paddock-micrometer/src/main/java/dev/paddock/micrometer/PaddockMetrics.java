@@ -49,8 +49,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   private final MeterRegistry registry;
   private final Tags tags;
-  private final Meters meters;
-  private final StateMeters stateMeters;
+  private final MeterFactory meters;
+  private final StateGauges stateGauges;
   private final @Nullable String cacheManagerName;
   private final @Nullable Function<? super String, String> leaseTagMapper;
   private final ConcurrentHashMap<String, CacheMeters> metersByCache = new ConcurrentHashMap<>();
@@ -64,15 +64,15 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private PaddockMetrics(Builder builder) {
     registry = builder.registry;
     tags = builder.tags;
-    meters = new Meters(registry, tags, builder.histograms);
-    stateMeters = new StateMeters(meters);
-    cacheManagerName = builder.springNames ? builder.managerOrDefault() : null;
+    meters = new MeterFactory(registry, tags, builder.histograms);
+    stateGauges = new StateGauges(meters);
+    cacheManagerName = builder.publishesSpringMeters ? builder.managerOrDefault() : null;
     leaseTagMapper = builder.leaseTag;
     meters.gauge(
         "paddock.breaker.open",
         "Open circuit breakers; each shard has one",
         null,
-        () -> stateMeters.openBreakerCount().orElseGet(openBreakerCount::get));
+        () -> stateGauges.openBreakerCount().orElseGet(openBreakerCount::get));
     breakerOpenings =
         meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
     builder.caches.forEach(this::of);
@@ -106,7 +106,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param queued returns the size of the integration's queue for a cache name
    */
   public void monitor(Paddock paddock, ToIntFunction<String> queued) {
-    stateMeters.monitor(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
+    stateGauges.monitor(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
   }
 
   /**
@@ -117,16 +117,16 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * @param adopted the names of further caches, whose values the application stores itself
    */
   public void registerCaches(Collection<String> adopted) {
-    stateMeters.nonAdoptedCacheNames().forEach(cache -> register(cache, false));
+    stateGauges.nativeCacheNames().forEach(cache -> register(cache, false));
     adopted.forEach(cache -> register(cache, true));
-    stateMeters.registerAll();
+    stateGauges.registerAll();
   }
 
   private void register(String cache, boolean adopted) {
     metersByCache.computeIfAbsent(cache, absent -> createMeters(cache, adopted));
   }
 
-  Meters meters() {
+  MeterFactory meters() {
     return meters;
   }
 
@@ -144,7 +144,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
     of(event.cache()).count(event);
     if (!(event instanceof CacheEvent.Hit || event instanceof CacheEvent.NearHit)) {
-      stateMeters.onEvent(event.cache());
+      stateGauges.registerOnFirstEvent(event.cache());
     }
   }
 
@@ -158,7 +158,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     return known != null
         ? known
         : metersByCache.computeIfAbsent(
-            cache, absent -> createMeters(cache, stateMeters.isAdopted(cache)));
+            cache, absent -> createMeters(cache, stateGauges.isAdopted(cache)));
   }
 
   private CacheMeters createMeters(String cache, boolean adopted) {
@@ -166,7 +166,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         meters,
         cache,
         cacheManagerName == null
-            ? SpringCounters.unpublished(cache)
+            ? SpringCounters.noOp(cache)
             : new SpringCounters(registry, tags, cacheManagerName, cache),
         adopted);
   }
@@ -180,14 +180,14 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
     String value = leaseTagMapper.apply(name);
     if (value == null || value.isEmpty()) {
-      value = Meters.OTHER_TAG_VALUE;
+      value = MeterFactory.OTHER_TAG_VALUE;
     }
     LeaseMeters known = metersByLeaseTag.get(value);
     if (known != null) {
       return known;
     }
     String bounded =
-        metersByLeaseTag.size() < MAX_LEASE_TAG_VALUES ? value : Meters.OTHER_TAG_VALUE;
+        metersByLeaseTag.size() < MAX_LEASE_TAG_VALUES ? value : MeterFactory.OTHER_TAG_VALUE;
     return metersByLeaseTag.computeIfAbsent(
         bounded, tag -> new LeaseMeters(meters.withTag("lease", tag)));
   }
@@ -199,7 +199,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     private final MeterRegistry registry;
     private Tags tags = Tags.empty();
     private boolean histograms = true;
-    private boolean springNames = true;
+    private boolean publishesSpringMeters = true;
     private @Nullable String cacheManager;
     private @Nullable Function<? super String, String> leaseTag;
     private final List<String> caches = new ArrayList<>();
@@ -235,7 +235,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
      * registers them for the same caches.
      */
     public Builder springNames(boolean on) {
-      springNames = on;
+      publishesSpringMeters = on;
       return this;
     }
 
@@ -280,7 +280,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
      *     off
      */
     public PaddockMetrics build() {
-      if (!springNames && cacheManager != null) {
+      if (!publishesSpringMeters && cacheManager != null) {
         throw new IllegalStateException(
             "cacheManager is a tag of Spring's meters, which are turned off: leave one out");
       }

@@ -35,7 +35,7 @@ final class SpringCounters {
             .register(registry);
   }
 
-  static SpringCounters unpublished(String cache) {
+  static SpringCounters noOp(String cache) {
     return new SpringCounters(new CompositeMeterRegistry(), Tags.empty(), "", cache);
   }
 

@@ -47,7 +47,7 @@ final class MetricsPageTest {
 
   private static String type(Meter meter) {
     String type = meter.getId().getType().name();
-    return type.equals("DISTRIBUTION_SUMMARY") ? "summary" : Meters.lowerCase(type);
+    return type.equals("DISTRIBUTION_SUMMARY") ? "summary" : MeterFactory.lowerCase(type);
   }
 
   @Test

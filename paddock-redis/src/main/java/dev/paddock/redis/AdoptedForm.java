@@ -97,7 +97,7 @@ public final class AdoptedForm {
    * @throws IllegalArgumentException if it is not the payload of an adopted value
    */
   public static byte[] bytes(byte[] payload) {
-    return RawValues.bytes(payload);
+    return RawValues.unwrap(payload);
   }
 
   /**

@@ -65,15 +65,15 @@ final class ChangeLogCalls {
   }
 
   private static List<Long> decode(@Nullable List<byte[]> reply, int count)
-      throws Replies.MalformedReply {
+      throws ReplyParser.MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0).length != count * DIGITS_PER_FIELD) {
-      throw new Replies.MalformedReply("expected " + count + " times");
+      throw new ReplyParser.MalformedReply("expected " + count + " times");
     }
     List<Long> times = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       long time = Digits.parseDecimal(reply.get(0), i * DIGITS_PER_FIELD, DIGITS_PER_FIELD);
       if (time < 0) {
-        throw new Replies.MalformedReply("a time is invalid");
+        throw new ReplyParser.MalformedReply("a time is invalid");
       }
       times.add(time);
     }

@@ -25,7 +25,7 @@ final class Digits {
     }
   }
 
-  static byte[] decimal(long value, int width) {
+  static byte[] toDecimal(long value, int width) {
     byte[] digits = new byte[width];
     putDecimal(digits, 0, width, value);
     return digits;
@@ -45,8 +45,8 @@ final class Digits {
   }
 
   /** Encodes a fencing token in 19 digits, which is enough for any long. */
-  static byte[] token(long value) {
-    return decimal(value, TOKEN_DIGITS);
+  static byte[] encodeToken(long value) {
+    return toDecimal(value, TOKEN_DIGITS);
   }
 
   /** Parses a fencing token of 19 digits. Returns -1 if it is malformed. */
@@ -72,7 +72,7 @@ final class Digits {
     }
   }
 
-  static byte[] hex(long value) {
+  static byte[] toHex(long value) {
     byte[] digits = new byte[16];
     putHex(digits, 0, value);
     return digits;

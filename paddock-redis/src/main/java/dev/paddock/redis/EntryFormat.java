@@ -47,7 +47,7 @@ final class EntryFormat {
   private static final int FLAGS_OFFSET = 10;
   private static final int SOFT_EXPIRY_OFFSET = 15;
   private static final int LOAD_START_OFFSET = 32;
-  private static final int LOAD_TIME_OFFSET = 49;
+  private static final int LOAD_DURATION_OFFSET = 49;
   private static final int EPOCH_OFFSET = 60;
   private static final int SEQUENCE_OFFSET = 77;
   private static final int SCHEMA_VERSION_OFFSET = 88;
@@ -169,7 +169,7 @@ final class EntryFormat {
         to, SOFT_EXPIRY_OFFSET, 16, Math.min(entry.softExpiryMillis(), MAX_TIMESTAMP_MILLIS));
     Digits.putDecimal(
         to, LOAD_START_OFFSET, 16, Math.min(entry.loadStartMillis(), MAX_TIMESTAMP_MILLIS));
-    Digits.putDecimal(to, LOAD_TIME_OFFSET, 10, Math.min(entry.loadMillis(), MAX_LOAD_MILLIS));
+    Digits.putDecimal(to, LOAD_DURATION_OFFSET, 10, Math.min(entry.loadMillis(), MAX_LOAD_MILLIS));
     Digits.putHex(to, EPOCH_OFFSET, entry.epoch());
     Digits.putDecimal(to, SEQUENCE_OFFSET, 10, entry.seq());
     Digits.putDecimal(to, SCHEMA_VERSION_OFFSET, 10, entry.schemaVersion());
@@ -202,7 +202,7 @@ final class EntryFormat {
     long length = Digits.parseDecimal(bytes, HEADER_LENGTH_OFFSET, 4);
     long soft = Digits.parseDecimal(bytes, SOFT_EXPIRY_OFFSET, 16);
     long start = Digits.parseDecimal(bytes, LOAD_START_OFFSET, 16);
-    long load = Digits.parseDecimal(bytes, LOAD_TIME_OFFSET, 10);
+    long load = Digits.parseDecimal(bytes, LOAD_DURATION_OFFSET, 10);
     long seq = Digits.parseDecimal(bytes, SEQUENCE_OFFSET, 10);
     long schema = Digits.parseDecimal(bytes, SCHEMA_VERSION_OFFSET, 10);
     if (length == MALFORMED
@@ -284,7 +284,7 @@ final class EntryFormat {
         && bytes[FLAGS_OFFSET - 1] == ' '
         && bytes[SOFT_EXPIRY_OFFSET - 1] == ' '
         && bytes[LOAD_START_OFFSET - 1] == ' '
-        && bytes[LOAD_TIME_OFFSET - 1] == ' '
+        && bytes[LOAD_DURATION_OFFSET - 1] == ' '
         && bytes[EPOCH_OFFSET - 1] == ' '
         && bytes[SEQUENCE_OFFSET - 1] == ' '
         && bytes[SCHEMA_VERSION_OFFSET - 1] == ' '

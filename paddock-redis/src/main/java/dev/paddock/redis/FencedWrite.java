@@ -54,7 +54,7 @@ public final class FencedWrite {
     this.keys = new byte[][] {key, SlotTags.fenceKey(key)};
     this.args =
         new byte[][] {
-          Digits.token(token),
+          Digits.encodeToken(token),
           requireNonNull(uniqueId, "uniqueId").getBytes(UTF_8),
           operation.getBytes(US_ASCII),
           value,

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.KeyPage;
 import dev.paddock.spi.StoreKey;
@@ -32,8 +32,8 @@ record KeyScan(
       int space = cursor.indexOf(' ');
       return nextPage(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
     }
-    return new ServerGenerations(transport, scripts, ValueForm.ADOPTED)
-        .knowsTopology(routingKeyFor(0))
+    return new ServerGenerations(transport, scripts, ValueFormat.ADOPTED)
+        .isTopologyKnown(routingKeyFor(0))
         .thenCompose(
             known -> {
               if (!known) {
@@ -47,7 +47,7 @@ record KeyScan(
   }
 
   private CompletionStage<KeyPage> nextPage(int slot, String cursor) {
-    byte[] values = ValueForm.ADOPTED.valueKey(pattern);
+    byte[] values = ValueFormat.ADOPTED.valueKey(pattern);
     byte[][] args = {
       bytes(cursor),
       bytes("MATCH"),
@@ -59,10 +59,10 @@ record KeyScan(
         .handle(
             (reply, error) -> {
               if (error != null) {
-                throw Failures.of("SCAN", pattern, Completions.unwrapAll(error));
+                throw StoreErrors.of("SCAN", pattern, FutureErrors.unwrapAll(error));
               }
               if (reply.isEmpty()) {
-                throw Failures.malformedReply("SCAN", pattern, "expected a cursor");
+                throw StoreErrors.malformedReply("SCAN", pattern, "expected a cursor");
               }
               String next = new String(reply.get(0), ISO_8859_1);
               return new KeyPage(
@@ -93,16 +93,16 @@ record KeyScan(
 
   /** Returns a dummy key in the slot, named like a lease record so that the ACL permits it. */
   private byte[] routingKeyFor(int slot) {
-    byte[] tag = SlotTags.tag(slot);
+    byte[] tag = SlotTags.hashTag(slot);
     byte[] lease = AdoptedForm.leaseKey(tag);
     byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
-    return StoreKey.of(prefix, ValueForm.ADOPTED.valueKey(pattern)).bytes();
+    return StoreKey.of(prefix, ValueFormat.ADOPTED.valueKey(pattern)).bytes();
   }
 
   private @Nullable String nextServerCursor(int scannedSlot) {
     Set<Object> servers = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
-      if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > scannedSlot) {
+      if (servers.add(transport.nodeOf(SlotTags.hashTag(slot))) && slot > scannedSlot) {
         return slot + " 0";
       }
     }

@@ -24,7 +24,7 @@ final class LeaseKeys {
         SlotTags.hash(bytes)
             % TOKEN_COUNTER_BUCKETS
             * (SlotTags.SLOT_COUNT / TOKEN_COUNTER_BUCKETS);
-    String counter = "pdk:lease:{" + new String(SlotTags.tag(slot), US_ASCII) + "}";
+    String counter = "pdk:lease:{" + new String(SlotTags.hashTag(slot), US_ASCII) + "}";
     return new byte[][] {(counter + ":" + name).getBytes(UTF_8), counter.getBytes(US_ASCII)};
   }
 

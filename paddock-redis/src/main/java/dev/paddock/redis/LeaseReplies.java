@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.redis.Replies.MalformedReply;
+import dev.paddock.redis.ReplyParser.MalformedReply;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
 import java.util.List;
@@ -31,7 +31,7 @@ final class LeaseReplies {
 
   /** Decodes a reply, and passes the server's time to {@code clock} if the reply includes it. */
   static <T> T decode(
-      @Nullable List<byte[]> reply, Replies.ServerTimeListener clock, Decoder<T> decoder)
+      @Nullable List<byte[]> reply, ReplyParser.ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
     if (reply == null || reply.isEmpty()) {
       throw new MalformedReply("it is too short");
@@ -42,13 +42,13 @@ final class LeaseReplies {
       }
     }
     if (reply.size() >= STATUS_AND_TIME_FIELDS) {
-      clock.recordMillis(nowMillis(reply));
+      clock.recordMillis(serverMillis(reply));
     }
     return decoder.decode(reply);
   }
 
-  static long nowMillis(List<byte[]> reply) throws MalformedReply {
-    return decimal(reply, 1, 16);
+  static long serverMillis(List<byte[]> reply) throws MalformedReply {
+    return decimalAt(reply, 1, 16);
   }
 
   /** Decodes the reply to an acquire, and passes the current holder's token to {@code onToken}. */
@@ -58,14 +58,14 @@ final class LeaseReplies {
     requireLength(reply, handedOver ? ACQUIRE_FIELD_COUNT + 1 : ACQUIRE_FIELD_COUNT);
     LeaseReply.Status status = status(reply, LeaseReply.Status.class);
     boolean granted = status == LeaseReply.Status.GRANTED;
-    long token = token(reply, 2);
+    long token = tokenAt(reply, 2);
     if (granted && token == 0) {
       throw new MalformedReply("its token does not fit its status");
     }
     onToken.accept(token);
     return granted
         ? new LeaseReply(status, token, validMillis, handedOver)
-        : new LeaseReply(status, 0, decimal(reply, 3, 16));
+        : new LeaseReply(status, 0, decimalAt(reply, 3, 16));
   }
 
   static LeaseExtension decodeExtension(List<byte[]> reply, long validMillis)
@@ -87,7 +87,7 @@ final class LeaseReplies {
   static TtlUpdate decodeTtlUpdate(List<byte[]> reply) throws MalformedReply {
     requireLength(reply, TTL_UPDATE_FIELD_COUNT);
     return new TtlUpdate(
-        status(reply, ReleaseStatus.class) == ReleaseStatus.RELEASED, token(reply, 2));
+        status(reply, ReleaseStatus.class) == ReleaseStatus.RELEASED, tokenAt(reply, 2));
   }
 
   /** The state of a lock on one server. The owner is null if the lock is free. */
@@ -103,9 +103,9 @@ final class LeaseReplies {
     boolean held = status(reply, LockState.class) == LockState.HELD;
     return new Inspection(
         held ? new String(reply.get(2), ISO_8859_1) : null,
-        token(reply, 3),
-        decimal(reply, 4, 16),
-        nowMillis(reply),
+        tokenAt(reply, 3),
+        decimalAt(reply, 4, 16),
+        serverMillis(reply),
         reply.get(5).length == 0 ? null : new String(reply.get(5), UTF_8));
   }
 
@@ -143,7 +143,7 @@ final class LeaseReplies {
     throw new MalformedReply("its status is unknown");
   }
 
-  static long decimal(List<byte[]> reply, int index, int width) throws MalformedReply {
+  static long decimalAt(List<byte[]> reply, int index, int width) throws MalformedReply {
     byte[] digits = reply.get(index);
     long value = digits.length == width ? Digits.parseDecimal(digits, 0, width) : -1;
     if (value < 0) {
@@ -152,7 +152,7 @@ final class LeaseReplies {
     return value;
   }
 
-  static long token(List<byte[]> reply, int index) throws MalformedReply {
+  static long tokenAt(List<byte[]> reply, int index) throws MalformedReply {
     long token = Digits.parseToken(reply.get(index));
     if (token < 0) {
       throw new MalformedReply("part " + index + " is not a token");

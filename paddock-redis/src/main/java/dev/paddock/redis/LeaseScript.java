@@ -28,7 +28,7 @@ enum LeaseScript {
   }
 
   /** Initializes this class, so that the script files are not read later on an I/O thread. */
-  static void load() {}
+  static void preloadScripts() {}
 
   ScriptText text() {
     return text;

@@ -9,7 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
@@ -86,7 +86,7 @@ public final class RedisFillStore implements FillStore {
   private final ServerClocks clocks;
   private final ScriptCaller scripts;
   private final byte[] publishMode;
-  private final ValueForm form;
+  private final ValueFormat form;
   private final @Nullable MarkerStore markers;
   private final AtomicBoolean closed;
   private final RedisFillStore adoptedView;
@@ -95,7 +95,7 @@ public final class RedisFillStore implements FillStore {
       RedisTransport transport,
       Environment environment,
       ServerClocks clocks,
-      ValueForm form,
+      ValueFormat form,
       AtomicBoolean closed) {
     this.form = form;
     this.closed = closed;
@@ -103,12 +103,12 @@ public final class RedisFillStore implements FillStore {
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
-    this.markers = form == ValueForm.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
+    this.markers = form == ValueFormat.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
     this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
     this.adoptedView =
-        form == ValueForm.ADOPTED
+        form == ValueFormat.ADOPTED
             ? this
-            : new RedisFillStore(transport, environment, clocks, ValueForm.ADOPTED, closed);
+            : new RedisFillStore(transport, environment, clocks, ValueFormat.ADOPTED, closed);
   }
 
   /**
@@ -122,7 +122,7 @@ public final class RedisFillStore implements FillStore {
    */
   public static RedisFillStore open(
       RedisTransport transport, Environment environment, StoreOptions options) {
-    return StoreOpening.open(
+    return StoreHandshake.awaitOpen(
         transport, options, openAsync(transport, environment, options), RedisFillStore::close);
   }
 
@@ -136,15 +136,15 @@ public final class RedisFillStore implements FillStore {
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {
-    Script.preloadScripts();
+    CacheScript.preloadScripts();
     RedisMarkerStore.preloadScripts();
-    return StoreOpening.openAsync(
+    return StoreHandshake.openAsync(
         transport,
         environment,
         options,
         clocks ->
             new RedisFillStore(
-                transport, environment, clocks, ValueForm.NATIVE, new AtomicBoolean()));
+                transport, environment, clocks, ValueFormat.NATIVE, new AtomicBoolean()));
   }
 
   /**
@@ -168,7 +168,7 @@ public final class RedisFillStore implements FillStore {
 
   private CompletionStage<ReadReply> read(StoreKey key, boolean mayBlock) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.storeClosed("GET", key));
+      return CompletableFuture.failedFuture(StoreErrors.storeClosed("GET", key));
     }
     PendingRead reading = new PendingRead(key);
     readInto(reading, mayBlock);
@@ -202,7 +202,7 @@ public final class RedisFillStore implements FillStore {
           .get(i)
           .whenComplete(
               (bytes, error) -> {
-                if (error != null && Failures.isNoPermission(Completions.unwrapAll(error))) {
+                if (error != null && StoreErrors.isNoPermission(FutureErrors.unwrapAll(error))) {
                   // Retry the key with GET, which the ACL may allow even if it denies MGET.
                   readInto(reading, false);
                 } else {
@@ -237,11 +237,11 @@ public final class RedisFillStore implements FillStore {
         complete(bytes == null ? ReadReply.MISSING : form.decode(bytes));
         return;
       }
-      Throwable cause = Completions.unwrapAll(error);
-      if (Failures.isWrongType(cause)) {
+      Throwable cause = FutureErrors.unwrapAll(error);
+      if (StoreErrors.isWrongType(cause)) {
         complete(new ReadReply.Unreadable("another type of key"));
       } else {
-        completeExceptionally(Failures.of("GET", key, cause));
+        completeExceptionally(StoreErrors.of("GET", key, cause));
       }
     }
   }
@@ -261,7 +261,7 @@ public final class RedisFillStore implements FillStore {
     StoreKey key = request.key();
     StoredEntry seen = request.seen();
     byte[][] args = {
-      ScriptArguments.leaseIdentity(request.owner(), request.newEpoch(), 1),
+      ScriptArguments.encodeLeaseId(request.owner(), request.newEpoch(), 1),
       ScriptArguments.paddedMillis(request.leaseMillis()),
       ScriptArguments.unpaddedMillis(request.graceMillis()),
       serverDeadline(key, validForMillis),
@@ -274,18 +274,18 @@ public final class RedisFillStore implements FillStore {
       args =
           ScriptArguments.append(
               args,
-              form == ValueForm.ADOPTED ? ADOPTED_FORM_ARG : EMPTY_BYTES,
+              form == ValueFormat.ADOPTED ? ADOPTED_FORM_ARG : EMPTY_BYTES,
               ScriptArguments.encodeLoadStatus(
                   request.note(), request.takeOverEpoch(), request.takeOverSeq()));
-    } else if (form == ValueForm.ADOPTED) {
+    } else if (form == ValueFormat.ADOPTED) {
       args = ScriptArguments.append(args, ADOPTED_FORM_ARG);
     }
     long sentNanos = environment.nanoTime();
     callScript(
-            Script.GET_OR_ACQUIRE,
+            CacheScript.GET_OR_ACQUIRE,
             key,
             args,
-            (status, rest) -> Replies.decodeAcquire(status, rest, form))
+            (status, rest) -> ReplyParser.decodeAcquire(status, rest, form))
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -305,19 +305,20 @@ public final class RedisFillStore implements FillStore {
   public CompletionStage<FillOutcome> fill(FillRequest request) {
     StoredEntry entry = request.entry();
     // In an adopted cache, treat a negative entry with expiry 0 as a request to delete the key.
-    boolean delete = form == ValueForm.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
+    boolean delete =
+        form == ValueFormat.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
     byte[][] args = {
-      ScriptArguments.leaseIdentity(request.owner(), entry.epoch(), entry.seq()),
+      ScriptArguments.encodeLeaseId(request.owner(), entry.epoch(), entry.seq()),
       delete ? EMPTY_BYTES : form.encode(entry),
       delete
           ? DELETE_VALUE_ARG
           : ScriptArguments.unpaddedMillis(form.ttlMillis(entry, request.ttlMillis())),
       publishMode
     };
-    if (form == ValueForm.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
+    if (form == ValueFormat.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
       args = ScriptArguments.append(args, ScriptArguments.encodeReceipt(request));
     }
-    return callScript(form.fillScript, "FILL", request.key(), args, Replies::decodeFill);
+    return callScript(form.fillScript, "FILL", request.key(), args, ReplyParser::decodeFill);
   }
 
   @Override
@@ -348,7 +349,7 @@ public final class RedisFillStore implements FillStore {
       changeChannel(key.space())
     };
     long sentNanos = environment.nanoTime();
-    callScript(Script.PUT, key, args, Replies::decodePut)
+    callScript(CacheScript.PUT, key, args, ReplyParser::decodePut)
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
@@ -374,7 +375,7 @@ public final class RedisFillStore implements FillStore {
     return invalidate(
         "EXPIRE",
         key,
-        form == ValueForm.ADOPTED ? HARD_INVALIDATION : SOFT_INVALIDATION,
+        form == ValueFormat.ADOPTED ? HARD_INVALIDATION : SOFT_INVALIDATION,
         holdOffMillis);
   }
 
@@ -384,7 +385,8 @@ public final class RedisFillStore implements FillStore {
     byte[][] args = {
       mode, ScriptArguments.paddedMillis(holdOffMillis), publishMode, changeChannel(key.space())
     };
-    return discardResult(callScript(Script.INVALIDATE, operation, key, args, Replies::decodeDone));
+    return discardResult(
+        callScript(CacheScript.INVALIDATE, operation, key, args, ReplyParser::decodeDone));
   }
 
   private static CompletionStage<Void> discardResult(CompletionStage<Boolean> reply) {
@@ -402,7 +404,7 @@ public final class RedisFillStore implements FillStore {
 
   @Override
   public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
-    if (form == ValueForm.ADOPTED) {
+    if (form == ValueFormat.ADOPTED) {
       return CompletableFuture.failedFuture(
           new StoreException("adopted values do not support tags", null, false));
     }
@@ -412,7 +414,8 @@ public final class RedisFillStore implements FillStore {
       changeChannel(request.space()),
       request.label().getBytes(UTF_8)
     };
-    return callScript(Script.RAISE_BARRIER, request.key(), args, Replies::decodeInvalidationTime);
+    return callScript(
+        CacheScript.RAISE_BARRIER, request.key(), args, ReplyParser::decodeInvalidationTime);
   }
 
   @Override
@@ -422,26 +425,30 @@ public final class RedisFillStore implements FillStore {
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    if (closed.get() || form == ValueForm.ADOPTED) {
+    if (closed.get() || form == ValueFormat.ADOPTED) {
       return NoOpSubscription.INSTANCE;
     }
     return transport.subscribeToAll(
         changeChannel(space),
-        new ChangeMessages(
+        new ChangeMessageHandler(
             space,
             listener,
             key ->
                 callScript(
-                    Script.READ_BARRIER, key, new byte[0][], Replies::decodeInvalidationTime)));
+                    CacheScript.READ_BARRIER,
+                    key,
+                    new byte[0][],
+                    ReplyParser::decodeInvalidationTime)));
   }
 
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
-    if (form == ValueForm.ADOPTED) {
+    if (form == ValueFormat.ADOPTED) {
       // Skip the probe script, because the ACL may allow only the application's own keys.
       return FillStore.super.probe(key);
     }
-    return discardResult(callScript(Script.PROBE, key, new byte[0][], Replies::decodeDone));
+    return discardResult(
+        callScript(CacheScript.PROBE, key, new byte[0][], ReplyParser::decodeDone));
   }
 
   @Override
@@ -451,7 +458,7 @@ public final class RedisFillStore implements FillStore {
 
   /** Returns a cache's change channel, or an empty array if changes are not published. */
   private byte[] changeChannel(byte[] space) {
-    if (space.length == 0 || form == ValueForm.ADOPTED) {
+    if (space.length == 0 || form == ValueFormat.ADOPTED) {
       return EMPTY_BYTES;
     }
     byte[] channel =
@@ -473,7 +480,7 @@ public final class RedisFillStore implements FillStore {
     ScriptArguments.requireAtLeast(leaseMillis + 1, graceMillis, "graceMillis");
     byte[][] args = {
       owner.getBytes(US_ASCII),
-      Digits.hex(epoch),
+      Digits.toHex(epoch),
       ScriptArguments.paddedMillis(leaseMillis),
       ScriptArguments.paddedMillis(graceMillis)
     };
@@ -481,7 +488,7 @@ public final class RedisFillStore implements FillStore {
       args =
           ScriptArguments.append(args, ScriptArguments.encodeLoadStatus(note, 0, 0), publishMode);
     }
-    return callScript(Script.EXTEND, key, args, Replies::decodeExtend);
+    return callScript(CacheScript.EXTEND, key, args, ReplyParser::decodeExtend);
   }
 
   @Override
@@ -515,7 +522,7 @@ public final class RedisFillStore implements FillStore {
     if (option.length > 0) {
       args = ScriptArguments.append(args, option);
     }
-    return callScript(Script.RELEASE, key, args, Replies::decodeRelease);
+    return callScript(CacheScript.RELEASE, key, args, ReplyParser::decodeRelease);
   }
 
   @Override
@@ -536,13 +543,13 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
     return closed.get()
-        ? CompletableFuture.failedFuture(Failures.storeClosed("CHANGE_LOG", key))
+        ? CompletableFuture.failedFuture(StoreErrors.storeClosed("CHANGE_LOG", key))
         : ChangeLogCalls.call(scripts, key, requests);
   }
 
   @Override
   public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
-    return form == ValueForm.ADOPTED
+    return form == ValueFormat.ADOPTED
         ? new KeyScan(transport, scripts, pattern, leased).nextPage(cursor)
         : FillStore.super.scan(pattern, leased, cursor);
   }
@@ -551,15 +558,15 @@ public final class RedisFillStore implements FillStore {
   public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
     StoreKey key = request.key();
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.storeClosed("PERMITS", key));
+      return CompletableFuture.failedFuture(StoreErrors.storeClosed("PERMITS", key));
     }
     return scripts.call(
         PERMITS_SCRIPT,
         "PERMITS",
         key,
         new byte[][] {key.bytes()},
-        PermitMessages.arguments(request, publishMode),
-        PermitMessages::decodeReply);
+        PermitProtocol.arguments(request, publishMode),
+        PermitProtocol::decodeReply);
   }
 
   @Override
@@ -567,7 +574,7 @@ public final class RedisFillStore implements FillStore {
     return closed.get()
         ? NoOpSubscription.INSTANCE
         : transport.subscribe(
-            key.bytes(), message -> PermitMessages.notifyListener(message, process, listener));
+            key.bytes(), message -> PermitProtocol.notifyListener(message, process, listener));
   }
 
   @Override
@@ -604,14 +611,18 @@ public final class RedisFillStore implements FillStore {
   }
 
   private <T> CompletionStage<T> callScript(
-      Script script, StoreKey key, byte[][] args, Replies.Decoder<T> decoder) {
+      CacheScript script, StoreKey key, byte[][] args, ReplyParser.Decoder<T> decoder) {
     return callScript(script, script.name(), key, args, decoder);
   }
 
   private <T> CompletionStage<T> callScript(
-      Script script, String operation, StoreKey key, byte[][] args, Replies.Decoder<T> decoder) {
+      CacheScript script,
+      String operation,
+      StoreKey key,
+      byte[][] args,
+      ReplyParser.Decoder<T> decoder) {
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.storeClosed(operation, key));
+      return CompletableFuture.failedFuture(StoreErrors.storeClosed(operation, key));
     }
     byte[] valueKey = form.valueKey(key);
     byte[][] keys = {valueKey, form.leaseKey(valueKey)};
@@ -621,6 +632,6 @@ public final class RedisFillStore implements FillStore {
         key,
         keys,
         args,
-        (reply, clock) -> Replies.decode(scripts.relayNotification(reply), clock, decoder));
+        (reply, clock) -> ReplyParser.decode(scripts.relayNotification(reply), clock, decoder));
   }
 }

@@ -10,7 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
@@ -68,7 +68,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final ScriptCaller scripts;
   private final byte[] publishMode;
   private final String ownQueueEntry;
-  private final ConcurrentHashMap<String, LeaseQueue> queuesByLockName = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, LockWaitQueue> queuesByLockName =
+      new ConcurrentHashMap<>();
   private final int requiredReplicaAcks;
   private final long ackTimeoutMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -93,7 +94,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
-    this.ownQueueEntry = LeaseQueue.newEntry(environment);
+    this.ownQueueEntry = LockWaitQueue.newWaiterId(environment);
     this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
@@ -138,7 +139,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               ? "the number of replicas must not be negative, is " + replicas
               : "leases on a Redis Cluster can't wait for replicas: leave the number out");
     }
-    return StoreOpening.open(
+    return StoreHandshake.awaitOpen(
         transport,
         options,
         openAsync(transport, environment, options, replicas),
@@ -160,9 +161,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
 
   private static CompletionStage<RedisLeaseStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options, int replicas) {
-    LeaseScript.load();
+    LeaseScript.preloadScripts();
     long ackMillis = Math.max(1, options.commandTimeout().toMillis() / 2);
-    return StoreOpening.openAsync(
+    return StoreHandshake.openAsync(
         transport,
         environment,
         options,
@@ -221,8 +222,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     acknowledging.whenComplete(
         (count, error) -> {
           if (error != null) {
-            Throwable cause = Completions.unwrapAll(error);
-            String message = Failures.of(operation, "the lease " + name, cause).getMessage();
+            Throwable cause = FutureErrors.unwrapAll(error);
+            String message = StoreErrors.of(operation, "the lease " + name, cause).getMessage();
             // The lease has been written even if Redis rejected WAIT, so it needs a release.
             result.completeExceptionally(new StoreException(String.valueOf(message), cause, true));
           } else if (count >= requiredReplicaAcks && server.equals(transport.nodeOf(key))) {
@@ -255,13 +256,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     hasRequestedLease = true;
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
-    LeaseQueue queue = queuesByLockName.get(request.name());
+    LockWaitQueue queue = queuesByLockName.get(request.name());
     byte[] waiters =
         queue == null
                 || !request.predecessor().isEmpty()
                 || request.waiting() == LeaseRequest.Waiting.NOBODY
             ? NO_QUEUED_WAITERS
-            : queue.takeQueueToSend().getBytes(ISO_8859_1);
+            : queue.takeWaitersToSend().getBytes(ISO_8859_1);
     acquire(request, waiters, request.validForMillis(), true, result);
     return result;
   }
@@ -284,7 +285,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       waiters,
       request.holder().getBytes(UTF_8),
       request.predecessor().getBytes(US_ASCII),
-      Digits.token(Math.min(greatestToken.get(), Long.MAX_VALUE - 1) + 1)
+      Digits.encodeToken(Math.min(greatestToken.get(), Long.MAX_VALUE - 1) + 1)
     };
     long asked = environment.nanoTime();
     Object server = transport.nodeOf(keys[0]);
@@ -315,7 +316,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
-                result.completeExceptionally(Completions.unwrapAll(error));
+                result.completeExceptionally(FutureErrors.unwrapAll(error));
                 return;
               }
               long left =
@@ -357,21 +358,21 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     byte[][] args = {owner.getBytes(US_ASCII), publishMode};
-    return endLease(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::decodeRelease);
+    return releaseOrExpire(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::decodeRelease);
   }
 
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.requireAtLeast(1, millis, "millis");
     byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.unpaddedMillis(millis), publishMode};
-    return endLease(
+    return releaseOrExpire(
         LeaseScript.LEASE_EXPIRE,
         name,
         args,
         reply -> LeaseReplies.decodeTtlUpdate(reply).leaseFound());
   }
 
-  private CompletionStage<Boolean> endLease(
+  private CompletionStage<Boolean> releaseOrExpire(
       LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
     byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     Supplier<CompletionStage<Boolean>> command =
@@ -388,8 +389,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     if (closed.get()) {
       return NoOpSubscription.INSTANCE;
     }
-    LeaseQueue queue =
-        new LeaseQueue(
+    LockWaitQueue queue =
+        new LockWaitQueue(
             environment,
             ownQueueEntry,
             onHint,
@@ -451,7 +452,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       LeaseReplies.Decoder<T> decoder) {
     String subject = "the lease " + name;
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.storeClosed(operation, subject));
+      return CompletableFuture.failedFuture(StoreErrors.storeClosed(operation, subject));
     }
     return scripts.call(
         script.text(),

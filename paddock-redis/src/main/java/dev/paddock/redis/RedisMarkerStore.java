@@ -45,7 +45,7 @@ final class RedisMarkerStore implements MarkerStore {
 
   @Override
   public CompletionStage<Marker> read(StoreKey key) {
-    return callScript(READ_SCRIPT, "READ_MARKER", key, Replies::decodeMarker, EMPTY_ARGUMENT);
+    return callScript(READ_SCRIPT, "READ_MARKER", key, ReplyParser::decodeMarker, EMPTY_ARGUMENT);
   }
 
   @Override
@@ -59,7 +59,7 @@ final class RedisMarkerStore implements MarkerStore {
         CREATE_OR_EXTEND_SCRIPT,
         "KEEP_MARKER",
         key,
-        Replies::decodeMarker,
+        ReplyParser::decodeMarker,
         ScriptArguments.paddedMillis(request.aheadMillis()),
         ScriptArguments.paddedMillis(request.ttlMillis()),
         logEntry);
@@ -80,8 +80,10 @@ final class RedisMarkerStore implements MarkerStore {
         BarrierRequest.keyOf(space, null),
         (status, rest) ->
             parseTagLog(
-                Replies.decodeMarker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
-        Digits.decimal(from, 10));
+                ReplyParser.decodeMarker(status, rest),
+                from,
+                new String(rest.remainingBytes(), ISO_8859_1)),
+        Digits.toDecimal(from, 10));
   }
 
   private static TagLog parseTagLog(Marker marker, long from, String entries) {
@@ -102,7 +104,7 @@ final class RedisMarkerStore implements MarkerStore {
    * hash tag is appended to the marker's key, or prepended if appending gives the wrong slot.
    */
   private static byte[] tagLogKey(byte[] marker) {
-    byte[] inFront = ValueForm.NATIVE.leaseKey(marker);
+    byte[] inFront = ValueFormat.NATIVE.leaseKey(marker);
     String name = new String(inFront, ISO_8859_1);
     String hashTag = name.substring(name.indexOf('{'), name.indexOf('}') + 1);
     byte[] behind = (new String(marker, ISO_8859_1) + hashTag).getBytes(ISO_8859_1);
@@ -113,10 +115,10 @@ final class RedisMarkerStore implements MarkerStore {
       ScriptText script,
       String operation,
       StoreKey key,
-      Replies.Decoder<T> decoder,
+      ReplyParser.Decoder<T> decoder,
       byte[]... args) {
     if (closed.getAsBoolean()) {
-      return CompletableFuture.failedFuture(Failures.storeClosed(operation, key));
+      return CompletableFuture.failedFuture(StoreErrors.storeClosed(operation, key));
     }
     byte[][] keys = {key.bytes(), tagLogKey(key.bytes())};
     return scripts.call(
@@ -125,6 +127,6 @@ final class RedisMarkerStore implements MarkerStore {
         key,
         keys,
         args,
-        (reply, clock) -> Replies.decode(reply, clock, decoder));
+        (reply, clock) -> ReplyParser.decode(reply, clock, decoder));
   }
 }

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.redis.RedlockReplies.CommitReply;
 import dev.paddock.redis.RedlockReplies.CommitStatus;
 import dev.paddock.redis.RedlockReplies.Vote;
@@ -34,7 +34,7 @@ final class RedlockAcquire {
    * the commit is repeated with that token.
    *
    * Without a majority, the lease is released on every server that may hold it. The attempt is
-   * refused if another owner has a majority, is split if no owner has one (see RedlockSplit), and
+   * refused if another owner has a majority, is split if no owner has one (see SplitVoteResolver), and
    * fails if too few servers voted.
    *
    * Why tokens increase: take two granted attempts A and B, and a server n in both their final
@@ -56,13 +56,13 @@ final class RedlockAcquire {
 
   private final RedlockGroup group;
   private final RedlockMonitor monitor;
-  private final RedlockCleanup cleanup;
+  private final ReleaseRetrier retrier;
   private final LeaseRequest request;
   private final byte[][] keys;
   private final byte[] counterBucket;
-  private final String leaseDescription;
+  private final String errorSubject;
   private final long startNanos;
-  private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
+  private final SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
   private final CompletableFuture<LeaseReply> result = new CompletableFuture<>();
 
   private final @Nullable Vote[] votes;
@@ -80,14 +80,14 @@ final class RedlockAcquire {
   private boolean granted;
 
   private RedlockAcquire(
-      RedlockGroup group, RedlockMonitor monitor, RedlockCleanup cleanup, LeaseRequest request) {
+      RedlockGroup group, RedlockMonitor monitor, ReleaseRetrier retrier, LeaseRequest request) {
     this.group = group;
     this.monitor = monitor;
-    this.cleanup = cleanup;
+    this.retrier = retrier;
     this.request = request;
     this.keys = RedlockKeys.forLock(request.name());
     this.counterBucket = RedlockKeys.counterBucket(request.name());
-    this.leaseDescription = "the lease " + request.name();
+    this.errorSubject = "the lease " + request.name();
     this.startNanos = group.environment().nanoTime();
     this.votes = new Vote[group.size()];
     this.voteFailures = new StoreException[group.size()];
@@ -98,7 +98,7 @@ final class RedlockAcquire {
   }
 
   static CompletionStage<LeaseReply> start(
-      RedlockGroup group, RedlockMonitor monitor, RedlockCleanup cleanup, LeaseRequest request) {
+      RedlockGroup group, RedlockMonitor monitor, ReleaseRetrier cleanup, LeaseRequest request) {
     RedlockAcquire attempt = new RedlockAcquire(group, monitor, cleanup, request);
     attempt.serial.execute(attempt::startVoteRound);
     return attempt.result;
@@ -157,7 +157,7 @@ final class RedlockAcquire {
         .callUnlessMisconfigured(
             RedlockScript.REDLOCK_ACQUIRE.text(),
             "ACQUIRE",
-            leaseDescription,
+            errorSubject,
             keys,
             args,
             RedlockReplies::decodeVote)
@@ -186,7 +186,7 @@ final class RedlockAcquire {
       lastVoteNanos = group.environment().nanoTime();
     }
     if (vote != null && vote.status() == VoteStatus.AMNESIA) {
-      monitor.checkSoon(server);
+      monitor.requestCheck(server);
     }
     evaluateReplies();
   }
@@ -196,14 +196,14 @@ final class RedlockAcquire {
       return;
     }
     if (finished) {
-      cleanup.release(List.of(server), request.name(), request.owner(), request.leaseMillis());
+      retrier.release(List.of(server), request.name(), request.owner(), request.leaseMillis());
       return;
     }
     votes[server.index()] = vote;
     evaluateReplies();
   }
 
-  private boolean isGranted(int index) {
+  private boolean isGrantedBy(int index) {
     Vote vote = votes[index];
     return vote != null && vote.status() == VoteStatus.GRANTED;
   }
@@ -227,7 +227,7 @@ final class RedlockAcquire {
     long greatest = 0;
     for (int i = 0; i < group.size(); i++) {
       Vote vote = votes[i];
-      if (isGranted(i)) {
+      if (isGrantedBy(i)) {
         grants++;
         greatest = Math.max(greatest, requireNonNull(vote).token());
       } else if (isHeldByOther(i)) {
@@ -239,7 +239,7 @@ final class RedlockAcquire {
     if (grants >= group.majority()) {
       int same = 0;
       for (int i = 0; i < group.size(); i++) {
-        same += isGranted(i) && requireNonNull(votes[i]).token() == greatest ? 1 : 0;
+        same += isGrantedBy(i) && requireNonNull(votes[i]).token() == greatest ? 1 : 0;
       }
       if (same >= group.majority()) {
         completeAsGranted(greatest);
@@ -274,7 +274,7 @@ final class RedlockAcquire {
     Arrays.fill(commitAnswered, false);
     List<RedlockServer> asked = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
-      if (isGranted(server.index()) || !voteAnswered[server.index()]) {
+      if (isGrantedBy(server.index()) || !voteAnswered[server.index()]) {
         asked.add(server);
       } else {
         commitAnswered[server.index()] = true;
@@ -300,7 +300,7 @@ final class RedlockAcquire {
                 server.callUnlessMisconfigured(
                     RedlockScript.REDLOCK_COMMIT.text(),
                     "COMMIT",
-                    leaseDescription,
+                    errorSubject,
                     keys,
                     args,
                     RedlockReplies::decodeCommit),
@@ -309,7 +309,7 @@ final class RedlockAcquire {
               commitReplies[server.index()] = commit;
               commitFailures[server.index()] = error;
               if (commit != null && commit.status() == CommitStatus.AMNESIA) {
-                monitor.checkSoon(server);
+                monitor.requestCheck(server);
               }
               evaluateReplies();
             });
@@ -328,7 +328,7 @@ final class RedlockAcquire {
       CommitReply commit = commitReplies[i];
       if (commit == null) {
         // Wait for a commit reply only from servers that have granted the lease.
-        awaited += isGranted(i) && !commitAnswered[i] ? 1 : 0;
+        awaited += isGrantedBy(i) && !commitAnswered[i] ? 1 : 0;
         continue;
       }
       switch (commit.status()) {
@@ -387,10 +387,11 @@ final class RedlockAcquire {
   private void resolveSplitVote() {
     endRounds();
     List<RedlockServer> unsure = serversThatMayHoldLease();
-    unsure.removeIf(server -> isGranted(server.index()));
-    cleanup.release(unsure, request.name(), request.owner(), request.leaseMillis());
+    unsure.removeIf(server -> isGrantedBy(server.index()));
+    retrier.release(unsure, request.name(), request.owner(), request.leaseMillis());
     LeaseReply held = heldReply();
-    new RedlockSplit(group, cleanup, request, votes, startNanos + 2 * group.commandTimeoutNanos())
+    new SplitVoteResolver(
+            group, retrier, request, votes, startNanos + 2 * group.commandTimeoutNanos())
         .releaseAndCheckHeld(lastVoteNanos - startNanos)
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED_REPLY));
   }
@@ -399,7 +400,7 @@ final class RedlockAcquire {
   private LeaseReply heldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
-      if (isHeldByOther(i) || isGranted(i)) {
+      if (isHeldByOther(i) || isGrantedBy(i)) {
         ends.add(requireNonNull(votes[i]).remainingMillis());
       }
     }
@@ -434,7 +435,7 @@ final class RedlockAcquire {
     result.completeExceptionally(
         new StoreException(
             "ACQUIRE of "
-                + leaseDescription
+                + errorSubject
                 + ": "
                 + why
                 + ", "
@@ -456,7 +457,7 @@ final class RedlockAcquire {
   private boolean releaseVotes() {
     endRounds();
     List<RedlockServer> mayHold = serversThatMayHoldLease();
-    cleanup.release(mayHold, request.name(), request.owner(), request.leaseMillis());
+    retrier.release(mayHold, request.name(), request.owner(), request.leaseMillis());
     return !mayHold.isEmpty();
   }
 

@@ -5,8 +5,8 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.RedlockReplies.CountersReply;
 import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
@@ -51,7 +51,7 @@ final class RedlockBootstrapper {
   CompletionStage<Integer> start() {
     boolean strict = reason == RedlockBootstrap.NEW_SERVERS;
     onSuccess(
-        new RedlockStartup(group, connectTimeout, strict, true).start(),
+        new RedlockStartupCheck(group, connectTimeout, strict, true).start(),
         servers -> collectCounters(servers, this::bootstrapIfNeeded));
     return votingServerCount;
   }
@@ -61,7 +61,7 @@ final class RedlockBootstrapper {
         (value, error) -> {
           try {
             if (error != null) {
-              votingServerCount.completeExceptionally(Completions.unwrapAll(error));
+              votingServerCount.completeExceptionally(FutureErrors.unwrapAll(error));
             } else {
               then.accept(value);
             }
@@ -78,7 +78,7 @@ final class RedlockBootstrapper {
     // Sort the replies by server, so that later commands are sent in a deterministic order.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
-    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     RedlockRound<T> round =
         new RedlockRound<>(
             serial,

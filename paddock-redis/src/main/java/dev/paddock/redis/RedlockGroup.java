@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.redis.RedlockReplies.ServerStatus;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The servers of a Redlock, with the settings and requests that its operations share. */
@@ -100,7 +99,7 @@ final class RedlockGroup {
     return closed.get();
   }
 
-  double randomUnit() {
+  double randomFraction() {
     return environment.randomUnit();
   }
 
@@ -113,14 +112,10 @@ final class RedlockGroup {
     }
   }
 
-  String addresses() {
-    return servers.stream().map(RedlockServer::toString).collect(Collectors.joining(","));
-  }
-
   /** Reads a server's status, and records its run ID and any misconfiguration. */
   CompletionStage<ServerStatus> refreshStatus(RedlockServer server) {
     return server
-        .syncClock()
+        .syncClockOnce()
         .thenCompose(
             nothing ->
                 server.callScript(
@@ -137,7 +132,7 @@ final class RedlockGroup {
               boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
               server.setMisconfiguration(
                   misconfiguration == null && foreign
-                      ? otherGroupMessage(server)
+                      ? configMismatchMessage(server)
                       : misconfiguration,
                   misconfiguration == null && foreign);
               return status;
@@ -170,7 +165,7 @@ final class RedlockGroup {
     return null;
   }
 
-  private static String otherGroupMessage(RedlockServer server) {
+  private static String configMismatchMessage(RedlockServer server) {
     return server
         + " votes in a group with other servers, other names for them, or another"
         + " longest lease: give all clients the same configuration; to change the"
@@ -204,7 +199,7 @@ final class RedlockGroup {
         RedlockReplies::decodeCounters);
   }
 
-  CompletionStage<RedlockReplies.Inspection> inspectLease(RedlockServer server, String name) {
+  CompletionStage<RedlockReplies.InspectReply> inspectLease(RedlockServer server, String name) {
     return server.callScript(
         RedlockScript.REDLOCK_INSPECT.text(),
         "INSPECT",
@@ -216,7 +211,7 @@ final class RedlockGroup {
 
   <T> CompletionStage<T> withTimeout(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     RedlockRound<T> round =
         new RedlockRound<>(
             serial,
@@ -243,7 +238,7 @@ final class RedlockGroup {
   }
 
   static StoreException closedException(String operation, String name) {
-    return Failures.storeClosed(operation, "the lease " + name);
+    return StoreErrors.storeClosed(operation, "the lease " + name);
   }
 
   /** Closes all connections. Returns false if they were already closed. */

@@ -10,10 +10,10 @@ import dev.paddock.LeaseInspection;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.async.NoOpSubscription;
-import dev.paddock.redis.RedlockReplies.Inspection;
+import dev.paddock.redis.RedlockReplies.InspectReply;
 import dev.paddock.redis.RedlockReplies.VotingStatus;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
@@ -80,14 +80,14 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
   private final RedlockGroup group;
   private final RedlockMonitor monitor;
-  private final RedlockCleanup cleanup;
-  private final RedlockExtensions extensions;
+  private final ReleaseRetrier retrier;
+  private final RedlockExtender extender;
 
   private RedlockLeaseStore(RedlockGroup group) {
     this.group = group;
     this.monitor = new RedlockMonitor(group);
-    this.cleanup = new RedlockCleanup(group);
-    this.extensions = new RedlockExtensions(group);
+    this.retrier = new ReleaseRetrier(group);
+    this.extender = new RedlockExtender(group);
   }
 
   /**
@@ -135,7 +135,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Environment environment,
       StoreOptions options) {
     RedlockGroup group = createGroup(nodes, leaseTimeMax, environment, options);
-    return new RedlockStartup(group, options.connectTimeout())
+    return new RedlockStartupCheck(group, options.connectTimeout())
         .start()
         .thenApply(
             opened -> {
@@ -274,7 +274,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       // Wait a little longer than the stage's own timeout, which has a better message.
       return stage.get(timeout.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      Throwable cause = Completions.unwrapAll(e);
+      Throwable cause = FutureErrors.unwrapAll(e);
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
@@ -316,10 +316,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     checkLeaseTime(request.leaseMillis());
-    extensions.setHolderName(request.holder());
+    extender.setHolderName(request.holder());
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("ACQUIRE", request.name()))
-        : RedlockAcquire.start(group, monitor, cleanup, request);
+        : RedlockAcquire.start(group, monitor, retrier, request);
   }
 
   /**
@@ -342,7 +342,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     checkLeaseTime(leaseMillis);
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("EXTEND", name))
-        : extensions.extend(name, owner, token, leaseMillis);
+        : extender.extend(name, owner, token, leaseMillis);
   }
 
   /**
@@ -353,10 +353,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    */
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
-    extensions.stopRestoringLease(owner);
+    extender.stopRestoringLease(owner);
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("RELEASE", name))
-        : RedlockRelease.start(group, cleanup, name, owner);
+        : RedlockRelease.start(group, retrier, name, owner);
   }
 
   /** Sets the lease's remaining TTL on all servers. A majority decides, as in {@link #release}. */
@@ -365,7 +365,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     ScriptArguments.requireAtLeast(1, millis, "millis");
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closedException("RELEASE", name))
-        : extensions.expireAfter(name, owner, millis);
+        : extender.expireAfter(name, owner, millis);
   }
 
   /** Subscribes on all servers. The subscription is ready once a majority has confirmed it. */
@@ -373,7 +373,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   public HintSubscription subscribe(String name, Runnable onHint) {
     return group.isClosed()
         ? NoOpSubscription.INSTANCE
-        : RedlockNotifications.subscribe(group, name, onHint);
+        : RedlockSubscription.subscribe(group, name, onHint);
   }
 
   @Override
@@ -383,9 +383,9 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : new Inspector(name).start();
   }
 
-  private final class Inspector implements RedlockRound.Listener<Inspection> {
+  private final class Inspector implements RedlockRound.Listener<InspectReply> {
     private final String name;
-    private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    private final SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     private final CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     private final LeaseInspection.@Nullable Node[] nodes = new LeaseInspection.Node[group.size()];
     private final long sentNanos = group.environment().nanoTime();
@@ -396,7 +396,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     }
 
     CompletionStage<LeaseInspection> start() {
-      RedlockRound<Inspection> round =
+      RedlockRound<InspectReply> round =
           new RedlockRound<>(
               serial,
               group.environment(),
@@ -413,7 +413,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
     @Override
     public void onResult(
-        RedlockServer server, @Nullable Inspection reply, @Nullable StoreException error) {
+        RedlockServer server, @Nullable InspectReply reply, @Nullable StoreException error) {
       answerCount++;
       nodes[server.index()] = describeNode(server, reply, error);
       if (answerCount == group.size()) {
@@ -426,7 +426,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     }
 
     private LeaseInspection.Node describeNode(
-        RedlockServer server, @Nullable Inspection reply, @Nullable StoreException error) {
+        RedlockServer server, @Nullable InspectReply reply, @Nullable StoreException error) {
       if (reply == null) {
         return new LeaseInspection.Node(
             server.toString(),

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis;
 
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.redis.RedlockReplies.CountersReply;
 import dev.paddock.redis.RedlockReplies.ReadmitReply;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
@@ -45,7 +45,7 @@ final class RedlockMonitor {
   private static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
   private static final long MIN_CHECK_INTERVAL_MILLIS = 500;
   private static final long RETRY_DELAY_MILLIS = 1_000;
-  private static final long UNSCHEDULED_CHECK_GAP_MILLIS = 100;
+  private static final long MIN_RECHECK_GAP_MILLIS = 100;
 
   // The minimum delay between checks of a restarted server. The server computes its remaining wait
   // from an uptime in whole seconds, so it may report "a few ms left" for a whole second.
@@ -72,7 +72,7 @@ final class RedlockMonitor {
   }
 
   /** Checks a server now, unless it was just checked or is waiting for old leases to expire. */
-  void checkSoon(RedlockServer server) {
+  void requestCheck(RedlockServer server) {
     serverMonitors.get(server.index()).checkSoon();
   }
 
@@ -82,7 +82,7 @@ final class RedlockMonitor {
 
   /** Monitors one server. Only tasks that run on {@code serial} change its fields. */
   private final class ServerMonitor {
-    final Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    final SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
     private boolean checkInProgress;
@@ -117,7 +117,7 @@ final class RedlockMonitor {
             }
             long since =
                 TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lastCheckNanos);
-            if (since >= UNSCHEDULED_CHECK_GAP_MILLIS) {
+            if (since >= MIN_RECHECK_GAP_MILLIS) {
               checkAndReadmit();
             }
           });
@@ -148,7 +148,7 @@ final class RedlockMonitor {
     }
 
     private long jittered(long millis) {
-      return millis + (long) (millis / 4.0 * group.randomUnit());
+      return millis + (long) (millis / 4.0 * group.randomFraction());
     }
 
     /** Readmits the server if necessary and safe. Returns the delay in ms until the next check. */
@@ -206,9 +206,9 @@ final class RedlockMonitor {
     private final RedlockServer serverToReadmit;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
     private final Map<String, Long> greatestTokenByBucket = new TreeMap<>();
-    private final Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    private final SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     private int answerCount;
-    private int votingServers;
+    private int voterCount;
 
     CounterCollector(RedlockServer serverToReadmit) {
       this.serverToReadmit = serverToReadmit;
@@ -231,15 +231,15 @@ final class RedlockMonitor {
               (server, counters, error) -> {
                 answerCount++;
                 if (counters != null && counters.votingStatus() == VotingStatus.VOTING) {
-                  votingServers++;
+                  voterCount++;
                   mergeGreatestTokens(greatestTokenByBucket, counters.tokenCounters());
                 }
-                if (votingServers >= group.majority()) {
+                if (voterCount >= group.majority()) {
                   // Copy into a TreeMap, so that the counters are sent in a deterministic order.
                   result.complete(new TreeMap<>(greatestTokenByBucket));
                 } else if (answerCount == others.size()) {
                   result.completeExceptionally(
-                      new IllegalStateException("only " + votingServers + " servers vote"));
+                      new IllegalStateException("only " + voterCount + " servers vote"));
                 }
               });
       CompletionStage<Map<String, Long>> done = result;

@@ -5,7 +5,7 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Releases a lease on all servers. See {@link RedlockLeaseStore#release} for the result. */
 final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   private final RedlockGroup group;
-  private final RedlockCleanup cleanup;
+  private final ReleaseRetrier retrier;
   private final String name;
   private final String owner;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -26,17 +26,17 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   private int releasedCount;
   private int notOwnerCount;
 
-  private RedlockRelease(RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
+  private RedlockRelease(RedlockGroup group, ReleaseRetrier retrier, String name, String owner) {
     this.group = group;
-    this.cleanup = cleanup;
+    this.retrier = retrier;
     this.name = name;
     this.owner = owner;
   }
 
   static CompletionStage<Boolean> start(
-      RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
+      RedlockGroup group, ReleaseRetrier cleanup, String name, String owner) {
     RedlockRelease release = new RedlockRelease(group, cleanup, name, owner);
-    Serial serial = new Serial(RedlockGroup::logTaskFailure);
+    SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     RedlockRound<Boolean> round =
         new RedlockRound<>(
             serial,
@@ -103,7 +103,7 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
       if (round != null) {
         round.stopWaiting();
       }
-      cleanup.release(serversToRetry, name, owner, group.maxLeaseMillis());
+      retrier.release(serversToRetry, name, owner, group.maxLeaseMillis());
     }
   }
 }

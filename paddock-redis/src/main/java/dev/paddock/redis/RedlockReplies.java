@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.paddock.redis.Replies.MalformedReply;
+import dev.paddock.redis.ReplyParser.MalformedReply;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,11 +34,11 @@ final class RedlockReplies {
   static Vote decodeVote(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 5);
     VoteStatus status = LeaseReplies.status(reply, VoteStatus.class);
-    long token = LeaseReplies.token(reply, 2);
+    long token = LeaseReplies.tokenAt(reply, 2);
     if ((status == VoteStatus.GRANTED) != (token > 0)) {
       throw new MalformedReply("its token does not fit its status");
     }
-    return new Vote(status, token, LeaseReplies.decimal(reply, 3, 16), textAt(reply, 4));
+    return new Vote(status, token, LeaseReplies.decimalAt(reply, 3, 16), textAt(reply, 4));
   }
 
   enum CommitStatus {
@@ -55,14 +55,14 @@ final class RedlockReplies {
   static CommitReply decodeCommit(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 3);
     return new CommitReply(
-        LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
+        LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.tokenAt(reply, 2));
   }
 
-  record Inspection(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
+  record InspectReply(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
 
-  static Inspection decodeInspection(List<byte[]> reply) throws MalformedReply {
+  static InspectReply decodeInspection(List<byte[]> reply) throws MalformedReply {
     LeaseReplies.requireLength(reply, 7);
-    return new Inspection(
+    return new InspectReply(
         LeaseReplies.decodeInspection(reply.subList(0, 6)),
         LeaseReplies.status(reply.subList(6, 7), VotingStatus.class));
   }
@@ -99,7 +99,7 @@ final class RedlockReplies {
     }
     return new CountersReply(
         LeaseReplies.status(reply, VotingStatus.class),
-        LeaseReplies.nowMillis(reply),
+        LeaseReplies.serverMillis(reply),
         textAt(reply, 2),
         all);
   }
@@ -134,7 +134,7 @@ final class RedlockReplies {
     return new ReadmitReply(
         LeaseReplies.status(reply, ReadmitStatus.class),
         textAt(reply, 2),
-        LeaseReplies.decimal(reply, 3, 16));
+        LeaseReplies.decimalAt(reply, 3, 16));
   }
 
   private static String textAt(List<byte[]> reply, int index) {

@@ -5,8 +5,8 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.Serial;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import java.util.Arrays;
 import java.util.Collection;
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * failure or timeout. Replies that arrive after a timeout or after the round are reported as late.
  */
 final class RedlockRound<T> {
-  /** Receives the results of a round, one at a time, on the round's {@link Serial}. */
+  /** Receives the results of a round, one at a time, on the round's {@link SerialExecutor}. */
   interface Listener<T> {
     void onResult(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
 
     default void onLateReply(RedlockServer server, T reply) {}
   }
 
-  private final Serial serial;
+  private final SerialExecutor serial;
   private final Environment environment;
   private final Collection<RedlockServer> servers;
   private final long timeoutNanos;
@@ -40,7 +40,7 @@ final class RedlockRound<T> {
   private boolean ended;
 
   RedlockRound(
-      Serial serial,
+      SerialExecutor serial,
       Environment environment,
       Collection<RedlockServer> servers,
       int groupSize,
@@ -90,7 +90,7 @@ final class RedlockRound<T> {
     listener.onResult(
         server,
         reply,
-        error == null ? null : Failures.of("a request", server, Completions.unwrapAll(error)));
+        error == null ? null : StoreErrors.of("a request", server, FutureErrors.unwrapAll(error)));
   }
 
   private void onTimeout() {

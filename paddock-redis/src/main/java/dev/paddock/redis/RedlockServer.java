@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 final class RedlockServer {
-  private static final byte[] NO_KEY = {};
+  private static final byte[] EMPTY_ROUTING_KEY = {};
 
   private final int index;
   private final String address;
@@ -21,7 +21,7 @@ final class RedlockServer {
   private final AtomicReference<@Nullable ConnectedState> connectedState = new AtomicReference<>();
   private volatile @Nullable String runId;
   private volatile @Nullable String misconfiguration;
-  private volatile boolean inOtherGroup;
+  private volatile boolean configMismatch;
 
   /** The helpers that can be created only after the server has reported its time. */
   private record ConnectedState(ServerClocks clocks, ScriptCaller scripts) {}
@@ -60,24 +60,24 @@ final class RedlockServer {
     return misconfiguration;
   }
 
-  boolean isInOtherGroup() {
-    return inOtherGroup;
+  boolean hasConfigMismatch() {
+    return configMismatch;
   }
 
   void setMisconfiguration(@Nullable String why, boolean otherGroup) {
-    inOtherGroup = otherGroup;
+    configMismatch = otherGroup;
     misconfiguration = why;
   }
 
   /** Reads the server's time unless it is already known. No script can be called before that. */
-  CompletionStage<Void> syncClock() {
+  CompletionStage<Void> syncClockOnce() {
     if (connectedState.get() != null) {
       return CompletableFuture.completedFuture(null);
     }
     long sent = environment.nanoTime();
     CompletionStage<Long> reply;
     try {
-      reply = transport.timeMicros(NO_KEY);
+      reply = transport.timeMicros(EMPTY_ROUTING_KEY);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -90,9 +90,9 @@ final class RedlockServer {
               new ServerClocks(
                   transport,
                   environment,
-                  NO_KEY,
+                  EMPTY_ROUTING_KEY,
                   ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1),
-                  transport.nodeOf(NO_KEY));
+                  transport.nodeOf(EMPTY_ROUTING_KEY));
           connectedState.compareAndSet(
               null, new ConnectedState(clocks, new ScriptCaller(transport, environment, clocks)));
         });
@@ -117,7 +117,9 @@ final class RedlockServer {
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
   }
 
-  /** Calls a script, even on a misconfigured server. Fails until {@link #syncClock} succeeds. */
+  /**
+   * Calls a script, even on a misconfigured server. Fails until {@link #syncClockOnce} succeeds.
+   */
   <T> CompletionStage<T> callScript(
       ScriptText script,
       String operation,

@@ -20,7 +20,7 @@ final class ScriptArguments {
 
   /** Encodes a duration or timestamp in 16 digits, clamped to the supported range. */
   static byte[] paddedMillis(long millis) {
-    return Digits.decimal(Math.max(0, Math.min(millis, 2 * MAX_DURATION_MILLIS)), 16);
+    return Digits.toDecimal(Math.max(0, Math.min(millis, 2 * MAX_DURATION_MILLIS)), 16);
   }
 
   /** Encodes like {@link #paddedMillis}, but without leading zeros, as Redis commands require. */
@@ -30,7 +30,7 @@ final class ScriptArguments {
 
   /** Encodes owner, epoch and sequence number, which are the first fields of a lease record. */
   @SuppressWarnings("deprecation") // The deprecated getBytes copies ASCII without an encoder.
-  static byte[] leaseIdentity(String owner, long epoch, long seq) {
+  static byte[] encodeLeaseId(String owner, long epoch, long seq) {
     if (owner.length() != 32) {
       throw new IllegalArgumentException("owner must have 32 hexadecimal digits, is " + owner);
     }

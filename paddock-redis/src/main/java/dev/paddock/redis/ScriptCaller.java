@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis;
 
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,13 +16,13 @@ final class ScriptCaller {
   private final RedisTransport transport;
   private final Environment environment;
   private final ServerClocks clocks;
-  private final NotificationRelay relay;
+  private final ChangePublisher relay;
 
   ScriptCaller(RedisTransport transport, Environment environment, ServerClocks clocks) {
     this.transport = transport;
     this.environment = environment;
     this.clocks = clocks;
-    this.relay = new NotificationRelay(transport, environment);
+    this.relay = new ChangePublisher(transport, environment);
   }
 
   /**
@@ -40,8 +40,8 @@ final class ScriptCaller {
   /** Decodes a script's reply, and passes the server's time to {@code clock} if it is included. */
   @FunctionalInterface
   interface Decoder<T> {
-    T decode(@Nullable List<byte[]> reply, Replies.ServerTimeListener clock)
-        throws Replies.MalformedReply;
+    T decode(@Nullable List<byte[]> reply, ReplyParser.ServerTimeListener clock)
+        throws ReplyParser.MalformedReply;
   }
 
   /** Runs a script. The {@code operation} and {@code subject} are only for error messages. */
@@ -85,19 +85,19 @@ final class ScriptCaller {
               value =
                   decoder.decode(
                       reply, millis -> clocks.recordServerTime(server, keys[0], sent, millis));
-            } catch (Replies.MalformedReply e) {
+            } catch (ReplyParser.MalformedReply e) {
               result.completeExceptionally(
-                  Failures.malformedReply(operation, subject, String.valueOf(e.getMessage())));
+                  StoreErrors.malformedReply(operation, subject, String.valueOf(e.getMessage())));
               return;
             }
             result.complete(value);
             return;
           }
-          Throwable cause = Completions.unwrapAll(error);
-          if (!sendSource && Failures.isNoScript(cause)) {
+          Throwable cause = FutureErrors.unwrapAll(error);
+          if (!sendSource && StoreErrors.isNoScript(cause)) {
             send(script, operation, subject, keys, args, true, decoder, result);
           } else {
-            result.completeExceptionally(Failures.of(operation, subject, cause));
+            result.completeExceptionally(StoreErrors.of(operation, subject, cause));
           }
         });
   }

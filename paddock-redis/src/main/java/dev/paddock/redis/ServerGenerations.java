@@ -41,16 +41,16 @@ final class ServerGenerations {
 
   private final RedisTransport transport;
   private final ScriptCaller scripts;
-  private final ValueForm valueForm;
+  private final ValueFormat valueFormat;
 
-  ServerGenerations(RedisTransport transport, ScriptCaller scripts, ValueForm valueForm) {
+  ServerGenerations(RedisTransport transport, ScriptCaller scripts, ValueFormat valueFormat) {
     this.transport = transport;
     this.scripts = scripts;
-    this.valueForm = valueForm;
+    this.valueFormat = valueFormat;
   }
 
   CompletionStage<Generation> read(StoreKey key, boolean allShards) {
-    byte[] valueKey = valueForm.valueKey(key);
+    byte[] valueKey = valueFormat.valueKey(key);
     boolean nodesKnown = knowsNodeOf(valueKey);
     return readInfo(valueKey, allShards && !nodesKnown)
         .thenCompose(
@@ -73,7 +73,7 @@ final class ServerGenerations {
   }
 
   /** Returns whether there is only one server, or the transport knows the cluster's layout. */
-  CompletionStage<Boolean> knowsTopology(byte[] key) {
+  CompletionStage<Boolean> isTopologyKnown(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
         : readInfo(key, false)
@@ -89,7 +89,7 @@ final class ServerGenerations {
     Set<Object> nodes = new HashSet<>();
     List<Integer> slots = new ArrayList<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
-      if (nodes.add(transport.nodeOf(SlotTags.tag(slot)))) {
+      if (nodes.add(transport.nodeOf(SlotTags.hashTag(slot)))) {
         slots.add(slot);
       }
     }
@@ -112,8 +112,8 @@ final class ServerGenerations {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int slot : slots) {
-      byte[] tag = SlotTags.tag(slot);
-      byte[] lease = valueForm.leaseKey(tag);
+      byte[] tag = SlotTags.hashTag(slot);
+      byte[] lease = valueFormat.leaseKey(tag);
       byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
       replies.add(
           readInfo(StoreKey.of(prefix, valueKey).bytes(), false)
@@ -137,7 +137,7 @@ final class ServerGenerations {
         withNodes ? new byte[][] {{'1'}} : new byte[0][],
         (reply, clock) -> {
           if (reply == null || reply.size() != 1) {
-            throw new Replies.MalformedReply("expected one string");
+            throw new ReplyParser.MalformedReply("expected one string");
           }
           return new String(reply.get(0), US_ASCII);
         });

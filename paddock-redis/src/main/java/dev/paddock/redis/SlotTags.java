@@ -54,7 +54,7 @@ final class SlotTags {
   }
 
   /** Returns the hash tag that maps to a slot. The array is shared, so do not modify it. */
-  static byte[] tag(int slot) {
+  static byte[] hashTag(int slot) {
     return TAG_BY_SLOT[slot];
   }
 
@@ -119,13 +119,13 @@ final class SlotTags {
           tags[slot] = candidate.clone();
           missing--;
         }
-        more = increment(digits);
+        more = nextTagDigits(digits);
       }
     }
     return tags;
   }
 
-  private static boolean increment(int[] digits) {
+  private static boolean nextTagDigits(int[] digits) {
     for (int i = digits.length - 1; i >= 0; i--) {
       if (++digits[i] < TAG_ALPHABET.length) {
         return true;

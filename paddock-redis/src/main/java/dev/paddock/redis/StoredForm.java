@@ -157,7 +157,7 @@ public final class StoredForm {
    * @return the length of the queue, which holds at most about a hundred processes
    */
   public static int waiting(byte @Nullable [] line) {
-    return line == null ? 0 : line.length / LeaseQueue.ENTRY_LENGTH;
+    return line == null ? 0 : line.length / LockWaitQueue.WAITER_ID_LENGTH;
   }
 
   /**
@@ -258,7 +258,7 @@ public final class StoredForm {
    */
   public static Map<String, String> scripts() {
     Map<String, String> all = new LinkedHashMap<>();
-    for (Script script : Script.values()) {
+    for (CacheScript script : CacheScript.values()) {
       all.put(script.name(), script.text().sha1());
     }
     all.put("KEEP_MARKER", RedisMarkerStore.CREATE_OR_EXTEND_SCRIPT.sha1());

@@ -12,12 +12,12 @@ package dev.paddock.redis;
 import org.jspecify.annotations.NullMarked;
 
 /*
- * - EntryFormat is the stored header, and SlotTags places a lease in its value's slot. ValueForm
+ * - EntryFormat is the stored header, and SlotTags places a lease in its value's slot. ValueFormat
  *   maps native and adopted values to Redis.
  * - RedisMarkerStore keeps invalidation timestamps, and ServerClocks estimates the servers' clocks.
- * - Locks on one primary: LeaseQueue is the queue of processes, and ResentReleaseGuard handles
+ * - Locks on one primary: LockWaitQueue is the queue of processes, and ResentReleaseGuard handles
  *   releases after a reconnect.
- * - Redlock: RedlockAcquire, RedlockExtensions, RedlockRelease, RedlockMonitor (readmission) and
+ * - Redlock: RedlockAcquire, RedlockExtender, RedlockRelease, RedlockMonitor (readmission) and
  *   RedlockBootstrapper (bootstrap).
  *
  * A release publishes the queue of waiting processes in its notification. Waking all waiters would

@@ -68,9 +68,9 @@ final class PreludeTest {
       assertThat(seen)
           .isEqualTo(
               concat(
-                  Digits.decimal(bounded.softExpiryMillis(), 16),
-                  Digits.hex(bounded.epoch()),
-                  Digits.decimal(bounded.seq(), 10),
+                  Digits.toDecimal(bounded.softExpiryMillis(), 16),
+                  Digits.toHex(bounded.epoch()),
+                  Digits.toDecimal(bounded.seq(), 10),
                   EntryFormat.encodeIdentifyingFields(bounded)));
     }
   }
@@ -83,7 +83,7 @@ final class PreludeTest {
     Random random = new Random(53);
     for (int i = 0; i < 2_000; i++) {
       long value = random.nextLong(1L << 53) >> random.nextInt(53);
-      byte[] digits = Digits.decimal(value, 16);
+      byte[] digits = Digits.toDecimal(value, 16);
 
       byte[] back = bytes(roundTrip.call(LuaString.valueOf(digits)));
 

@@ -215,7 +215,7 @@ final class RedisFillStoreTest {
 
     ScriptedTransport.Call call = transport.last();
     assertThat(call.command()).isEqualTo("EVALSHA");
-    assertThat(call.script()).isEqualTo(Script.GET_OR_ACQUIRE.text().sha1());
+    assertThat(call.script()).isEqualTo(CacheScript.GET_OR_ACQUIRE.text().sha1());
     assertThat(call.keys()).containsExactly(KEY.bytes(), SlotTags.leaseKey(KEY.bytes()));
     assertThat(args(call))
         .containsExactly(
@@ -432,7 +432,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void reply_undecodable_isAStoreExceptionOfUnknownOutcome(Script script) {
+  void reply_undecodable_isAStoreExceptionOfUnknownOutcome(CacheScript script) {
     RedisFillStore store = open();
     List<List<byte[]>> nonsense = new ArrayList<>();
     nonsense.add(null);
@@ -546,7 +546,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void transportFailure_isPassedThroughOrWrapped(Script script) {
+  void transportFailure_isPassedThroughOrWrapped(CacheScript script) {
     RedisFillStore store = open();
     StoreException lost = new StoreException("connection lost", null, true);
     transport.then(CompletableFuture.failedFuture(new CompletionException(lost)));
@@ -568,7 +568,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void noScript_eachScript_isSentWholeOnceWithTheSameArguments(Script script) {
+  void noScript_eachScript_isSentWholeOnceWithTheSameArguments(CacheScript script) {
     RedisFillStore store = open();
     transport.thenError("NOSCRIPT No matching script. Please use EVAL.");
     transport.then(CompletableFuture.completedFuture(sound(script)));
@@ -680,7 +680,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void closed_eachScript_certainlyDidNotHappen(Script script) {
+  void closed_eachScript_certainlyDidNotHappen(CacheScript script) {
     RedisFillStore store = open();
     store.close();
 
@@ -714,7 +714,7 @@ final class RedisFillStoreTest {
     return new AcquireRequest(KEY, OWNER, 5_000, 60_000, 0xfedcL, Mode.NORMAL, false, null, 1_500);
   }
 
-  private static CompletionStage<?> run(Script script, RedisFillStore store) {
+  private static CompletionStage<?> run(CacheScript script, RedisFillStore store) {
     return switch (script) {
       case GET_OR_ACQUIRE -> store.acquire(request());
       case ADOPTED_FILL, READ_BARRIER -> throw new AssertionError("no method of this store");
@@ -730,7 +730,7 @@ final class RedisFillStoreTest {
     };
   }
 
-  private static List<byte[]> sound(Script script) {
+  private static List<byte[]> sound(CacheScript script) {
     return switch (script) {
       case GET_OR_ACQUIRE -> parts("WAIT", NOW, NO_EPOCH, NO_SEQ, NO_MILLIS, "-", "");
       case FILL, ADOPTED_FILL, PUT -> parts("STORED", NOW);

@@ -37,7 +37,7 @@ final class ScriptLintTest {
 
   static Stream<Sample> scripts() {
     return Stream.of(
-            Arrays.stream(Script.values())
+            Arrays.stream(CacheScript.values())
                 .map(
                     script -> new Sample(script.name(), COMMON, RULES, own(script), script.text())),
             Stream.of(

@@ -47,10 +47,10 @@ final class SlotTagsTest {
   void tags_eachSlot_hasItsOwnShortPlainOne() {
     Set<String> seen = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
-      String tag = new String(SlotTags.tag(slot), US_ASCII);
+      String tag = new String(SlotTags.hashTag(slot), US_ASCII);
       assertThat(tag).matches("[0-9a-z]{1,4}");
       assertThat(seen.add(tag)).isTrue();
-      assertThat(SlotTags.slot(SlotTags.tag(slot))).isEqualTo(slot);
+      assertThat(SlotTags.slot(SlotTags.hashTag(slot))).isEqualTo(slot);
     }
   }
 
@@ -58,7 +58,7 @@ final class SlotTagsTest {
   void tags_neverChange_processesOfAllVersionsAgreeOnLeaseKeys() throws NoSuchAlgorithmException {
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
-      digest.update(SlotTags.tag(slot));
+      digest.update(SlotTags.hashTag(slot));
       digest.update((byte) '\n');
     }
 

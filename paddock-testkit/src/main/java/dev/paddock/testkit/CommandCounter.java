@@ -35,7 +35,7 @@ public final class CommandCounter implements AutoCloseable {
   private static final long CATCH_UP_TIMEOUT_SECONDS = 30;
 
   private final RedisCommands monitorConnection;
-  private final RedisCommands syncConnection;
+  private final RedisCommands echoConnection;
   private final Set<String> ignoredClients;
   private final Thread monitorThread;
   private final ReentrantLock lock = new ReentrantLock();
@@ -43,15 +43,15 @@ public final class CommandCounter implements AutoCloseable {
 
   // The following fields are guarded by the lock.
   private final Map<String, Long> counts = new TreeMap<>();
-  private long syncEchoesSent;
-  private long syncEchoesSeen;
+  private long echoesSent;
+  private long echoesSeen;
   private boolean closed;
   private @Nullable IOException failure;
 
   private CommandCounter(
-      RedisCommands monitorConnection, RedisCommands syncConnection, Set<String> ignoredClients) {
+      RedisCommands monitorConnection, RedisCommands echoConnection, Set<String> ignoredClients) {
     this.monitorConnection = monitorConnection;
-    this.syncConnection = syncConnection;
+    this.echoConnection = echoConnection;
     this.ignoredClients = ignoredClients;
     this.monitorThread = new Thread(this::readMonitorLines, "paddock-command-counter");
     this.monitorThread.setDaemon(true);
@@ -111,15 +111,15 @@ public final class CommandCounter implements AutoCloseable {
     long echoNumber;
     lock.lock();
     try {
-      echoNumber = ++syncEchoesSent;
+      echoNumber = ++echoesSent;
     } finally {
       lock.unlock();
     }
-    syncConnection.text("ECHO", "mark-" + echoNumber);
+    echoConnection.text("ECHO", "mark-" + echoNumber);
     lock.lock();
     try {
       long left = TimeUnit.SECONDS.toNanos(CATCH_UP_TIMEOUT_SECONDS);
-      while (syncEchoesSeen < echoNumber) {
+      while (echoesSeen < echoNumber) {
         if (failure != null) {
           throw new IllegalStateException("the MONITOR connection was lost", failure);
         }
@@ -163,10 +163,10 @@ public final class CommandCounter implements AutoCloseable {
     String name = requireNonNull(matcher.group(2)).toUpperCase(Locale.ROOT);
     lock.lock();
     try {
-      if (client.equals(syncConnection.clientAddress())) {
+      if (client.equals(echoConnection.clientAddress())) {
         String mark = String.valueOf(matcher.group(3));
         if (mark.startsWith("mark-")) {
-          syncEchoesSeen = Math.max(syncEchoesSeen, Long.parseLong(mark.substring(5)));
+          echoesSeen = Math.max(echoesSeen, Long.parseLong(mark.substring(5)));
           echoSeenOrFailed.signalAll();
         }
       } else if (!client.equals("lua") && !ignoredClients.contains(client)) {
@@ -187,6 +187,6 @@ public final class CommandCounter implements AutoCloseable {
       lock.unlock();
     }
     monitorConnection.close();
-    syncConnection.close();
+    echoConnection.close();
   }
 }

@@ -48,7 +48,7 @@ public final class FaultProxy implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 * 1024;
   private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
-  private final ServerSocket listener;
+  private final ServerSocket serverSocket;
   private final InetSocketAddress target;
   private final Set<ProxiedConnection> openConnections = ConcurrentHashMap.newKeySet();
   private volatile TwoWayFaults faults = new TwoWayFaults();
@@ -64,22 +64,22 @@ public final class FaultProxy implements AutoCloseable {
   private static final class TwoWayFaults {
     final OneWayFaults toServer = new OneWayFaults();
     final OneWayFaults toClient = new OneWayFaults();
-    volatile boolean retired;
+    volatile boolean replaced;
   }
 
   /** Bytes to forward at a given time. An empty chunk marks the end of the stream. */
   private static final class Chunk {
-    final long dueNanos;
+    final long sendAtNanos;
     final byte[] bytes;
 
-    Chunk(long dueNanos, byte[] bytes) {
-      this.dueNanos = dueNanos;
+    Chunk(long sendAtNanos, byte[] bytes) {
+      this.sendAtNanos = sendAtNanos;
       this.bytes = bytes;
     }
   }
 
-  private FaultProxy(ServerSocket listener, int targetPort) {
-    this.listener = listener;
+  private FaultProxy(ServerSocket serverSocket, int targetPort) {
+    this.serverSocket = serverSocket;
     this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort);
   }
 
@@ -103,7 +103,7 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Returns the port that clients connect to. */
   public int port() {
-    return listener.getLocalPort();
+    return serverSocket.getLocalPort();
   }
 
   /** Returns the proxy's address as a Redis URI, {@code redis://127.0.0.1:port}. */
@@ -185,9 +185,9 @@ public final class FaultProxy implements AutoCloseable {
     TwoWayFaults old = faults;
     faults = new TwoWayFaults();
     refusingConnections = false;
-    old.retired = true;
+    old.replaced = true;
     openConnections.stream()
-        .filter(connection -> connection.ownFaults.retired)
+        .filter(connection -> connection.ownFaults.replaced)
         .forEach(connection -> connection.closeSockets(abruptly));
   }
 
@@ -200,7 +200,7 @@ public final class FaultProxy implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    closeQuietly(listener::close);
+    closeQuietly(serverSocket::close);
     cut();
   }
 
@@ -208,7 +208,7 @@ public final class FaultProxy implements AutoCloseable {
     while (!closed) {
       Socket client;
       try {
-        client = listener.accept();
+        client = serverSocket.accept();
       } catch (IOException e) {
         if (closed) {
           return;
@@ -237,7 +237,7 @@ public final class FaultProxy implements AutoCloseable {
     ProxiedConnection connection = new ProxiedConnection(client, server);
     openConnections.add(connection);
     // Check after registering the connection, so that a concurrent close or heal cannot miss it.
-    if (closed || connection.ownFaults.retired) {
+    if (closed || connection.ownFaults.replaced) {
       connection.closeSockets(false);
       return;
     }
@@ -286,7 +286,7 @@ public final class FaultProxy implements AutoCloseable {
       try {
         while (true) {
           Chunk chunk = queue.take();
-          TimeUnit.NANOSECONDS.sleep(chunk.dueNanos - System.nanoTime());
+          TimeUnit.NANOSECONDS.sleep(chunk.sendAtNanos - System.nanoTime());
           if (chunk.bytes.length == 0) {
             break;
           }

@@ -1533,16 +1533,15 @@ public abstract class FillStoreTck {
   private static final byte[] CACHE_PREFIX = "tck:cache:".getBytes(UTF_8);
   private static final StoreKey KEY_WITH_CACHE_PREFIX =
       StoreKey.of(CACHE_PREFIX, "key".getBytes(UTF_8));
-  private static final StoreKey TAG_MARKER_KEY = StoreKey.of("pdk:tag:tck:cache:red");
+  private static final StoreKey TAG_KEY = StoreKey.of("pdk:tag:tck:cache:red");
 
   private long invalidateTestTag(long ahead) {
     return await(
-        store.raiseBarrier(
-            new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
+        store.raiseBarrier(new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
   }
 
   private long readInvalidationTime() {
-    ReadReply reply = await(store.read(TAG_MARKER_KEY));
+    ReadReply reply = await(store.read(TAG_KEY));
     assertThat(reply).isInstanceOf(ReadReply.Found.class);
     return ((ReadReply.Found) reply).entry().loadStartMillis();
   }
@@ -1550,7 +1549,7 @@ public abstract class FillStoreTck {
   /** Tests that an invalidation timestamp comes from the server's clock and can be read back. */
   @Test
   public final void barrier_raised_isReadAsTheLoadStartOfAnEntry() {
-    long before = store.earliestMillis(TAG_MARKER_KEY);
+    long before = store.earliestMillis(TAG_KEY);
     long raised = invalidateTestTag(500);
     assertThat(readInvalidationTime()).isEqualTo(raised);
     assertThat(raised).isGreaterThanOrEqualTo(before + 500);
@@ -1568,11 +1567,9 @@ public abstract class FillStoreTck {
   /** Tests that an invalidation timestamp keeps the longer of two TTLs. */
   @Test
   public final void barrier_raisedForLess_lastsAsLongAsBefore() {
-    await(
-        store.raiseBarrier(
-            new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, GRACE_MILLIS)));
+    await(store.raiseBarrier(new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", 0, GRACE_MILLIS)));
     invalidateTestTag(0);
-    assertThat(requireNonNull(harness.console().snapshot().get(TAG_MARKER_KEY)).ttlMillis())
+    assertThat(requireNonNull(harness.console().snapshot().get(TAG_KEY)).ttlMillis())
         .isGreaterThan(LONG_MILLIS);
   }
 
@@ -1581,9 +1578,9 @@ public abstract class FillStoreTck {
   public final void barrier_overSomethingElse_takesItsPlace() {
     for (String[] other :
         List.of(
-            new String[] {"SET", TAG_MARKER_KEY.toString(), "foreign"},
-            new String[] {"HSET", TAG_MARKER_KEY.toString(), "f", "foreign"})) {
-      harness.console().command("DEL", TAG_MARKER_KEY.toString());
+            new String[] {"SET", TAG_KEY.toString(), "foreign"},
+            new String[] {"HSET", TAG_KEY.toString(), "f", "foreign"})) {
+      harness.console().command("DEL", TAG_KEY.toString());
       harness.console().command((Object[]) other);
       long raised = invalidateTestTag(0);
       assertThat(readInvalidationTime()).isEqualTo(raised);
@@ -1599,19 +1596,16 @@ public abstract class FillStoreTck {
   @Test
   public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
     MarkerStore markers = markerStoreOrSkip();
-    BarrierRequest request =
-        new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
-    assertThat(await(markers.read(TAG_MARKER_KEY)).version()).isEqualTo(MarkerStore.NO_VERSION);
+    BarrierRequest request = new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", 0, LONG_MILLIS);
+    assertThat(await(markers.read(TAG_KEY)).version()).isEqualTo(MarkerStore.NO_VERSION);
     MarkerStore.Marker created = await(markers.keep(request));
     assertThat(readInvalidationTime()).isZero();
     MarkerStore.Marker extended =
-        await(
-            markers.keep(
-                new BarrierRequest(TAG_MARKER_KEY, CACHE_PREFIX, "tred", 0, 10 * LONG_MILLIS)));
+        await(markers.keep(new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", 0, 10 * LONG_MILLIS)));
     assertThat(extended.version()).isEqualTo(created.version());
     assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG_MILLIS);
 
-    harness.console().command("DEL", TAG_MARKER_KEY.toString());
+    harness.console().command("DEL", TAG_KEY.toString());
     harness.awaitUntil("a later time", () -> serverMillis() > created.nowMillis());
     MarkerStore.Marker recreated = await(markers.keep(request));
     harness.awaitUntil("a later time", () -> serverMillis() > recreated.nowMillis());
@@ -1621,7 +1615,7 @@ public abstract class FillStoreTck {
                 MarkerStore.NO_VERSION,
                 created.version(),
                 recreated.version(),
-                await(markers.read(TAG_MARKER_KEY)).version()))
+                await(markers.read(TAG_KEY)).version()))
         .doesNotHaveDuplicates();
   }
 

@@ -106,7 +106,7 @@ final class InMemoryChannels {
   /** Delivers published messages to their subscribers. Call it without the server's lock. */
   void publish(List<RedisKeyspace.PubSubMessage> messages) {
     for (RedisKeyspace.PubSubMessage message : messages) {
-      subscribersOf(message).forEach(each -> each.send(message.text()));
+      subscribersOf(message).forEach(each -> each.send(message.payload()));
     }
   }
 

@@ -72,10 +72,10 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class InMemoryRedis implements RedisTransport, RedisConsole {
-  private static final AtomicLong RUN_COUNTER = new AtomicLong();
+  private static final AtomicLong RUN_ID_COUNTER = new AtomicLong();
 
   private final Environment environment;
-  private final InMemoryConnection firstConnection;
+  private final InMemoryConnection ownConnection;
   private final ReentrantLock lock = new ReentrantLock();
   private final InMemoryChannels channels = new InMemoryChannels(lock);
 
@@ -106,15 +106,15 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    */
   public InMemoryRedis(Environment environment) {
     this.environment = requireNonNull(environment, "environment");
-    this.firstConnection = new InMemoryConnection(this, channels, "1", environment);
-    connections.add(firstConnection);
+    this.ownConnection = new InMemoryConnection(this, channels, "1", environment);
+    connections.add(ownConnection);
     this.runId = newRunId();
     this.startedAtMillis = clockMillis();
   }
 
   /** Derives a run ID from a counter, so that restarts don't shift the seeded random sequence. */
   private static String newRunId() {
-    return Sha1.hex(("run " + RUN_COUNTER.incrementAndGet()).getBytes(UTF_8));
+    return Sha1.hex(("run " + RUN_ID_COUNTER.incrementAndGet()).getBytes(UTF_8));
   }
 
   /**
@@ -523,7 +523,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     scripts.add(script);
     RedisKeyspace.CommandContext call = newCommandContext(keys);
     try {
-      return LuaScripts.run(
+      return LuaInterpreter.run(
           script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
     } finally {
       messages.addAll(call.publishedMessages);
@@ -561,7 +561,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   Command evalCommand(byte[] script) {
-    byte[] copy = ScriptCache.sharedCopy(script);
+    byte[] copy = ScriptCache.cachedBytesOrCopy(script);
     return new Command(
         "EVAL",
         () -> ScriptCache.decodeText(copy),
@@ -602,13 +602,13 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       RedisRequest request, Command command, byte[][] keys, byte[][] args) {
     countCommand(command.name);
     ExecutionResult executed =
-        executeObserved(
+        executeWithObserver(
             request, command.scriptSource, messages -> command.handler.run(messages, keys, args));
     channels.publish(executed.messages);
     return executed;
   }
 
-  private ExecutionResult executeObserved(
+  private ExecutionResult executeWithObserver(
       RedisRequest request, Supplier<@Nullable String> script, LockedOperation work) {
     ExecutionObserver watching = observer;
     if (watching == null) {
@@ -644,32 +644,32 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return firstConnection.get(key);
+    return ownConnection.get(key);
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
-    return firstConnection.getAll(keys);
+    return ownConnection.getAll(keys);
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return firstConnection.evalsha(sha1, keys, args);
+    return ownConnection.evalsha(sha1, keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return firstConnection.eval(script, keys, args);
+    return ownConnection.eval(script, keys, args);
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return firstConnection.timeMicros(key);
+    return ownConnection.timeMicros(key);
   }
 
   @Override
   public Object nodeOf(byte[] key) {
-    return firstConnection.nodeOf(key);
+    return ownConnection.nodeOf(key);
   }
 
   @Override
@@ -679,17 +679,17 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return firstConnection.subscribe(channel, onMessage);
+    return ownConnection.subscribe(channel, onMessage);
   }
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return firstConnection.subscribeToAll(channel, onMessage);
+    return ownConnection.subscribeToAll(channel, onMessage);
   }
 
   /** Closes this object's own connection. The server and other connections keep working. */
   @Override
   public void close() {
-    firstConnection.close();
+    ownConnection.close();
   }
 }

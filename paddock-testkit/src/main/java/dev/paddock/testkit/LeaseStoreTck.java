@@ -290,10 +290,10 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void extend_heldLease_lastsLongerAndKeepsItsToken() {
-    assertExtensionOutlasts(harness.shortLease());
+    assertExtendsBeyond(harness.shortLease());
   }
 
-  private void assertExtensionOutlasts(Duration leaseTime) {
+  private void assertExtendsBeyond(Duration leaseTime) {
     String owner = newOwner();
     long before = System.nanoTime();
     LeaseReply first = acquire(store, lockName, owner, leaseTime.toMillis());
@@ -307,7 +307,7 @@ public abstract class LeaseStoreTck {
       // The machine stalled, so the lease may really have expired. Start over with a longer lease.
       release(store, owner);
       lockName += "-again";
-      assertExtensionOutlasts(leaseTime.multipliedBy(2));
+      assertExtendsBeyond(leaseTime.multipliedBy(2));
       return;
     }
     assertThat(shortest.extended()).isTrue();
@@ -426,7 +426,7 @@ public abstract class LeaseStoreTck {
       return lock.tryAcquireAsync(lockName, options.leaseTime(Duration.ofMillis(longLeaseMillis)));
     }
 
-    void runBriefJob(Duration hold) {
+    void acquireAndRelease(Duration hold) {
       Lease lease = await(acquire(LeaseOptions.defaults().holdAtLeast(hold))).orElseThrow();
       assertThat(await(lease.releaseAsync())).isEqualTo(LeaseOutcome.RELEASED);
     }
@@ -441,7 +441,7 @@ public abstract class LeaseStoreTck {
     Duration hold = Duration.ofMillis(longLeaseMillis);
     VirtualTimeClient holder = new VirtualTimeClient();
     VirtualTimeClient waiter = new VirtualTimeClient();
-    holder.runBriefJob(hold);
+    holder.acquireAndRelease(hold);
     var waiting = waiter.acquire(LeaseOptions.defaults().waitTime(hold));
 
     holder.clock.advance(hold.minusMillis(1));
@@ -461,7 +461,7 @@ public abstract class LeaseStoreTck {
     }
     VirtualTimeClient holder = new VirtualTimeClient();
     long before = System.nanoTime();
-    holder.runBriefJob(hold);
+    holder.acquireAndRelease(hold);
 
     // Never advance the holder's clock, so it never releases the lock, as if it had exited.
     acquireEventually(store);

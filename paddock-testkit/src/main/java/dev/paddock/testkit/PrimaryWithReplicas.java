@@ -87,7 +87,7 @@ public final class PrimaryWithReplicas implements AutoCloseable {
           "a replica to be in sync",
           () -> {
             ReplicationInfo info = ReplicationInfo.of(replica);
-            return info.inSync() && info.offset() >= offset;
+            return info.replicaInSync() && info.offset() >= offset;
           });
     }
     ReplicationInfo.awaitUntil(

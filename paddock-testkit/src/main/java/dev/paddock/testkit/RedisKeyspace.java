@@ -103,12 +103,12 @@ final class RedisKeyspace {
 
   static final class PubSubMessage {
     private final StoreKey channel;
-    private final byte[] text;
+    private final byte[] payload;
     private final boolean sharded;
 
-    private PubSubMessage(StoreKey channel, byte[] text, boolean sharded) {
+    private PubSubMessage(StoreKey channel, byte[] payload, boolean sharded) {
       this.channel = channel;
-      this.text = text;
+      this.payload = payload;
       this.sharded = sharded;
     }
 
@@ -116,8 +116,8 @@ final class RedisKeyspace {
       return channel;
     }
 
-    byte[] text() {
-      return text;
+    byte[] payload() {
+      return payload;
     }
 
     boolean sharded() {
@@ -135,7 +135,7 @@ final class RedisKeyspace {
     READ,
     WRITE,
     /** A write that may allocate memory, and is rejected when the server is out of memory. */
-    DENY_OOM
+    ALLOCATE
   }
 
   /** A supported command. The arity counts its name and arguments, and -N means at least N. */
@@ -196,21 +196,21 @@ final class RedisKeyspace {
     all.put("MGET", new CommandSpec(-2, KeyAccess.READ, true, RedisKeyspace::mget));
     all.put("STRLEN", new CommandSpec(2, KeyAccess.READ, false, (s, c, w) -> s.strlen(c, w)));
     all.put("GETRANGE", new CommandSpec(4, KeyAccess.READ, false, RedisKeyspace::getRange));
-    all.put("SET", new CommandSpec(-3, KeyAccess.DENY_OOM, false, RedisKeyspace::set));
-    all.put("SETRANGE", new CommandSpec(4, KeyAccess.DENY_OOM, false, RedisKeyspace::setRange));
-    all.put("APPEND", new CommandSpec(3, KeyAccess.DENY_OOM, false, RedisKeyspace::append));
-    all.put("INCR", new CommandSpec(2, KeyAccess.DENY_OOM, false, RedisKeyspace::incr));
-    all.put("INCRBY", new CommandSpec(3, KeyAccess.DENY_OOM, false, RedisKeyspace::incr));
+    all.put("SET", new CommandSpec(-3, KeyAccess.ALLOCATE, false, RedisKeyspace::set));
+    all.put("SETRANGE", new CommandSpec(4, KeyAccess.ALLOCATE, false, RedisKeyspace::setRange));
+    all.put("APPEND", new CommandSpec(3, KeyAccess.ALLOCATE, false, RedisKeyspace::append));
+    all.put("INCR", new CommandSpec(2, KeyAccess.ALLOCATE, false, RedisKeyspace::incr));
+    all.put("INCRBY", new CommandSpec(3, KeyAccess.ALLOCATE, false, RedisKeyspace::incr));
 
     all.put("HGET", new CommandSpec(3, KeyAccess.READ, false, RedisKeyspace::hget));
     all.put("HMGET", new CommandSpec(-3, KeyAccess.READ, false, RedisKeyspace::hmget));
     all.put("HGETALL", new CommandSpec(2, KeyAccess.READ, false, RedisKeyspace::hgetall));
     all.put("HEXISTS", new CommandSpec(3, KeyAccess.READ, false, RedisKeyspace::hexists));
     all.put("HLEN", new CommandSpec(2, KeyAccess.READ, false, RedisKeyspace::hlen));
-    all.put("HSET", new CommandSpec(-4, KeyAccess.DENY_OOM, false, RedisKeyspace::hset));
-    all.put("HINCRBY", new CommandSpec(4, KeyAccess.DENY_OOM, false, RedisKeyspace::hincrby));
+    all.put("HSET", new CommandSpec(-4, KeyAccess.ALLOCATE, false, RedisKeyspace::hset));
+    all.put("HINCRBY", new CommandSpec(4, KeyAccess.ALLOCATE, false, RedisKeyspace::hincrby));
     all.put("HDEL", new CommandSpec(-3, KeyAccess.WRITE, false, RedisKeyspace::hdel));
-    all.put("RPUSH", new CommandSpec(-3, KeyAccess.DENY_OOM, false, RedisKeyspace::rpush));
+    all.put("RPUSH", new CommandSpec(-3, KeyAccess.ALLOCATE, false, RedisKeyspace::rpush));
     return Map.copyOf(all);
   }
 
@@ -237,15 +237,15 @@ final class RedisKeyspace {
                   + "' command");
     }
     if (command.access == KeyAccess.READ
-        || ((command.access == KeyAccess.WRITE || command.access == KeyAccess.DENY_OOM)
+        || ((command.access == KeyAccess.WRITE || command.access == KeyAccess.ALLOCATE)
             && words.length > 1)) {
       checkKeysDeclared(call, words, command.multiKey);
     }
-    if (command.access == KeyAccess.WRITE || command.access == KeyAccess.DENY_OOM) {
+    if (command.access == KeyAccess.WRITE || command.access == KeyAccess.ALLOCATE) {
       if (call.readOnly) {
         throw error("READONLY You can't write against a read only replica.");
       }
-      if (command.access == KeyAccess.DENY_OOM && call.outOfMemory && !call.hasWritten) {
+      if (command.access == KeyAccess.ALLOCATE && call.outOfMemory && !call.hasWritten) {
         throw error("OOM command not allowed when used memory > 'maxmemory'.");
       }
       call.hasWritten = true;

@@ -267,7 +267,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws IllegalStateException if the process cannot be paused
    */
   public void pause() {
-    signal("STOP");
+    sendSignal("STOP");
     Path state = Paths.get("/proc", Long.toString(pid()), "stat");
     long start = System.nanoTime();
     while (Files.exists(state) && !isPaused(state)) {
@@ -290,7 +290,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   /** Resumes a paused process (SIGCONT). */
   public void resume() {
-    signal("CONT");
+    sendSignal("CONT");
   }
 
   /** Kills the process (SIGKILL) if it is running, and waits for it to exit. */
@@ -502,7 +502,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private void signal(String name) {
+  private void sendSignal(String name) {
     long pid = pid();
     if (!trySignal(name, pid)) {
       throw new IllegalStateException("kill -" + name + " " + pid + " failed");

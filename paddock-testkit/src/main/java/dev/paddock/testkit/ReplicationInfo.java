@@ -7,7 +7,7 @@ package dev.paddock.testkit;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-record ReplicationInfo(boolean primary, boolean inSync, long offset, long replicasOnline) {
+record ReplicationInfo(boolean primary, boolean replicaInSync, long offset, long replicasOnline) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   static ReplicationInfo of(RedisServerProcess server) {

@@ -25,7 +25,7 @@ final class ScriptCache {
   private static final int MAX_COMPILED_SCRIPTS = 1000;
 
   /** The compiled scripts, which all servers share to avoid recompiling them. */
-  private static final Map<ScriptBytes, Script> COMPILED_SCRIPTS = new ConcurrentHashMap<>();
+  private static final Map<ScriptKey, Script> COMPILED_SCRIPTS = new ConcurrentHashMap<>();
 
   private final Map<String, Script> scripts = new LinkedHashMap<>();
 
@@ -78,7 +78,7 @@ final class ScriptCache {
 
   /** Compiles a script, without adding it to any server's cache. */
   static Script getOrCompile(byte[] script) {
-    ScriptBytes bytes = new ScriptBytes(script);
+    ScriptKey bytes = new ScriptKey(script);
     Script known = COMPILED_SCRIPTS.get(bytes);
     if (known == null) {
       byte[] own = script.clone();
@@ -86,19 +86,19 @@ final class ScriptCache {
       if (COMPILED_SCRIPTS.size() >= MAX_COMPILED_SCRIPTS) {
         COMPILED_SCRIPTS.clear();
       }
-      COMPILED_SCRIPTS.put(new ScriptBytes(own), known);
+      COMPILED_SCRIPTS.put(new ScriptKey(own), known);
     }
     return known;
   }
 
   /** Returns the source of a script sent with EVAL, even if it does not compile. */
   static String decodeText(byte[] script) {
-    Script known = COMPILED_SCRIPTS.get(new ScriptBytes(script));
+    Script known = COMPILED_SCRIPTS.get(new ScriptKey(script));
     return known == null ? new String(script, UTF_8) : known.text;
   }
 
-  static byte[] sharedCopy(byte[] script) {
-    Script compiled = COMPILED_SCRIPTS.get(new ScriptBytes(script));
+  static byte[] cachedBytesOrCopy(byte[] script) {
+    Script compiled = COMPILED_SCRIPTS.get(new ScriptKey(script));
     return compiled == null ? script.clone() : compiled.bytes;
   }
 
@@ -112,7 +112,7 @@ final class ScriptCache {
       this.bytes = bytes;
       this.sha1 = Sha1.hex(bytes);
       this.text = new String(bytes, UTF_8);
-      this.compiled = LuaScripts.compile(bytes);
+      this.compiled = LuaInterpreter.compile(bytes);
     }
 
     String sha1() {
@@ -125,16 +125,16 @@ final class ScriptCache {
   }
 
   /** A script's bytes as a map key. For speed, the hash code is just their length. */
-  private static final class ScriptBytes {
+  private static final class ScriptKey {
     private final byte[] bytes;
 
-    ScriptBytes(byte[] bytes) {
+    ScriptKey(byte[] bytes) {
       this.bytes = bytes;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof ScriptBytes that && Arrays.equals(bytes, that.bytes);
+      return other instanceof ScriptKey that && Arrays.equals(bytes, that.bytes);
     }
 
     @Override

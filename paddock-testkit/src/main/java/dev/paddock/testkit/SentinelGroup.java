@@ -231,7 +231,7 @@ public final class SentinelGroup implements AutoCloseable {
           return servers.stream()
               .filter(each -> each.port() != primary.port())
               .map(ReplicationInfo::of)
-              .allMatch(info -> !info.primary() && info.inSync() && info.offset() >= offset);
+              .allMatch(info -> !info.primary() && info.replicaInSync() && info.offset() >= offset);
         });
   }
 

@@ -225,11 +225,11 @@ public final class VirtualEnvironment implements Environment {
    * @throws AssertionError if work keeps scheduling more work endlessly
    */
   public void run() {
-    beginDriving();
+    becomeDrivingThread();
     try {
       runReadyWorkUntil(() -> false);
     } finally {
-      endDriving();
+      clearDrivingThread();
     }
   }
 
@@ -245,7 +245,7 @@ public final class VirtualEnvironment implements Environment {
     if (by.isNegative()) {
       throw new IllegalArgumentException("the duration must not be negative, but is " + by);
     }
-    beginDriving();
+    becomeDrivingThread();
     try {
       long end = Math.addExact(elapsedNanos(), by.toNanos());
       do {
@@ -253,7 +253,7 @@ public final class VirtualEnvironment implements Environment {
       } while (moveToNextTimer(end));
       moveClockTo(end);
     } finally {
-      endDriving();
+      clearDrivingThread();
     }
   }
 
@@ -268,7 +268,7 @@ public final class VirtualEnvironment implements Environment {
    *     max}; the message describes the pending work
    */
   public void runUntil(BooleanSupplier condition, Duration max) {
-    beginDriving();
+    becomeDrivingThread();
     try {
       long end = Math.addExact(elapsedNanos(), max.toNanos());
       do {
@@ -278,7 +278,7 @@ public final class VirtualEnvironment implements Environment {
       } while (moveToNextTimer(end));
       throw new AssertionError("the condition was not met within " + max + ": " + this);
     } finally {
-      endDriving();
+      clearDrivingThread();
     }
   }
 
@@ -306,7 +306,7 @@ public final class VirtualEnvironment implements Environment {
    *     preserved
    */
   public void pumpUntil(BooleanSupplier condition, Duration realMax) {
-    beginDriving();
+    becomeDrivingThread();
     try {
       long start = System.nanoTime();
       while (!runReadyWorkUntil(condition)) {
@@ -317,7 +317,7 @@ public final class VirtualEnvironment implements Environment {
         awaitSubmission();
       }
     } finally {
-      endDriving();
+      clearDrivingThread();
     }
   }
 
@@ -340,7 +340,7 @@ public final class VirtualEnvironment implements Environment {
     return !tasks.isEmpty() || (!timers.isEmpty() && timers.first().dueNanos <= elapsedNanos);
   }
 
-  private void beginDriving() {
+  private void becomeDrivingThread() {
     lock.lock();
     try {
       if (drivingThread != null) {
@@ -355,7 +355,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  private void endDriving() {
+  private void clearDrivingThread() {
     lock.lock();
     try {
       drivingThread = null;

@@ -18,7 +18,7 @@ public final class ScriptCatalog {
    */
   public static Map<String, byte[]> texts() {
     Map<String, byte[]> all = new TreeMap<>();
-    for (Script each : Script.values()) {
+    for (CacheScript each : CacheScript.values()) {
       all.put(each.name(), each.text().bytes());
     }
     for (LeaseScript each : LeaseScript.values()) {

@@ -36,7 +36,7 @@ final class Acquisition {
   private boolean held;
   private boolean hasEnded;
   private long token;
-  private long expiryNanos;
+  private long expiresAtNanos;
   private Environment.@Nullable Timer expiryTimer;
   private @Nullable CompletableFuture<Boolean> latestRelease;
 
@@ -87,7 +87,7 @@ final class Acquisition {
       }
       held = true;
       token = czxid;
-      expiryNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
+      expiresAtNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
       scheduleExpiry();
       return true;
     } finally {
@@ -103,8 +103,8 @@ final class Acquisition {
         return false;
       }
       long end = environment.nanoTime() + leaseMillis * 1_000_000L;
-      if (end - expiryNanos > 0) {
-        expiryNanos = end;
+      if (end - expiresAtNanos > 0) {
+        expiresAtNanos = end;
       }
       return true;
     } finally {
@@ -114,7 +114,8 @@ final class Acquisition {
 
   private void scheduleExpiry() {
     try {
-      expiryTimer = environment.schedule(this::onExpiryTimer, expiryNanos - environment.nanoTime());
+      expiryTimer =
+          environment.schedule(this::onExpiryTimer, expiresAtNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
       // Skip the expiry timer during shutdown. Closing the store cleans up held leases.
       expiryTimer = null;
@@ -127,7 +128,7 @@ final class Acquisition {
       if (hasEnded) {
         return;
       }
-      if (expiryNanos - environment.nanoTime() > 0) {
+      if (expiresAtNanos - environment.nanoTime() > 0) {
         scheduleExpiry();
         return;
       }
@@ -156,7 +157,7 @@ final class Acquisition {
   long remainingNanos() {
     lock.lock();
     try {
-      return held && !hasEnded ? Math.max(0, expiryNanos - environment.nanoTime()) : 0;
+      return held && !hasEnded ? Math.max(0, expiresAtNanos - environment.nanoTime()) : 0;
     } finally {
       lock.unlock();
     }
@@ -167,7 +168,7 @@ final class Acquisition {
    * two releases overlapped, both could see the node as theirs, and the slower one could then
    * delete the next holder's node.
    */
-  CompletableFuture<Boolean> registerRelease(CompletableFuture<Boolean> mine) {
+  CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> mine) {
     lock.lock();
     try {
       if (latestRelease == null || latestRelease.isCompletedExceptionally()) {

@@ -18,10 +18,10 @@ import org.apache.zookeeper.ZooKeeper;
 final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final LeaseNodes nodes;
+  private final NodeLayout nodes;
   private final Acquisition lease;
 
-  OrphanedNodeDeleter(LeaseNodes nodes, Acquisition lease) {
+  OrphanedNodeDeleter(NodeLayout nodes, Acquisition lease) {
     this.nodes = nodes;
     this.lease = lease;
   }
@@ -33,7 +33,7 @@ final class OrphanedNodeDeleter {
   @SuppressWarnings("ReferenceEquality") // Futures are compared by identity.
   private void tryDelete() {
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletionStage<Boolean> current = lease.registerRelease(mine);
+    CompletionStage<Boolean> current = lease.startOrJoinRelease(mine);
     current.whenComplete(
         (deleted, error) -> {
           if (error != null) {
@@ -58,7 +58,7 @@ final class OrphanedNodeDeleter {
         (code, asked, context, data, stat) -> {
           if (code == Code.OK.intValue()
               && lease.session().ownsNode(stat)
-              && LeaseNodes.parseOwner(Session.NodeData.of(data, stat).text())
+              && NodeLayout.parseOwner(Session.NodeData.of(data, stat).text())
                   .equals(lease.owner())) {
             handle.delete(
                 path,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * restores watches after a reconnect, but a new session needs a call to {@link #ensureWatching}.
  */
 final class ReleaseSubscription implements HintSubscription {
-  private final Sessions sessions;
+  private final SessionTracker sessions;
   private final String path;
   private final Runnable onRelease;
   private final Runnable onClose;
@@ -29,7 +29,7 @@ final class ReleaseSubscription implements HintSubscription {
   private boolean closed;
   private @Nullable Session watchedSession;
 
-  ReleaseSubscription(Sessions sessions, String path, Runnable onRelease, Runnable onClose) {
+  ReleaseSubscription(SessionTracker sessions, String path, Runnable onRelease, Runnable onClose) {
     this.sessions = sessions;
     this.path = path;
     this.onRelease = onRelease;
@@ -57,7 +57,7 @@ final class ReleaseSubscription implements HintSubscription {
         (stat, error) -> {
           if (error == null) {
             onWatchSet(false);
-          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)) {
+          } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
             onWatchSet(true);
           } else {
             lock.lock();

@@ -53,7 +53,7 @@ final class Session {
   }
 
   /** A write's result, and the earliest time at which the session can now expire. */
-  record WriteResult<T>(T value, long aliveUntilNanos) {}
+  record WriteResult<T>(T value, long earliestExpiryNanos) {}
 
   @SuppressWarnings("ReferenceEquality") // Each session has its own ZooKeeper instance.
   boolean usesHandle(ZooKeeper other) {
@@ -77,11 +77,11 @@ final class Session {
     void accept(int code, String path, @Nullable T value);
   }
 
-  private interface Sender<T> {
+  private interface AsyncRequest<T> {
     void send(ReplyCallback<T> answer);
   }
 
-  private <T> CompletableFuture<T> send(String operation, String path, Sender<T> sender) {
+  private <T> CompletableFuture<T> send(String operation, String path, AsyncRequest<T> sender) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long sentNanos = environment.nanoTime();
     Environment.Timer deadline;
@@ -91,7 +91,7 @@ final class Session {
               () -> result.completeExceptionally(timeoutException(operation, path)),
               commandTimeout.toNanos());
     } catch (RejectedExecutionException e) {
-      result.completeExceptionally(Failures.storeClosed(operation, path));
+      result.completeExceptionally(ZkErrors.storeClosed(operation, path));
       return result;
     }
     sender.send(

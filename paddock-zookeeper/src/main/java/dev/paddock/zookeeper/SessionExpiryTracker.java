@@ -23,10 +23,10 @@ final class SessionExpiryTracker {
    * A process that was paused for most of T has sent no recent request, so it gets no guarantee
    * until it has been sending requests for another T/4.
    */
-  private static final int MAX_REQUEST_TIMES = 64;
+  private static final int MAX_TIMESTAMPS = 64;
 
   private final long sessionTimeoutNanos;
-  private final ArrayDeque<Long> requestTimes = new ArrayDeque<>();
+  private final ArrayDeque<Long> sendTimestamps = new ArrayDeque<>();
   private long leaderContactNanos;
 
   /** Tracks a session that last contacted the leader at {@code leaderContactNanos} or later. */
@@ -36,21 +36,21 @@ final class SessionExpiryTracker {
   }
 
   void recordReply(long sentNanos) {
-    Long last = requestTimes.peekLast();
+    Long last = sendTimestamps.peekLast();
     // Skip closely spaced request times, so that the bounded queue spans the session timeout.
-    if (last == null || sentNanos - last >= sessionTimeoutNanos / (MAX_REQUEST_TIMES / 2)) {
-      requestTimes.addLast(sentNanos);
-      if (requestTimes.size() > MAX_REQUEST_TIMES) {
-        requestTimes.removeFirst();
+    if (last == null || sentNanos - last >= sessionTimeoutNanos / (MAX_TIMESTAMPS / 2)) {
+      sendTimestamps.addLast(sentNanos);
+      if (sendTimestamps.size() > MAX_TIMESTAMPS) {
+        sendTimestamps.removeFirst();
       }
     }
   }
 
   /** Records a successful write, and returns the earliest time at which the session can expire. */
   long recordWrite(long sentNanos) {
-    while (!requestTimes.isEmpty()
-        && sentNanos - requestTimes.getFirst() >= sessionTimeoutNanos / 4) {
-      long heard = requestTimes.removeFirst();
+    while (!sendTimestamps.isEmpty()
+        && sentNanos - sendTimestamps.getFirst() >= sessionTimeoutNanos / 4) {
+      long heard = sendTimestamps.removeFirst();
       if (heard - leaderContactNanos > 0) {
         leaderContactNanos = heard;
       }

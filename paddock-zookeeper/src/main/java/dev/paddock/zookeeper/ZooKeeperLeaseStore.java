@@ -55,10 +55,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   private final CuratorFramework client;
   private final DetachableZooKeeper.@Nullable Factory ownedClientFactory;
-  private final LeaseNodes nodes;
+  private final NodeLayout nodes;
   private final String address;
   private final Environment environment;
-  private final Sessions sessions;
+  private final SessionTracker sessions;
   private final Duration leaseTimeMax;
   private final Map<String, Acquisition> acquisitionsByOwner = new ConcurrentHashMap<>();
   private final Set<ReleaseSubscription> subscriptions = ConcurrentHashMap.newKeySet();
@@ -68,10 +68,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private ZooKeeperLeaseStore(
       CuratorFramework client,
       DetachableZooKeeper.@Nullable Factory ownedClientFactory,
-      LeaseNodes nodes,
+      NodeLayout nodes,
       String address,
       Environment environment,
-      Sessions sessions,
+      SessionTracker sessions,
       Duration leaseTimeMax) {
     this.client = client;
     this.ownedClientFactory = ownedClientFactory;
@@ -91,14 +91,14 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   static ZooKeeperLeaseStore open(
       CuratorFramework client,
       DetachableZooKeeper.@Nullable Factory ownFactory,
-      LeaseNodes nodes,
+      NodeLayout nodes,
       String address,
       Environment environment,
       StoreOptions options,
       long startNanos)
       throws Exception {
-    Sessions sessions =
-        new Sessions(
+    SessionTracker sessions =
+        new SessionTracker(
             client,
             environment,
             options.commandTimeout(),
@@ -171,7 +171,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           if (error == null) {
             result.complete(value);
           } else {
-            result.completeExceptionally(Failures.toStoreException(operation, name, error));
+            result.completeExceptionally(ZkErrors.toStoreException(operation, name, error));
           }
         });
     return result;
@@ -181,18 +181,18 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     String name = request.name();
     if (closed.get()) {
-      return failed(Failures.storeClosed("ACQUIRE", name));
+      return failed(ZkErrors.storeClosed("ACQUIRE", name));
     }
     Session session = sessions.current();
     if (session == null) {
-      return failed(Failures.notConnected("ACQUIRE", name));
+      return failed(ZkErrors.notConnected("ACQUIRE", name));
     }
     CreateRequest create;
     try {
       create =
           nodes.createRequest(
               name,
-              LeaseNodes.encodeData(request.owner(), request.leaseMillis(), request.holder()));
+              NodeLayout.encodeData(request.owner(), request.leaseMillis(), request.holder()));
     } catch (Exception e) {
       return failed(new StoreException("ACQUIRE of the lease " + name + " failed", e, false));
     }
@@ -233,10 +233,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             } catch (StoreException e) {
               result.completeExceptionally(e);
             }
-          } else if (Failures.hasCode(error, KeeperException.Code.NODEEXISTS)) {
+          } else if (ZkErrors.hasCode(error, KeeperException.Code.NODEEXISTS)) {
             acquisitionsByOwner.remove(request.owner(), own);
             result.complete(new LeaseReply(LeaseReply.Status.HELD, 0, 0));
-          } else if (mayCreateParents && Failures.hasCode(error, KeeperException.Code.NONODE)) {
+          } else if (mayCreateParents && ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
             CompletionStage<LeaseReply> second =
                 createParents().thenCompose(made -> createLockNode(request, create, own, false));
             second.whenComplete(
@@ -249,7 +249,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                   }
                 });
           } else {
-            StoreException known = Failures.toStoreException("ACQUIRE", request.name(), error);
+            StoreException known = ZkErrors.toStoreException("ACQUIRE", request.name(), error);
             if (!known.mayHaveHappened()) {
               acquisitionsByOwner.remove(request.owner(), own);
             }
@@ -263,7 +263,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private LeaseReply onNodeCreated(
       LeaseRequest request, Acquisition own, long sentNanos, Session.WriteResult<Stat> written) {
     long token = written.value().getCzxid();
-    long valid = leaseValidityMillis(request.leaseMillis(), sentNanos, written.aliveUntilNanos());
+    long valid =
+        leaseValidityMillis(request.leaseMillis(), sentNanos, written.earliestExpiryNanos());
     long tookMillis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - sentNanos);
     if (tookMillis > request.validForMillis()) {
       releaseInBackground(own);
@@ -275,7 +276,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           "ACQUIRE of the lease " + request.name() + " was abandoned", null, true);
     }
     if (valid <= 0) {
-      throw Failures.stalledSession("ACQUIRE", request.name());
+      throw ZkErrors.stalledSession("ACQUIRE", request.name());
     }
     return new LeaseReply(LeaseReply.Status.GRANTED, token, valid);
   }
@@ -299,7 +300,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
     if (closed.get()) {
-      return failed(Failures.storeClosed("EXTEND", name));
+      return failed(ZkErrors.storeClosed("EXTEND", name));
     }
     Acquisition own = acquisitionsByOwner.get(owner);
     if (own == null || own.token() != token || !own.lockName().equals(name)) {
@@ -307,7 +308,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     Session session = sessions.current();
     if (session == null) {
-      return failed(Failures.notConnected("EXTEND", name));
+      return failed(ZkErrors.notConnected("EXTEND", name));
     }
     if (!isSameSession(session, own.session())) {
       endLostLease(own);
@@ -327,9 +328,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                     endLostLease(own);
                     return LeaseExtension.LOST;
                   }
-                  long valid = leaseValidityMillis(leaseMillis, sentNanos, found.aliveUntilNanos());
+                  long valid =
+                      leaseValidityMillis(leaseMillis, sentNanos, found.earliestExpiryNanos());
                   if (valid <= 0) {
-                    throw Failures.stalledSession("EXTEND", name);
+                    throw ZkErrors.stalledSession("EXTEND", name);
                   }
                   return new LeaseExtension(true, valid);
                 }));
@@ -341,7 +343,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private static boolean isHeldBy(Session session, String owner, Session.NodeData node) {
-    return session.ownsNode(node.stat()) && LeaseNodes.parseOwner(node.text()).equals(owner);
+    return session.ownsNode(node.stat()) && NodeLayout.parseOwner(node.text()).equals(owner);
   }
 
   /** Reads a lock's node, confirmed by a quorum. Yields null if the node or session is gone. */
@@ -361,8 +363,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         (found, error) -> {
           if (error == null) {
             result.complete(found);
-          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
-              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)
+              || ZkErrors.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             result.complete(null);
           } else {
             result.completeExceptionally(error);
@@ -381,7 +383,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     if (closed.get()) {
-      return failed(Failures.storeClosed("RELEASE", name));
+      return failed(ZkErrors.storeClosed("RELEASE", name));
     }
     Acquisition own = acquisitionsByOwner.get(owner);
     if (own != null) {
@@ -389,14 +391,14 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     Session session = sessions.current();
     return session == null
-        ? failed(Failures.notConnected("RELEASE", name))
+        ? failed(ZkErrors.notConnected("RELEASE", name))
         : translateErrors("RELEASE", name, deleteIfOwned(session, name, owner));
   }
 
   private CompletionStage<Boolean> release(Acquisition own) {
     own.markEnded();
     CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletableFuture<Boolean> one = own.registerRelease(mine);
+    CompletableFuture<Boolean> one = own.startOrJoinRelease(mine);
     if (isSameFuture(one, mine)) {
       CompletionStage<Boolean> attempt = mine;
       attempt.whenComplete(
@@ -410,7 +412,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         mine.complete(false);
       } else if (sessions.current() == null) {
         // Fail now and retry later, because a disconnected client would queue the request.
-        mine.completeExceptionally(Failures.notConnected("RELEASE", own.lockName()));
+        mine.completeExceptionally(ZkErrors.notConnected("RELEASE", own.lockName()));
       } else {
         CompletionStage<Boolean> freeing =
             deleteIfOwned(own.session(), own.lockName(), own.owner());
@@ -421,7 +423,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                 mine.complete(freed);
               } else {
                 mine.completeExceptionally(
-                    Failures.toStoreException("RELEASE", own.lockName(), error));
+                    ZkErrors.toStoreException("RELEASE", own.lockName(), error));
               }
             });
       }
@@ -459,8 +461,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         (done, error) -> {
           if (error == null) {
             result.complete(true);
-          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
-              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)
+              || ZkErrors.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             result.complete(false);
           } else {
             result.completeExceptionally(error);
@@ -562,8 +564,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (stat.getCzxid() != own.token()) {
               endLostLease(own);
             }
-          } else if (Failures.hasCode(error, KeeperException.Code.NONODE)
-              || Failures.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
+          } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)
+              || ZkErrors.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
             endLostLease(own);
           } else {
             own.notifyWatchers(Signal.SUSPECT);
@@ -602,11 +604,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
     if (closed.get()) {
-      return failed(Failures.storeClosed("INSPECT", name));
+      return failed(ZkErrors.storeClosed("INSPECT", name));
     }
     Session session = sessions.current();
     if (session == null) {
-      return failed(Failures.notConnected("INSPECT", name));
+      return failed(ZkErrors.notConnected("INSPECT", name));
     }
     return translateErrors(
         "INSPECT",
@@ -619,12 +621,12 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                         : inspection(
                             name,
                             LeaseInspection.Verdict.HELD,
-                            LeaseNodes.parseOwner(found.value().text()),
+                            NodeLayout.parseOwner(found.value().text()),
                             found.value().stat().getCzxid(),
                             // Report the original lease time, because only the holder knows how
                             // much is left.
-                            LeaseNodes.parseLeaseMillis(found.value().text()),
-                            LeaseNodes.parseHolder(found.value().text()))));
+                            NodeLayout.parseLeaseMillis(found.value().text()),
+                            NodeLayout.parseHolder(found.value().text()))));
   }
 
   private LeaseInspection inspection(

@@ -74,7 +74,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
             null,
             false);
       }
-      LeaseNodes nodes = new LeaseNodes(client, uri == null ? "" : uri.path());
+      NodeLayout nodes = new NodeLayout(client, uri == null ? "" : uri.path());
       createParents(client, nodes.relativeParentPath());
       return ZooKeeperLeaseStore.open(
           client, own, nodes, String.valueOf(this), environment, options, startNanos);

@@ -279,7 +279,7 @@ final class BasicsIT {
     }
 
     @Override
-    public void onUnexpectedEnd() {}
+    public void onUnexpectedEof() {}
   }
 
   // ---- locks

@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Numbers;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
@@ -231,7 +231,7 @@ public final class AdviseCommand implements Callable<Integer> {
     kind = mode != null ? mode : kind;
     double wait = maxWait != null ? maxWait : kind == Mode.NATIVE ? 5 : 30;
     Duration defaultCap =
-        Limits.defaultLeaseCap(Seconds.toDuration(wait), Seconds.toDuration(leaseFloor));
+        Checks.defaultLeaseCap(Seconds.toDuration(wait), Seconds.toDuration(leaseFloor));
     Advice advice;
     try {
       advice =

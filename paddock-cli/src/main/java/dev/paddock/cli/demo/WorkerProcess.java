@@ -44,7 +44,7 @@ final class WorkerProcess {
               }
 
               @Override
-              public void onUnexpectedEnd() {
+              public void onUnexpectedEof() {
                 journal.add(number, new WorkerMessage.Exited());
               }
             },

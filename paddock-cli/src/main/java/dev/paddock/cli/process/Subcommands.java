@@ -28,7 +28,7 @@ public final class Subcommands {
       throws IOException {
     ChildJvm child = ChildJvm.start(name, builder(command), listener);
     // Forward stderr instead of inheriting it, or the child would keep our stderr open.
-    child.forwardErrors(errors, Shutdown::isImminent);
+    child.forwardStderr(errors, Shutdown::isImminent);
     return child;
   }
 

@@ -217,11 +217,11 @@ final class OutboxSoak {
 
           @Override
           public void onReadFailure(String message) {
-            onUnexpectedEnd();
+            onUnexpectedEof();
           }
 
           @Override
-          public void onUnexpectedEnd() {
+          public void onUnexpectedEof() {
             writerFailed = true;
             readyWriters.release();
           }

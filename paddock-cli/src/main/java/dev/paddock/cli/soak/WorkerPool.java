@@ -144,7 +144,7 @@ final class WorkerPool implements AutoCloseable {
       }
 
       @Override
-      public void onUnexpectedEnd() {
+      public void onUnexpectedEof() {
         history.record(worker.name, new WorkerMessage.Failed("it exited unexpectedly"));
         worker.ready.countDown();
         worker.done.countDown();

@@ -14,7 +14,7 @@ import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -203,7 +203,7 @@ final class DoctorTrialIT {
 
   @Test
   void integerTimeAndAnOldVersionNumber_areAccepted() throws IOException {
-    try (ManagedEndpoint endpoint = new ManagedEndpoint(SERVER.port())) {
+    try (CloudRedisProxy endpoint = new CloudRedisProxy(SERVER.port())) {
       endpoint.reportTimeAsIntegers();
       endpoint.reportVersion("6.0");
 

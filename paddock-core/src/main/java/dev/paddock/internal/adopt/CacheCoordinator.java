@@ -10,28 +10,28 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CallOptions;
 import dev.paddock.Otherwise;
-import dev.paddock.internal.claim.Bypass;
-import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Observation;
+import dev.paddock.internal.claim.ObserveModeStats;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.claim.Refreshes;
-import dev.paddock.internal.claim.UnprotectedLoads;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
+import dev.paddock.internal.claim.UnprotectedLoadCounter;
 import dev.paddock.internal.claim.WaitCounter;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.limit.LoadLimiter;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantObserver;
 import dev.paddock.internal.load.GrantedLoad;
 import dev.paddock.internal.load.LoadStack;
 import dev.paddock.internal.load.UnreadableKeys;
-import dev.paddock.internal.store.ClientCircuit;
+import dev.paddock.internal.store.AppReadBreaker;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -49,21 +49,21 @@ import org.jspecify.annotations.Nullable;
 public final class CacheCoordinator<K, V> implements Coordinator {
   private static final byte[] PERMIT_ONLY_KEY = PLACEHOLDER_KEY.getBytes(UTF_8);
 
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final FlightTable<K, V> flights;
   private final CallOptions<K, V> options;
   private final BooleanSupplier enabled;
-  private final @Nullable AdoptedRefreshes refreshes;
-  private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
+  private final @Nullable AdoptedRefresher refresher;
+  private final AtomicReference<@Nullable DefaultWriteSequencer> writes = new AtomicReference<>();
   private final Set<ClaimCall<K, V>> pendingClaims = ConcurrentHashMap.newKeySet();
-  private final Observation observation;
+  private final ObserveModeStats observeModeStats;
   private final UnreadableKeys unreadableKeys;
-  private final UnprotectedLoads unprotectedLoads = new UnprotectedLoads();
-  private volatile @Nullable Bypass bypass;
+  private final UnprotectedLoadCounter unprotectedLoads = new UnprotectedLoadCounter();
+  private volatile @Nullable BypassMode bypassMode;
   private volatile boolean readsAreFailing;
 
   public CacheCoordinator(
-      CacheParts<K, V> cache,
+      CacheContext<K, V> cache,
       FlightTable<K, V> flights,
       CallOptions<K, V> options,
       BooleanSupplier enabled) {
@@ -72,10 +72,10 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.options = options.expectMiss();
     this.enabled = enabled;
     this.unreadableKeys = new UnreadableKeys(cache);
-    this.observation = new Observation(() -> cache.engine().env().nanoTime());
-    this.refreshes =
+    this.observeModeStats = new ObserveModeStats(() -> cache.engine().env().nanoTime());
+    this.refresher =
         cache.earlyRefresh().isOn() && cache.config().keyFormat() instanceof RawValues
-            ? new AdoptedRefreshes(cache.engine(), cache.config(), this::requestRefreshLease)
+            ? new AdoptedRefresher(cache.engine(), cache.config(), this::requestRefreshLease)
             : null;
   }
 
@@ -83,14 +83,14 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
     if (unreadable == null) {
-      return startClaim(key, blocking, null, claimant, resetAndObserveLoad(key));
+      return startClaim(key, blocking, null, claimant, trackReload(key));
     }
     StoreKey storeKey = storeKey(key);
     boolean holdsValue = !KeyRange.key(key).hasSignalPrefix();
     if (holdsValue) {
       cache.events().valueUnreadable(storeKey, "the application's cache could not read it");
     }
-    boolean bypassed = unreadableKeys.isBypassed(storeKey);
+    boolean bypassed = unreadableKeys.skipsWaiting(storeKey);
     long startNanos = cache.engine().env().nanoTime();
     Claim claim =
         startClaim(
@@ -98,7 +98,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
             blocking,
             holdsValue ? unreadable : null,
             bypassed ? claimant.withoutWaiting() : claimant,
-            unreadableKeys.observeReplacement(storeKey, bypassed, resetAndObserveLoad(key)));
+            unreadableKeys.observeReplacement(storeKey, bypassed, trackReload(key)));
     var unused =
         claim
             .answer()
@@ -114,11 +114,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim claimInPlaceOf(byte[] key, boolean blocking, byte[] outdated, Claimant claimant) {
-    return startClaim(key, blocking, outdated, claimant, resetAndObserveLoad(key));
+    return startClaim(key, blocking, outdated, claimant, trackReload(key));
   }
 
-  private GrantObserver resetAndObserveLoad(byte[] key) {
-    return refreshes == null ? GrantObserver.NONE : refreshes.resetAndObserveLoad(key);
+  private GrantObserver trackReload(byte[] key) {
+    return refresher == null ? GrantObserver.NONE : refresher.trackReload(key);
   }
 
   private Claim startClaim(
@@ -140,7 +140,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, GrantObserver.NONE);
-    call.nextAttempt.stayInProcess(() -> outage && !readsAreFailing && writes().isIdle());
+    call.nextAttempt.makeLocalOnly(() -> outage && !readsAreFailing && writes().isIdle());
     if (outage) {
       readsAreFailing = true;
     }
@@ -156,8 +156,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public @Nullable Refreshes refreshes() {
-    return refreshes;
+  public @Nullable EarlyRefresher earlyRefresher() {
+    return refresher;
   }
 
   private Claim requestRefreshLease(
@@ -190,9 +190,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
             claimant,
             GrantObserver.NONE);
     if (!enabled.getAsBoolean()) {
-      call.answer().complete(new Claim.Unstored(null));
+      call.answer().complete(new Claim.NotGranted(null));
     } else if (tryAdmitClaim(call)) {
-      flights.loadPrivately(call);
+      flights.loadUncached(call);
     }
     return call;
   }
@@ -204,32 +204,32 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public @Nullable Bypass bypass() {
-    return bypass;
+  public @Nullable BypassMode bypass() {
+    return bypassMode;
   }
 
   @Override
-  public void setBypass(@Nullable Bypass next) {
+  public void setBypass(@Nullable BypassMode next) {
     if (next == null || next.observation() == null) {
-      observation.suspendSampling();
+      observeModeStats.suspendSampling();
     }
-    bypass = next;
+    bypassMode = next;
   }
 
   @Override
   public void releaseWaiters() {
-    if (bypass != null) {
+    if (bypassMode != null) {
       pendingClaims.forEach(ClaimCall::stopWaiting);
     }
   }
 
   @Override
-  public Observation observation() {
-    return observation;
+  public ObserveModeStats observation() {
+    return observeModeStats;
   }
 
   @Override
-  public UnprotectedLoads unprotectedLoads() {
+  public UnprotectedLoadCounter unprotectedLoads() {
     return unprotectedLoads;
   }
 
@@ -239,7 +239,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public void reservePermits() {
+  public void reserveDbConnectionPermits() {
     flights.reserveConnectionHolderPermits();
   }
 
@@ -251,7 +251,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void setUnseenDeleteAdvice(Supplier<String> setting) {
-    flights.keysInDoubt.setConfirmAlwaysSetting(setting);
+    flights.keysInDoubt.setConfirmAlwaysAdvice(setting);
   }
 
   @Override
@@ -293,8 +293,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
                     call.stopWaiting();
                   }
                 });
-    if (bypass != null) {
-      call.answer().complete(new Claim.Unstored(null));
+    if (bypassMode != null) {
+      call.answer().complete(new Claim.NotGranted(null));
       return false;
     }
     return call.blocksCallerThread()
@@ -311,7 +311,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
       readsAreFailing = false;
     }
     if (hit && !flights.waitPolicy.recentUnstored.isEmpty()) {
-      flights.waitPolicy.recentUnstored.forget(storeKey(key));
+      flights.waitPolicy.recentUnstored.onValueAvailable(storeKey(key));
     }
     if (!cache.engine().events().hasListeners() && cache.engine().problems().isEmpty()) {
       return;
@@ -338,15 +338,15 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public Circuit circuit(byte[] key, int shard) {
-    return new ClientCircuit(cache.engine(), cache.config().name(), () -> storeKey(key), shard);
+  public ReadCircuitBreaker circuit(byte[] key, int shard) {
+    return new AppReadBreaker(cache.engine(), cache.config().name(), () -> storeKey(key), shard);
   }
 
   @Override
-  public Writes writes() {
-    OrderedWrites known = writes.get();
+  public WriteSequencer writes() {
+    DefaultWriteSequencer known = writes.get();
     if (known == null) {
-      writes.compareAndSet(null, new OrderedWrites(cache, flights, executor()));
+      writes.compareAndSet(null, new DefaultWriteSequencer(cache, flights, executor()));
     }
     return requireNonNull(writes.get());
   }
@@ -361,18 +361,18 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   public int queuedReplayCount() {
-    OrderedWrites known = writes.get();
+    DefaultWriteSequencer known = writes.get();
     return known == null ? 0 : known.queuedReplayCount();
   }
 
   /** Replays the failed writes. The future completes when replays and running writes have ended. */
   public CompletableFuture<?> drainWrites() {
-    OrderedWrites known = writes.get();
+    DefaultWriteSequencer known = writes.get();
     return known == null ? completedFuture(true) : known.drain();
   }
 
   public void close() {
-    OrderedWrites known = writes.get();
+    DefaultWriteSequencer known = writes.get();
     if (known != null) {
       known.close();
     }

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** An unconfirmed put or eviction of a key. Guarded by the {@link UnconfirmedWrites} lock. */
 final class KeyWrite {
   /** How local reads treat the key until the write is confirmed, from least to most strict. */
-  enum ReadGuard {
+  enum ReadPolicy {
     /** Readers do not wait, because the write has not returned to its caller yet. */
-    NONE,
+    NO_WAIT,
     /** Readers wait a short time, and then take what the store has. */
     WAIT_THEN_READ,
     /** Readers wait, and ignore the stored value unless the write succeeds in time. */
@@ -29,7 +29,7 @@ final class KeyWrite {
   /** Whether a reader started this eviction because an unconfirmed clear covers the key. */
   boolean startedByReader;
 
-  ReadGuard readGuard = ReadGuard.NONE;
+  ReadPolicy readPolicy = ReadPolicy.NO_WAIT;
 
   boolean supersededEarlierWrite;
 
@@ -54,7 +54,7 @@ final class KeyWrite {
     this.attemptStartNanos = startNanos;
   }
 
-  void raiseReadGuardTo(ReadGuard least) {
-    readGuard = least.compareTo(readGuard) > 0 ? least : readGuard;
+  void tightenReadPolicy(ReadPolicy least) {
+    readPolicy = least.compareTo(readPolicy) > 0 ? least : readPolicy;
   }
 }

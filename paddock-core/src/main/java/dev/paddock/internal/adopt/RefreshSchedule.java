@@ -11,7 +11,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.RefreshTable.KeyState;
 import dev.paddock.internal.adopt.RefreshTable.KnownExpiry;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.load.LoadTimes;
+import dev.paddock.internal.load.LoadTimeStats;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class RefreshSchedule {
   private static final long MIN_REFRESH_WINDOW_NANOS = SECOND_NANOS / 10;
   private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
   private static final long TTL_ROUNDING_MARGIN_MILLIS = 2;
-  private static final int LOAD_TIMES_PER_WINDOW = 3;
+  private static final int LOAD_TIME_MULTIPLIER = 3;
   private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
   /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
@@ -40,7 +40,7 @@ final class RefreshSchedule {
   private final long minBackoffNanos;
   private final long maxLoadNanos;
   private final RefreshTable keyStates = new RefreshTable();
-  private final LoadTimes loadTimes = new LoadTimes();
+  private final LoadTimeStats loadTimes = new LoadTimeStats();
 
   /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
   private volatile long lastTtlNanos;
@@ -70,7 +70,7 @@ final class RefreshSchedule {
    * With {@code earlyRefreshAt}, any key can become due.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
-  boolean onHit(KeyState key) {
+  boolean countHitAndCheckDue(KeyState key) {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
       if (earlyRefreshFactor > 0
@@ -105,8 +105,7 @@ final class RefreshSchedule {
     }
     long load = Math.max(key.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
     long window =
-        Math.max(
-            MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : LOAD_TIMES_PER_WINDOW * load);
+        Math.max(MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : LOAD_TIME_MULTIPLIER * load);
     return Math.min(ttlNanos / 2, (long) (earlyRefreshFactor * (double) window));
   }
 
@@ -142,7 +141,7 @@ final class RefreshSchedule {
    *
    * @param ttlNanos the TTL that the refreshed value would get; 0 for no expiry
    */
-  @Nullable StoredEntry refreshCondition(KeyState key, long ttlNanos) {
+  @Nullable StoredEntry expectedTtlRange(KeyState key, long ttlNanos) {
     if (ttlNanos == 0) {
       recordRemainingTtl(key, 0, 0);
       return null;

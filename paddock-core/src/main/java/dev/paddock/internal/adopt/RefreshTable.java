@@ -43,7 +43,7 @@ final class RefreshTable {
     volatile boolean refreshing;
 
     /** The duration of this process's last load of the key after a miss; 0 if none. */
-    volatile long missLoadNanos;
+    volatile long lastMissLoadNanos;
 
     /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
     volatile @Nullable KnownExpiry selfReadSuspectedUntil;
@@ -70,7 +70,7 @@ final class RefreshTable {
 
   /**
    * Returns a key's state, creating it if needed. Each key hashes to a bucket of four slots. If
-   * they are all taken, a new key replaces the key with the lowest {@link #retentionRank}.
+   * they are all taken, a new key replaces the key with the lowest {@link #hotness}.
    *
    * @param firstCheckNanos the delay before a new key's first refresh check
    */
@@ -84,7 +84,7 @@ final class RefreshTable {
       if (found != null && found.hash == hash) {
         return found;
       }
-      int retentionRank = found == null ? -1 : retentionRank(found, nowNanos);
+      int retentionRank = found == null ? -1 : hotness(found, nowNanos);
       if (retentionRank < lowest) {
         lowest = retentionRank;
         coldest = slot;
@@ -96,7 +96,7 @@ final class RefreshTable {
   }
 
   /** Ranks a key by its hits. A long overdue refresh check means an idle key, which ranks 0. */
-  private static int retentionRank(KeyState key, long nowNanos) {
+  private static int hotness(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;
     }

@@ -9,7 +9,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.internal.adopt.RefreshTable.KeyState;
 import dev.paddock.internal.adopt.RefreshTable.KnownExpiry;
-import dev.paddock.internal.load.LoadTimes;
+import dev.paddock.internal.load.LoadTimeStats;
 
 /**
  * Detects a refresh that was so fast that it probably read its result from the cache. Storing that
@@ -20,25 +20,25 @@ final class SelfReadDetector {
   private static final int SUSPICIOUS_SPEEDUP_FACTOR = 4;
 
   /** The round trips allowed for a cache read: one, plus a margin for decoding and noise. */
-  private static final int ROUND_TRIPS_PER_READ = 3;
+  private static final int MAX_READ_ROUND_TRIPS = 3;
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
 
-  private final LoadTimes missLoadTimes = new LoadTimes();
+  private final LoadTimeStats missLoadTimes = new LoadTimeStats();
   private volatile long lastRoundTripNanos = Long.MAX_VALUE;
 
   private volatile long maxCacheReadNanos;
 
   void recordMissLoadTime(KeyState key, long loadNanos) {
     missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
-    key.missLoadNanos = Math.max(1, loadNanos);
+    key.lastMissLoadNanos = Math.max(1, loadNanos);
     key.selfReadSuspectedUntil = null;
   }
 
   /** Estimates the read time from the faster of the last two round trips, to ignore an outlier. */
   void recordRoundTripTime(long nanos) {
     maxCacheReadNanos =
-        ROUND_TRIPS_PER_READ * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
+        MAX_READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
     lastRoundTripNanos = nanos;
   }
 
@@ -47,7 +47,7 @@ final class SelfReadDetector {
    * true, the answer stays true until the value expires. If each refresh were judged separately,
    * one would eventually be slow by chance, and would store the old value again.
    */
-  boolean isSelfRead(KeyState key, long loadNanos, long nowNanos) {
+  boolean seemsReadFromCache(KeyState key, long loadNanos, long nowNanos) {
     KnownExpiry suspectedSelfRead = key.selfReadSuspectedUntil;
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
@@ -61,8 +61,8 @@ final class SelfReadDetector {
     // Compare with the key's last load after a miss. If that load was as fast as a read, it may
     // have read the cache too, so use the cache's usual load time instead.
     long missNanos =
-        key.missLoadNanos > maxCacheReadNanos
-            ? key.missLoadNanos
+        key.lastMissLoadNanos > maxCacheReadNanos
+            ? key.lastMissLoadNanos
             : MILLISECONDS.toNanos(missLoadTimes.usualLoadMillis());
     if (missNanos == 0) {
       return loadNanos <= maxCacheReadNanos;

@@ -7,11 +7,11 @@ package dev.paddock.internal.adopt;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.adopt.KeyWrite.ReadGuard;
+import dev.paddock.internal.adopt.KeyWrite.ReadPolicy;
 import dev.paddock.internal.adopt.PendingClear.State;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.spi.ReplayQueue;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
@@ -52,7 +52,7 @@ final class UnconfirmedWrites {
     record Skip(CompletableFuture<Boolean> laterWriteSucceeded) implements SendDecision {}
   }
 
-  private final CacheParts<?, ?> cache;
+  private final CacheContext<?, ?> cache;
   private final Function<KeyRange, CompletionStage<?>> replayAction;
   private final int maxQueuedKeys;
   final ReplayQueue<KeyRange> replayQueue;
@@ -66,7 +66,7 @@ final class UnconfirmedWrites {
 
   private long nextSequence;
 
-  UnconfirmedWrites(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replayAction) {
+  UnconfirmedWrites(CacheContext<?, ?> cache, Function<KeyRange, CompletionStage<?>> replayAction) {
     this.cache = cache;
     this.replayAction = replayAction;
     this.maxQueuedKeys = cache.config().maxQueuedInvalidations();
@@ -117,7 +117,8 @@ final class UnconfirmedWrites {
             latestWrites.values().stream()
                 .filter(
                     write ->
-                        write.readGuard != ReadGuard.NONE && write.deleter.storesUnderEngineKeys())
+                        write.readPolicy != ReadPolicy.NO_WAIT
+                            && write.deleter.storesUnderEngineKeys())
                 .toList());
   }
 
@@ -138,11 +139,11 @@ final class UnconfirmedWrites {
         () -> {
           KeyWrite write = registerLatestWrite(key, deleter, isPut);
           if (background) {
-            write.raiseReadGuardTo(
-                isPut ? ReadGuard.WAIT_THEN_READ : ReadGuard.MISS_UNLESS_CONFIRMED);
+            write.tightenReadPolicy(
+                isPut ? ReadPolicy.WAIT_THEN_READ : ReadPolicy.MISS_UNLESS_CONFIRMED);
           }
           if (isCoveredByPendingClear(key)) {
-            write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
+            write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
           }
           for (PendingClear clear : pendingClears) {
             if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
@@ -158,7 +159,7 @@ final class UnconfirmedWrites {
     KeyWrite write = new KeyWrite(key, deleter, isPut, nextSequence++, nowNanos());
     KeyWrite before = latestWrites.put(key, write);
     write.supersededEarlierWrite = before != null;
-    write.readGuard = before == null ? ReadGuard.NONE : before.readGuard;
+    write.readPolicy = before == null ? ReadPolicy.NO_WAIT : before.readPolicy;
     return write;
   }
 
@@ -193,7 +194,7 @@ final class UnconfirmedWrites {
                 && (current == null || current.sequence < clear.sequence)) {
               KeyWrite write = registerLatestWrite(key, clear.deleter, false);
               write.startedByReader = true;
-              write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
+              write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
               return write;
             }
           }
@@ -206,7 +207,7 @@ final class UnconfirmedWrites {
    * without waiting for the scan. Returns the deleter to use, or null if no revocation covers the
    * key.
    */
-  @Nullable Deleter takeOverRevocation(KeyRange key) {
+  @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
     return withLock(
         () -> {
           Deleter found = null;
@@ -296,7 +297,7 @@ final class UnconfirmedWrites {
         () -> {
           KeyWrite latest = latestWrites.get(write.key);
           if (latest != null) {
-            latest.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED;
+            latest.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
           }
           if (latest != write || write.failed) {
             return true;
@@ -332,7 +333,7 @@ final class UnconfirmedWrites {
                 .filter(
                     write ->
                         write.isPut
-                            && write.readGuard != ReadGuard.NONE
+                            && write.readPolicy != ReadPolicy.NO_WAIT
                             && clear.matchesPattern(write.key))
                 .map(write -> write.key)
                 .toList());
@@ -348,7 +349,7 @@ final class UnconfirmedWrites {
                 .anyMatch(
                     write ->
                         write.isPut
-                            && write.readGuard != ReadGuard.NONE
+                            && write.readPolicy != ReadPolicy.NO_WAIT
                             && !write.attemptSucceeded.isDone()
                             && covered.test(write.key)));
   }
@@ -357,7 +358,7 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           KeyWrite latest = latestWrites.get(key);
-          return (latest != null && latest.readGuard != ReadGuard.NONE)
+          return (latest != null && latest.readPolicy != ReadPolicy.NO_WAIT)
               || isCoveredByPendingClear(key);
         });
   }
@@ -444,7 +445,7 @@ final class UnconfirmedWrites {
             dequeueReplay(clear.range, true);
           }
           if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
-            cache.events().droppedKeysCleared();
+            cache.events().overflowResolved();
           }
         });
   }
@@ -476,7 +477,7 @@ final class UnconfirmedWrites {
           // The clear skips keys with later writes, so their readers must wait for those writes.
           latestWrites.values().stream()
               .filter(write -> clear.matchesPattern(write.key))
-              .forEach(write -> write.readGuard = ReadGuard.MISS_UNLESS_CONFIRMED);
+              .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
           removeClearsSupersededBy(clear);
           return true;
         });
@@ -518,7 +519,7 @@ final class UnconfirmedWrites {
    * data outside this cache or cannot be queued, this process treats the failed write's keys as
    * misses instead. Returns whether a clear was queued.
    */
-  boolean queueClearOrDrop(
+  boolean onReplayOverflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {
     return withLock(
         () -> {

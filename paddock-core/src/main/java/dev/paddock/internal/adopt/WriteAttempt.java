@@ -6,7 +6,7 @@ package dev.paddock.internal.adopt;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
 import java.util.List;
@@ -26,7 +26,7 @@ record WriteAttempt(
     CompletableFuture<?> outcome,
     long startNanos,
     boolean trustValueOnTimeout)
-    implements Writes.Pending {
+    implements WriteSequencer.Pending {
   private static final long MIN_WAIT_NANOS = 50_000_000L;
 
   WriteAttempt(EngineContext engine, CompletableFuture<?> outcome) {
@@ -43,19 +43,19 @@ record WriteAttempt(
 
   /** Waits for several commands in order, with a separate timeout for each. */
   record PendingCommands(EngineContext engine, List<CompletableFuture<?>> commands)
-      implements Writes.Pending {
+      implements WriteSequencer.Pending {
     @Override
     public boolean isDone() {
       return commands.stream().allMatch(CompletableFuture::isDone);
     }
 
     @Override
-    public CompletableFuture<Boolean> settled() {
+    public CompletableFuture<Boolean> whenSettled() {
       for (CompletableFuture<?> next : commands) {
         if (!next.isDone()) {
           return new WriteAttempt(engine, next)
-              .settled()
-              .thenCompose(ended -> next.isDone() ? settled() : completedFuture(true));
+              .whenSettled()
+              .thenCompose(ended -> next.isDone() ? whenSettled() : completedFuture(true));
         }
       }
       return completedFuture(true);
@@ -76,7 +76,7 @@ record WriteAttempt(
   }
 
   @Override
-  public CompletableFuture<Boolean> settled() {
+  public CompletableFuture<Boolean> whenSettled() {
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
     if (engine.isClosed()) {
       // Also end the wait when the engine stops, because the timer below may never fire.

@@ -8,10 +8,10 @@
  *
  * <ul>
  *   <li>{@code CacheCoordinator} decides whether a caller that missed loads or waits.
- *   <li>{@code OrderedWrites} sends and replays writes, {@code UnconfirmedWrites} tracks the
- *       unconfirmed ones, and {@code Revocations} revokes leases.
+ *   <li>{@code DefaultWriteSequencer} sends and replays writes, {@code UnconfirmedWrites} tracks
+ *       the unconfirmed ones, and {@code LoadRevoker} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- *       AdoptedRefreshes} runs the refreshes. {@code SelfReadDetector} detects a refresh that read
+ *       AdoptedRefresher} runs the refreshes. {@code SelfReadDetector} detects a refresh that read
  *       its result from the cache.
  * </ul>
  *

@@ -12,13 +12,13 @@ import dev.paddock.internal.aside.AsideKey.StoreUnavailableException;
 import dev.paddock.internal.aside.AsideKey.WriteTiming;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.claim.Grant.Fill;
-import dev.paddock.internal.claim.Refreshes;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.internal.client.UncommittedLoad;
 import java.time.Duration;
 import java.util.List;
@@ -45,23 +45,23 @@ final class AsideRead<V, E extends Exception> {
   }
 
   @Nullable V get() throws E {
-    V found = OpenLoad.isReloadingKey(key::id) ? null : readUnlessUnavailable();
+    V found = ActiveLoad.isReloadingKey(key::id) ? null : readUnlessUnavailable();
     boolean hit = key.isHit(found);
     coordinator.onRead(key.engineKey(), hit);
     if (found != null && hit) {
-      AppKey.Hit<V> due = hitIfRefreshDue(found);
+      AppKey.Hit<V> due = refreshCandidate(found);
       return due == null ? found : loadOrWait(due);
     }
-    key.rejectedValue = found;
+    key.valueRejectedByPolicy = found;
     key.checkTimeToLive();
     if (isLoadingOnThisThread()) {
       return key.load(loader);
     }
     firstReadMissed = key.sharingScope == SharingScope.FLEET;
-    if (OpenLoad.skipsProtection(key.engine())) {
+    if (ActiveLoad.skipsProtection(key.engine())) {
       return storeWithoutLease(loader.load());
     }
-    if (firstReadMissed ? !mayTakeLease() : !key.isDirect()) {
+    if (firstReadMissed ? !mayTakeLease() : !key.engineStoresValue()) {
       key.sharingScope = SharingScope.CALLER;
     } else {
       key.cancelFillAtCommit();
@@ -81,19 +81,19 @@ final class AsideRead<V, E extends Exception> {
   private boolean mayTakeLease() {
     WriteTiming timing = key.writeTiming();
     return timing == WriteTiming.IMMEDIATE
-        || (timing == WriteTiming.AT_COMMIT && !key.hasMaxDeferredFills());
+        || (timing == WriteTiming.AT_COMMIT && !key.isDeferredFillLimitHit());
   }
 
   private boolean isLoadingOnThisThread() {
-    return OpenLoad.findEnclosingLoad(key.id(), OpenLoad.current()) != null;
+    return ActiveLoad.findEnclosingLoad(key.id(), ActiveLoad.current()) != null;
   }
 
-  private AppKey.@Nullable Hit<V> hitIfRefreshDue(V hit) {
-    Refreshes refreshes = coordinator.refreshes();
+  private AppKey.@Nullable Hit<V> refreshCandidate(V hit) {
+    EarlyRefresher refreshes = coordinator.earlyRefresher();
     if (refreshes == null
-        || !key.isDirect()
+        || !key.engineStoresValue()
         || isLoadingOnThisThread()
-        || OpenLoad.isDeeplyNested()
+        || ActiveLoad.isDeeplyNested()
         || !refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction())) {
       return null;
     }
@@ -110,30 +110,30 @@ final class AsideRead<V, E extends Exception> {
     try {
       return key.<@Nullable V>withCircuitBreaker(
           () -> {
-            awaitOwnWrites();
+            awaitPendingWrites();
             return key.read();
           });
     } catch (StoreUnavailableException e) {
-      key.sharingScope = SharingScope.OUTAGE;
+      key.sharingScope = SharingScope.PROCESS_IN_OUTAGE;
       coordinator.suspectOutage();
       return null;
     }
   }
 
   /** Waits for this process's pending writes of the key, so that the old value is not read. */
-  private void awaitOwnWrites() {
-    Writes writes = coordinator.writes();
+  private void awaitPendingWrites() {
+    WriteSequencer writes = coordinator.writes();
     if (writes.isIdle()) {
       return;
     }
-    Writes.Pending pending =
-        key.<Writes.@Nullable Pending>send(
+    WriteSequencer.Pending pending =
+        key.<WriteSequencer.@Nullable Pending>send(
             () -> writes.pending(key.engineKey()), write -> write == null || write.isDone());
     RuntimeException outage = key.earlierRedisFailure();
     if (outage != null) {
       throw outage;
     }
-    if (pending != null && !pending.settled().join()) {
+    if (pending != null && !pending.whenSettled().join()) {
       throw new StoreUnavailableException();
     }
   }
@@ -143,7 +143,7 @@ final class AsideRead<V, E extends Exception> {
     // The loader's class identifies the call site. Its arguments are unknown, so pass none.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
-      return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::loadAndStore);
+      return new ClaimLoop<>(key, caller, ActiveLoad.current(), due).<E>get(this::loadAndStore);
     } catch (ClaimLoop.SharedFailureException passed) {
       Duration backoff = key.engine().configuration().coolDown();
       if (passed.failure() instanceof RuntimeException
@@ -155,7 +155,7 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  private @Nullable V loadAndStore(OpenLoad load) throws E {
+  private @Nullable V loadAndStore(ActiveLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
     load.markReturned();
     AsideValue<V> result = key.toStorable(value);
@@ -176,7 +176,7 @@ final class AsideRead<V, E extends Exception> {
       // The loader's own write may have revoked the lease. Write the result anyway, as hand-written
       // code would.
       key.runIgnoringOutage(result::write);
-    } else if (key.isDirect()) {
+    } else if (key.engineStoresValue()) {
       fill(load, result);
     } else {
       // Overwrite an older load's value only if this transaction may have changed the row.
@@ -185,7 +185,7 @@ final class AsideRead<V, E extends Exception> {
     return value;
   }
 
-  private void fill(OpenLoad load, AsideValue<V> result) {
+  private void fill(ActiveLoad load, AsideValue<V> result) {
     byte[] bytes = result.trySerialize();
     if (bytes == null) {
       return;

@@ -8,9 +8,9 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes.Change;
-import dev.paddock.internal.claim.Writes.Write;
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.claim.WriteSequencer.Change;
+import dev.paddock.internal.claim.WriteSequencer.Write;
+import dev.paddock.internal.client.ActiveLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +34,7 @@ final class BatchDelete<V> {
   void run() {
     boolean tracked = firstKey.hasEngine();
     if (tracked) {
-      keys.forEach(key -> OpenLoad.markKeyChanged(key.id()));
+      keys.forEach(key -> ActiveLoad.markKeyChanged(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::toKeyRange).toList();
       tracked = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedWrite(ranges, true);
     }
@@ -92,7 +92,7 @@ final class BatchDelete<V> {
   private Write registerDelete(AsideKey<V> key, Deleter deleter) {
     return Coordinator.of(firstKey.engine())
         .writes()
-        .begin(new Change(toKeyRange(key), null, deleter, OpenLoad.grantsOfCurrentThread()));
+        .begin(new Change(toKeyRange(key), null, deleter, ActiveLoad.grantsOfCurrentThread()));
   }
 
   private static KeyRange toKeyRange(AsideKey<?> key) {

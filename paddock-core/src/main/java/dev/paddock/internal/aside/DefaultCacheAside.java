@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
 import dev.paddock.ValuePolicy;
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.BypassMode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -52,11 +52,11 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
     AsideKey<V> access = asideKey(key);
     access.policy = (ValuePolicy<V>) policy;
     access.requestedTtl = timeToLive;
-    Bypass bypass = access.activeBypass();
+    BypassMode bypass = access.activeBypass();
     return (T)
         (bypass == null
             ? new AsideRead<V, E>(access, loader).get()
-            : new PlainRead<V, E>(access, loader, bypass.observation()).get());
+            : new UnprotectedGet<V, E>(access, loader, bypass.observation()).get());
   }
 
   @Override

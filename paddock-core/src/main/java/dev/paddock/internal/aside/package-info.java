@@ -7,8 +7,8 @@
  * Cache-aside on an application's own keys, for plain Java and Spring. It builds on the {@code
  * claim} and {@code client} packages.
  *
- * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
- * writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.
+ * <p>{@code AsideRead} reads, or {@code UnprotectedGet} while protection is off, and {@code
+ * AsideWrite} writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.
  *
  * <p>If Redis fails, {@code get} runs the loader, because there is no error handler to ask, and a
  * caller cannot share a load from its own catch block. If a value is unreadable, {@code get} throws

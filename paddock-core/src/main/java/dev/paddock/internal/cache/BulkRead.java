@@ -17,11 +17,11 @@ import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.load.BlockingCall;
 import dev.paddock.internal.load.BulkLoad;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.Call;
 import dev.paddock.internal.load.LoadStack;
 import dev.paddock.internal.store.EngineContext;
@@ -49,11 +49,11 @@ import org.jspecify.annotations.Nullable;
  * the previous chunk. It does not wait for keys that other callers are loading.
  */
 final class BulkRead<K, V> {
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final ReadPath<K, V> readPath;
-  private final boolean calledFromBatchLoader;
+  private final boolean calledFromBulkLoader;
 
-  private final Set<StoreKey> keysLoadingOnCaller = new LinkedHashSet<>();
+  private final Set<StoreKey> keysOfEnclosingLoads = new LinkedHashSet<>();
 
   private final EngineContext engine;
   private final CallOptions<K, V> options;
@@ -66,10 +66,10 @@ final class BulkRead<K, V> {
   private final List<StoreKey> distinctKeys;
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
-  private final Map<StoreKey, BulkCall<K, V>> calls = new ConcurrentHashMap<>();
+  private final Map<StoreKey, BulkKeyCall<K, V>> calls = new ConcurrentHashMap<>();
   private final BulkLoad<K, V> foregroundLoad;
   private final BulkLoad<K, V> backgroundRefresh;
-  private final Serial serialExecutor = new Serial(this::onInternalFailure);
+  private final SerialExecutor serialExecutor = new SerialExecutor(this::onInternalFailure);
 
   /** The number of keys whose calls have started. Accessed only through {@link #serialExecutor}. */
   private int startedKeyCount;
@@ -85,7 +85,7 @@ final class BulkRead<K, V> {
 
   /** Prepares a read of at least one key. A blocking read must be awaited on this thread. */
   BulkRead(
-      CacheParts<K, V> cache,
+      CacheContext<K, V> cache,
       ReadPath<K, V> readPath,
       List<K> keys,
       List<StoreKey> storeKeys,
@@ -94,7 +94,7 @@ final class BulkRead<K, V> {
       boolean blocking) {
     this.cache = cache;
     this.readPath = readPath;
-    this.calledFromBatchLoader = LoadStack.isInBulkLoader(cache.space());
+    this.calledFromBulkLoader = LoadStack.isInBulkLoader(cache.space());
     this.engine = cache.engine();
     this.options = options;
     this.keys = keys;
@@ -108,7 +108,7 @@ final class BulkRead<K, V> {
     BulkLoad.StepExecutor onExecutor = step -> engine.execute(step::run);
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
-        .forEach(keysLoadingOnCaller::add);
+        .forEach(keysOfEnclosingLoads::add);
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());
     this.foregroundLoad =
         new BulkLoad<>(
@@ -131,7 +131,7 @@ final class BulkRead<K, V> {
   /** Uses {@link #serialExecutor}, so that chunks that finish immediately do not recurse. */
   void start() {
     int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
-    if (blocks() || engine.tryAdmitAsyncCall(cache.config().name(), completion, chunk)) {
+    if (isBlocking() || engine.tryAdmitAsyncCall(cache.config().name(), completion, chunk)) {
       serialExecutor.execute(this::startNextChunk);
     }
   }
@@ -151,8 +151,8 @@ final class BulkRead<K, V> {
     List<Call<K, V>> chunk = new ArrayList<>(to - from);
     for (StoreKey storeKey : distinctKeys.subList(from, to)) {
       K key = requireNonNull(userKeys.get(storeKey));
-      BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foregroundLoad, options, now);
-      call.setNesting(calledFromBatchLoader, keysLoadingOnCaller.contains(storeKey));
+      BulkKeyCall<K, V> call = new BulkKeyCall<>(this, key, storeKey, foregroundLoad, options, now);
+      call.setNesting(calledFromBulkLoader, keysOfEnclosingLoads.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }
@@ -201,27 +201,27 @@ final class BulkRead<K, V> {
     return accepted;
   }
 
-  boolean blocks() {
+  boolean isBlocking() {
     return blockingCall != null;
   }
 
   /** Lets the batch start without a key that is waiting for another load or for a permit. */
-  void stopWaitingFor(BulkCall<K, V> call) {
+  void stopWaitingFor(BulkKeyCall<K, V> call) {
     foregroundLoad.stopWaitingFor(call.storeKey);
   }
 
-  Loader<K, V> addToBackgroundRefresh(BulkCall<K, V> call) {
+  Loader<K, V> addToBackgroundRefresh(BulkKeyCall<K, V> call) {
     backgroundRefresh.expectKeysOf(List.of(call));
     return backgroundRefresh;
   }
 
-  void onKeyLoaded() {
+  void onKeyDoneLoading() {
     if (loadingKeyCount.decrementAndGet() == 0 && blockingCall != null) {
       blockingCall.onLoaderReturned();
     }
   }
 
-  void onAnswered(BulkCall<K, V> call) {
+  void onAnswered(BulkKeyCall<K, V> call) {
     foregroundLoad.stopWaitingFor(call.storeKey);
     if (unansweredKeyCount.decrementAndGet() > 0) {
       return;
@@ -229,7 +229,7 @@ final class BulkRead<K, V> {
     if (blockingCall != null) {
       blockingCall.answer(new Lookup<>(Lookup.State.MISSING, null, false));
     } else {
-      Runnable end = foregroundLoad.inCallerScope(this::complete);
+      Runnable end = foregroundLoad.withCallerPermits(this::complete);
       if (!engine.execute(end)) {
         end.run();
       }
@@ -238,7 +238,7 @@ final class BulkRead<K, V> {
 
   private void abandon() {
     callerLeft = true;
-    calls.values().forEach(BulkCall::onCallerLeft);
+    calls.values().forEach(BulkKeyCall::onCallerLeft);
     foregroundLoad.onCallerLeft();
     backgroundRefresh.resume();
   }
@@ -304,7 +304,7 @@ final class BulkRead<K, V> {
     Set<K> stale = new LinkedHashSet<>();
     for (int i = 0; i < keys.size(); i++) {
       K key = keys.get(i);
-      BulkCall<K, V> call = requireNonNull(calls.get(storeKeys.get(i)));
+      BulkKeyCall<K, V> call = requireNonNull(calls.get(storeKeys.get(i)));
       Throwable failure = call.failure();
       Lookup<V> found = call.resultOrNull();
       V value = found == null ? null : found.value();

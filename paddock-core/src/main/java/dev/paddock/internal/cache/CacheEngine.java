@@ -15,19 +15,19 @@ import dev.paddock.KeyLoader;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.adopt.CacheCoordinator;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Coordinator;
-import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.entry.BarrierCache;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
-import dev.paddock.internal.limit.LoadGate;
+import dev.paddock.internal.limit.Bulkhead;
 import dev.paddock.internal.load.AsyncCall;
+import dev.paddock.internal.load.BatchingLoader;
 import dev.paddock.internal.load.BlockingCall;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.Call;
-import dev.paddock.internal.load.CoalescedLoads;
 import dev.paddock.internal.load.LoadStack;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
@@ -41,29 +41,29 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One cache: checks arguments and passes calls to {@link ReadPath} and {@link WritePath}. */
-final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
+final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Provider {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
   private final CallOptions<K, V> defaultOptions;
-  final CacheParts<K, V> parts;
+  final CacheContext<K, V> context;
   final ReadPath<K, V> readPath;
   final WritePath writePath;
   private final CacheCoordinator<K, V> coordinator;
 
   /** Null if the cache has no bulk loader. */
-  private final @Nullable CoalescedLoads<K, V> coalescingLoader;
+  private final @Nullable BatchingLoader<K, V> batchingLoader;
 
-  CacheEngine(CacheParts<K, V> parts, LoadGate gate) {
-    this.engine = parts.engine();
-    this.config = parts.config();
+  CacheEngine(CacheContext<K, V> context, Bulkhead gate) {
+    this.engine = context.engine();
+    this.config = context.config();
     this.defaultOptions = CallOptions.of(config);
-    this.parts = parts;
-    this.readPath = new ReadPath<>(parts, gate);
+    this.context = context;
+    this.readPath = new ReadPath<>(context, gate);
     this.coordinator =
-        new CacheCoordinator<>(parts, readPath.flights, defaultOptions, () -> readPath.enabled);
-    this.writePath = new WritePath(parts, readPath.flights, coordinator);
+        new CacheCoordinator<>(context, readPath.flights, defaultOptions, () -> readPath.enabled);
+    this.writePath = new WritePath(context, readPath.flights, coordinator);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();
-    this.coalescingLoader = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
+    this.batchingLoader = bulkLoader == null ? null : new BatchingLoader<>(context, bulkLoader);
   }
 
   @Override
@@ -127,7 +127,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
     BlockingCall<K, V> call =
         new BlockingCall<>(key, storeKey, loader, options, engine.env().nanoTime());
-    captureNestingAndContext(call);
+    captureCallerState(call);
     readPath.start(call);
     return call.await().value();
   }
@@ -190,7 +190,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   public Lookup<V> lookup(K key) {
     BlockingCall<K, V> call =
         new BlockingCall<>(key, storeKey(key), null, defaultOptions, engine.env().nanoTime());
-    captureNestingAndContext(call);
+    captureCallerState(call);
     readPath.start(call);
     return call.await();
   }
@@ -263,10 +263,10 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
       storeKeys.add(storeKey);
     }
-    LoadStack.rejectRecursiveLoad(parts.space(), storeKeys);
+    LoadStack.rejectRecursiveLoad(context.space(), storeKeys);
     return asked.isEmpty()
         ? null
-        : new BulkRead<>(parts, readPath, asked, storeKeys, loader, options, blocking);
+        : new BulkRead<>(context, readPath, asked, storeKeys, loader, options, blocking);
   }
 
   private AsyncCall<K, V> startAsyncRead(
@@ -283,7 +283,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
             engine.env().nanoTime(),
             refresh,
             engine.env().executor());
-    captureNestingAndContext(call);
+    captureCallerState(call);
     if (engine.tryAdmitAsyncCall(name(), call.future, 1)) {
       readPath.start(call);
     }
@@ -291,15 +291,15 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   }
 
   /** Captures the calling thread's context for the loader, and rejects recursive loads. */
-  private void captureNestingAndContext(Call<K, V> call) {
+  private void captureCallerState(Call<K, V> call) {
     if (call.loader == null) {
       return;
     }
     if (call.insideLoader) {
-      LoadStack.rejectRecursiveLoad(parts.space(), List.of(call.storeKey));
+      LoadStack.rejectRecursiveLoad(context.space(), List.of(call.storeKey));
       call.setNesting(
-          LoadStack.isInBulkLoader(parts.space()),
-          LoadStack.isLoading(parts.space(), call.storeKey));
+          LoadStack.isInBulkLoader(context.space()),
+          LoadStack.isLoading(context.space(), call.storeKey));
     }
     call.setContext(CallerContext.capture(config.taskDecorator()));
   }
@@ -307,7 +307,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private Loader<K, V> defaultLoader() {
     Loader<K, V> loader = config.loader();
     if (loader == null) {
-      loader = coalescingLoader;
+      loader = batchingLoader;
     }
     if (loader == null) {
       throw new IllegalStateException(
@@ -343,11 +343,11 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
               + config.keyFormat().maxBytes()
               + ": hash long keys with a keyFormat of your own");
     }
-    return parts.space().key(bytes);
+    return context.space().key(bytes);
   }
 
   private void rejectTagsUnlessEnabled(CallOptions<K, V> options) {
-    if (parts.barriers() == null && !options.tags().isEmpty()) {
+    if (context.barriers() == null && !options.tags().isEmpty()) {
       throw tagsNotEnabledException("the tags " + options.tags());
     }
   }
@@ -376,16 +376,16 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     if (value == null && options.timeToLive() == null && config.negativeTimeToLive().isZero()) {
       return writePath.invalidate(storeKey, blocking);
     }
-    EntryCoder.Payload payload = parts.coder().encode(value);
-    if (!parts.coder().fitsSizeLimit(payload)) {
+    EntryCoder.Payload payload = context.coder().encode(value);
+    if (!context.coder().fitsSizeLimit(payload)) {
       throw new IllegalArgumentException(
           "the value for "
               + storeKey
-              + parts.wording().reword(" is larger than maxValueBytes = ")
+              + context.wording().reword(" is larger than maxValueBytes = ")
               + config.maxValueBytes()
               + ": raise it, or store less");
     }
-    EntryFactory.Ttl ttl = parts.entries().ttl(options.timeToLive(), value == null, null);
+    EntryFactory.Ttl ttl = context.entryFactory().ttl(options.timeToLive(), value == null, null);
     return writePath.put(storeKey, payload, ttl, options.tags(), blocking);
   }
 
@@ -424,12 +424,12 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     WritePath.await(
         invalidateTagAsync(tag),
         "invalidating",
-        () -> writePath.invalidations.queueInterruptedTag(Barriers.labelOf(tag), tag));
+        () -> writePath.invalidations.queueInterruptedTag(BarrierCache.labelOf(tag), tag));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> invalidateTagAsync(String tag) {
-    return invalidateTagOrAll(Barriers.labelOf(Limits.checkTag(tag)), tag, "invalidateTag");
+    return invalidateTagOrAll(BarrierCache.labelOf(Checks.checkTag(tag)), tag, "invalidateTag");
   }
 
   @Override
@@ -437,12 +437,12 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     WritePath.await(
         clearAsync(),
         "clearing",
-        () -> writePath.invalidations.queueInterruptedTag(Barriers.CACHE_LABEL, null));
+        () -> writePath.invalidations.queueInterruptedTag(BarrierCache.CACHE_LABEL, null));
   }
 
   @Override
   public CompletableFuture<@Nullable Void> clearAsync() {
-    return invalidateTagOrAll(Barriers.CACHE_LABEL, null, "clear");
+    return invalidateTagOrAll(BarrierCache.CACHE_LABEL, null, "clear");
   }
 
   @Override
@@ -461,7 +461,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
 
   private CompletableFuture<@Nullable Void> invalidateTagOrAll(
       String label, @Nullable String tag, String method) {
-    Barriers barriers = parts.barriers();
+    BarrierCache barriers = context.barriers();
     if (barriers == null) {
       throw tagsNotEnabledException(method);
     }

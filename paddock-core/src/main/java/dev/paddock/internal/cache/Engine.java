@@ -13,16 +13,16 @@ import dev.paddock.LoadLimitState;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockListener;
 import dev.paddock.PaddockState;
-import dev.paddock.internal.Events;
+import dev.paddock.internal.EventDispatcher;
 import dev.paddock.internal.entry.KeySpace;
-import dev.paddock.internal.limit.LoadGate;
+import dev.paddock.internal.limit.Bulkhead;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.LoadLimiters;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.Flight;
 import dev.paddock.internal.store.DeferredStore;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Invalidator;
@@ -57,9 +57,9 @@ public final class Engine {
       StoreKey.of(new byte[0], "paddock".getBytes(UTF_8));
 
   private final Environment env;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final EngineContext context;
-  private final LoadGate loadGate;
+  private final Bulkhead bulkhead;
   private final LoadLimiters limiters;
   private final ReentrantLock cacheCreationLock = new ReentrantLock();
   private final Map<String, CacheEngine<?, ?>> caches = new ConcurrentSkipListMap<>();
@@ -83,7 +83,7 @@ public final class Engine {
     this.env = env;
     this.context = new EngineContext(env, store, options, listeners);
     this.gateway = context.gateway();
-    this.loadGate = new LoadGate(maxConcurrentLoads, maxQueuedLoads);
+    this.bulkhead = new Bulkhead(maxConcurrentLoads, maxQueuedLoads);
     this.limiters = new LoadLimiters(context);
   }
 
@@ -115,7 +115,7 @@ public final class Engine {
     }
   }
 
-  private Stream<Gateway> gateways() {
+  private Stream<StoreGateway> gateways() {
     return Stream.concat(Stream.ofNullable(adoptedCacheContext), Stream.of(context))
         .map(EngineContext::gateway);
   }
@@ -131,8 +131,8 @@ public final class Engine {
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
       cache =
-          new CacheEngine<>(CacheParts.of(on, configuration, requiresCopies, limiter), loadGate);
-      space = cache.parts.space();
+          new CacheEngine<>(CacheContext.of(on, configuration, requiresCopies, limiter), bulkhead);
+      space = cache.context.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(
             "there is a cache named \""
@@ -140,10 +140,10 @@ public final class Engine {
                 + "\" already: build each cache once and share it, or choose another name");
       }
       space.registerWithoutCollision(
-          caches.values().stream().map(other -> other.parts.space()).toList());
+          caches.values().stream().map(other -> other.context.space()).toList());
       caches.put(cache.name(), cache);
       limiters.add(limiter);
-      context.problems().registerWording(cache.name(), cache.parts.wording());
+      context.problems().registerWording(cache.name(), cache.context.wording());
     } finally {
       cacheCreationLock.unlock();
     }
@@ -195,11 +195,11 @@ public final class Engine {
     }
     boolean connected = !(gateway.store() instanceof DeferredStore late) || late.isConnected();
     // A lazily connected store that was never used counts as connected, to avoid false alerts.
-    boolean unneeded = gateway.store() instanceof DeferredStore late && late.isUnused();
+    boolean unneeded = gateway.store() instanceof DeferredStore late && late.awaitsFirstUse();
     return new PaddockState(
         !context.isClosed(),
         connected || unneeded,
-        gateways().mapToInt(Gateway::openCircuitCount).max().orElse(0),
+        gateways().mapToInt(StoreGateway::openCircuitCount).max().orElse(0),
         gateways()
             .flatMap(each -> Stream.ofNullable(each.timeSinceLastFailure()))
             .min(Duration::compareTo)
@@ -215,7 +215,7 @@ public final class Engine {
   }
 
   /** Releases leases and finishes writes at JVM shutdown. Other hooks can still use the caches. */
-  public void closeOnShutdown() {
+  public void addShutdownHook() {
     Thread thread =
         new Thread(
             () -> {
@@ -231,7 +231,7 @@ public final class Engine {
   public void close() {
     CompletableFuture<@Nullable Void> done = closeAsync();
     // Do not wait inside a listener, because closing waits for the work that called the listener.
-    if (!Events.isInsideListener()) {
+    if (!EventDispatcher.isInsideListener()) {
       awaitWithCloseTimeout(done);
     }
   }
@@ -320,7 +320,7 @@ public final class Engine {
   private void closeStore(CompletableFuture<@Nullable Void> done) {
     context.whenStopped().complete(true);
     try {
-      gateways().forEach(Gateway::close);
+      gateways().forEach(StoreGateway::close);
       caches.values().forEach(cache -> cache.writePath.close());
       env.close();
       done.complete(null);

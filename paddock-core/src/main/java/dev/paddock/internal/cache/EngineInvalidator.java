@@ -9,11 +9,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Deadlines;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.DeadlineTimer;
 import dev.paddock.internal.claim.ChangeLog;
-import dev.paddock.internal.entry.Barriers;
-import dev.paddock.internal.entry.WatchedChangeLog;
+import dev.paddock.internal.entry.BarrierCache;
+import dev.paddock.internal.entry.FailOpenChangeLog;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.ChangeLogRequest;
@@ -38,33 +38,33 @@ import org.jspecify.annotations.Nullable;
  * Sends an invalidation through its cache. If this process has not built that cache, sends it
  * directly to the store.
  */
-final class EngineInvalidator implements Invalidator, ChangeLog.Source {
+final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
   private final EngineContext engine;
   private final FillStore store;
   private final Map<String, CacheEngine<?, ?>> caches;
-  private final Deadlines deadlines;
-  private final RecentGenerations recentGenerations;
+  private final DeadlineTimer deadlines;
+  private final GenerationCache generationCache;
 
   EngineInvalidator(EngineContext engine, Map<String, CacheEngine<?, ?>> caches) {
     this.engine = engine;
     this.store = engine.gateway().store();
     this.caches = caches;
     this.deadlines =
-        new Deadlines(
+        new DeadlineTimer(
             engine.env(), TimeUnit.MILLISECONDS.toNanos(engine.gateway().timeoutMillis()));
-    this.recentGenerations = new RecentGenerations(engine.env());
+    this.generationCache = new GenerationCache(engine.env());
   }
 
   @Override
   public <K> Invalidation ofKey(Cache<K, ?> cache, K key) {
     StoreKey target = engineOf(cache).storeKey(key);
-    long holdOff = Limits.millisRoundedUp(cache.configuration().holdOff());
+    long holdOff = Checks.millisRoundedUp(cache.configuration().holdOff());
     return new Invalidation(Invalidation.Kind.KEY, cache.name(), target, holdOff, 0);
   }
 
   @Override
   public Invalidation ofTag(Cache<?, ?> cache, String tag) {
-    return ofTagOrAll(Invalidation.Kind.TAG, cache, Limits.checkTag(tag));
+    return ofTagOrAll(Invalidation.Kind.TAG, cache, Checks.checkTag(tag));
   }
 
   @Override
@@ -73,7 +73,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   private Invalidation ofTagOrAll(Invalidation.Kind kind, Cache<?, ?> cache, @Nullable String tag) {
-    Barriers barriers = engineOf(cache).parts.barriers();
+    BarrierCache barriers = engineOf(cache).context.barriers();
     if (barriers == null) {
       throw new IllegalStateException(
           "cache "
@@ -81,7 +81,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
               + " was built without tags: set tagLag to use "
               + (tag == null ? "clear" : "invalidateTag"));
     }
-    BarrierRequest request = barriers.request(labelOf(tag));
+    BarrierRequest request = barriers.request(barrierLabelOf(tag));
     StoreKey target = StoreKey.of(request.space(), tag == null ? new byte[0] : tag.getBytes(UTF_8));
     return new Invalidation(kind, cache.name(), target, request.aheadMillis(), request.ttlMillis());
   }
@@ -100,7 +100,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   public CompletionStage<?> send(Invalidation invalidation) {
     byte[] space = invalidation.target().space();
     CacheEngine<?, ?> cache = caches.get(invalidation.cache());
-    if (cache != null && !Arrays.equals(cache.parts.space().prefix(), space)) {
+    if (cache != null && !Arrays.equals(cache.context.space().prefix(), space)) {
       cache = null;
     }
     StoreKey key = keyWrittenBy(invalidation);
@@ -110,13 +110,17 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
           : sendWithTimeout(key, () -> store.invalidate(key, invalidation.marginMillis()));
     }
     String tag = tagOf(invalidation);
-    Barriers barriers = cache == null ? null : cache.parts.barriers();
+    BarrierCache barriers = cache == null ? null : cache.context.barriers();
     if (cache != null && barriers != null) {
-      return cache.writePath.invalidateTagOrAllConfirmed(barriers, labelOf(tag), tag);
+      return cache.writePath.invalidateTagOrAllConfirmed(barriers, barrierLabelOf(tag), tag);
     }
     BarrierRequest request =
         new BarrierRequest(
-            key, space, labelOf(tag), invalidation.marginMillis(), invalidation.markerTtlMillis());
+            key,
+            space,
+            barrierLabelOf(tag),
+            invalidation.marginMillis(),
+            invalidation.markerTtlMillis());
     MarkerStore markers = store.markers();
     CompletionStage<?> logged =
         tag == null || markers == null
@@ -131,14 +135,14 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     Supplier<CompletableFuture<Generation>> read =
         () -> sendWithTimeout(key, () -> store.generation(key, allShards));
     return allShards
-        ? recentGenerations.readAllShards(read)
-        : recentGenerations.refresh(store.shardOf(key), read);
+        ? generationCache.readAllShards(read)
+        : generationCache.refresh(store.shardOf(key), read);
   }
 
   @Override
   public CompletionStage<Generation> recentGeneration(Invalidation invalidation) {
     StoreKey key = keyWrittenBy(invalidation);
-    return recentGenerations.getOrRead(
+    return generationCache.getOrRead(
         store.shardOf(key), () -> sendWithTimeout(key, () -> store.generation(key, false)));
   }
 
@@ -159,7 +163,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   public ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal) {
     StoreKey log = StoreKey.of(ChangeLog.REDIS_KEY);
     var commands =
-        new WatchedChangeLog.Store() {
+        new FailOpenChangeLog.Store() {
           @Override
           public CompletionStage<List<Long>> send(List<ChangeLogRequest> requests) {
             return sendWithTimeout(log, () -> store.changeLog(log, requests));
@@ -181,7 +185,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
             return engine.isClosed();
           }
         };
-    return new WatchedChangeLog(engine.env(), commands, isRefusal);
+    return new FailOpenChangeLog(engine.env(), commands, isRefusal);
   }
 
   private static StoreKey keyWrittenBy(Invalidation invalidation) {
@@ -196,19 +200,19 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
         : null;
   }
 
-  private static String labelOf(@Nullable String tag) {
-    return tag == null ? Barriers.CACHE_LABEL : Barriers.labelOf(tag);
+  private static String barrierLabelOf(@Nullable String tag) {
+    return tag == null ? BarrierCache.CACHE_LABEL : BarrierCache.labelOf(tag);
   }
 
   /**
-   * Sends a command directly to the store. {@code Gateway} would record a failure as a problem of
-   * the cache, and that problem would never be cleared if this process has not built the cache.
+   * Sends a command directly to the store. {@code StoreGateway} would record a failure as a problem
+   * of the cache, and that problem would never be cleared if this process has not built the cache.
    */
   private <T> CompletableFuture<T> sendWithTimeout(
       StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Deadlines.Deadline deadline =
-        new Deadlines.Deadline() {
+    DeadlineTimer.Deadline deadline =
+        new DeadlineTimer.Deadline() {
           @Override
           protected long nanosSinceProgress() {
             return store.silentNanos(key);
@@ -229,7 +233,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
     }
     reply.whenComplete(
         (value, error) -> {
-          deadline.finish();
+          deadline.tryFinish();
           if (error == null) {
             result.complete(value);
           } else {

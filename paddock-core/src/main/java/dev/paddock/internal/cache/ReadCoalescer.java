@@ -6,7 +6,7 @@ package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.load.Call;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
@@ -34,14 +34,17 @@ final class ReadCoalescer<K, V> {
   private static final Object CLOSED_SENTINEL = new Object();
 
   private final String cacheName;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final ReplyHandler<K, V> onRead;
   private final MissHandler<K, V> onMissing;
   private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> waitingByKey =
       new ConcurrentHashMap<>();
 
   ReadCoalescer(
-      String cacheName, Gateway gateway, ReplyHandler<K, V> onRead, MissHandler<K, V> onMissing) {
+      String cacheName,
+      StoreGateway gateway,
+      ReplyHandler<K, V> onRead,
+      MissHandler<K, V> onMissing) {
     this.cacheName = cacheName;
     this.gateway = gateway;
     this.onRead = onRead;
@@ -144,7 +147,7 @@ final class ReadCoalescer<K, V> {
             // Handling a miss runs no user code, so it stays on this thread. The calls can share
             // one lease request, because it is sent after all of them began.
             List<Call<K, V>> calls = unlinkIntoList(first);
-            takeCallsWithLoaders(calls, slot);
+            shareMissWithQueuedCalls(calls, slot);
             sendNextGet(slot, key);
             onMissing.accept(calls);
             return;
@@ -188,7 +191,7 @@ final class ReadCoalescer<K, V> {
    * Treats the queued calls that have a loader as misses too, which saves a GET. That is safe even
    * if a value has been stored meanwhile, because their lease request reads the key again.
    */
-  private void takeCallsWithLoaders(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
+  private void shareMissWithQueuedCalls(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.takeAll();
     while (next != null) {
       Call<K, V> call = next;

@@ -11,18 +11,18 @@ import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.entry.BarrierCache;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.entry.NearCache;
-import dev.paddock.internal.limit.LoadGate;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.limit.Bulkhead;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.Call;
 import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.ReadCallbacks;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Answers a call from the near cache or the store, or passes it on to a load. */
 final class ReadPath<K, V> implements ReadCallbacks<K, V> {
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final EngineContext engine;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final CacheEvents events;
   private final EntryPolicy<V> policy;
   private final @Nullable NearCache<K, V> nearCache;
@@ -45,7 +45,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   final FlightTable<K, V> flights;
   volatile boolean enabled = true;
 
-  ReadPath(CacheParts<K, V> cache, LoadGate gate) {
+  ReadPath(CacheContext<K, V> cache, Bulkhead gate) {
     this.cache = cache;
     this.engine = cache.engine();
     this.gateway = engine.gateway();
@@ -107,7 +107,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       if (loader == null) {
         call.answer(missResult());
       } else {
-        flights.loadWithoutCache(call, loader);
+        flights.runLoaderDirectly(call, loader);
       }
     } else if (loader != null
         && (call.nextAttempt.isLoadForced() || call.options.isMissExpected())) {
@@ -292,7 +292,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
         call.loader != null
             && (!fresh
                 || (cache.earlyRefresh().isOn()
-                    && cache.earlyRefresh().isDue(entry, now, engine.randomUnit())));
+                    && cache.earlyRefresh().isDue(entry, now, engine.randomDouble())));
     boolean onCaller = cache.config().refreshOnCaller();
     if (due && onCaller && flights.tryStartRefresh(call, entry, fresh)) {
       return;
@@ -318,9 +318,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     cache.local().subscribeToChanges();
     // Skip the full tag check only if this same entry instance has passed it. An entry that was
     // read again needs a new check, because it may be put into the near cache.
-    Barriers.Verdict verdict =
+    BarrierCache.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
-    if (verdict == Barriers.Verdict.UNKNOWN) {
+    if (verdict == BarrierCache.Verdict.UNKNOWN) {
       policy.fetchVerdict(
           entry,
           call.startNanos,
@@ -329,21 +329,22 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
                   () -> {
                     if (resolved == null) {
                       onRead(call, null, error);
-                    } else if (resolved == Barriers.Verdict.GOOD) {
+                    } else if (resolved == BarrierCache.Verdict.VALID) {
                       call.onTagCheckPassed(entry);
                       onValid.run();
                     } else {
                       treatOutdatedAsMiss(call, entry, resolved);
                     }
                   }));
-    } else if (verdict != Barriers.Verdict.GOOD) {
+    } else if (verdict != BarrierCache.Verdict.VALID) {
       treatOutdatedAsMiss(call, entry, verdict);
     }
-    return verdict == Barriers.Verdict.GOOD;
+    return verdict == BarrierCache.Verdict.VALID;
   }
 
-  private void treatOutdatedAsMiss(Call<K, V> call, StoredEntry entry, Barriers.Verdict verdict) {
-    if (verdict == Barriers.Verdict.LOST) {
+  private void treatOutdatedAsMiss(
+      Call<K, V> call, StoredEntry entry, BarrierCache.Verdict verdict) {
+    if (verdict == BarrierCache.Verdict.MARKER_LOST) {
       events.markerLost(call.storeKey);
     }
     events.valueOutdated(call.storeKey);
@@ -371,7 +372,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (!call.reportAvoidedLoad(events)) {
       events.hit(call.storeKey, entry.negative());
     }
-    flights.waitPolicy.recentUnstored.forget(call.storeKey);
+    flights.waitPolicy.recentUnstored.onValueAvailable(call.storeKey);
     if (nearCache != null) {
 
       nearCache.put(

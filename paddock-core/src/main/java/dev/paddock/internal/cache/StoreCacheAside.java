@@ -11,7 +11,7 @@ import dev.paddock.CacheAside;
 import dev.paddock.Codec;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.aside.DefaultCacheAside;
 import dev.paddock.internal.aside.KeyWriter;
@@ -20,9 +20,9 @@ import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
@@ -41,13 +41,13 @@ import org.jspecify.annotations.Nullable;
 public final class StoreCacheAside<V> implements Deleter {
   private final CacheEngine<?, ?> cache;
   private final EngineContext engine;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final Codec<V> codec;
   private final boolean hasMaxWait;
 
   private StoreCacheAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
     this.cache = cache;
-    this.engine = cache.parts.engine();
+    this.engine = cache.context.engine();
     this.gateway = engine.gateway();
     this.codec = codec;
     this.hasMaxWait = hasMaxWait;
@@ -64,11 +64,11 @@ public final class StoreCacheAside<V> implements Deleter {
     if (engine.isClosed()) {
       throw new PaddockClosedException("closed: can't use the cache " + cache.name());
     }
-    return new Key(Limits.encodeUtf8("the key", key));
+    return new Key(Checks.encodeUtf8("the key", key));
   }
 
   private StoreKey storeKey(byte[] key) {
-    return StoreKey.of(cache.parts.space().prefix(), key);
+    return StoreKey.of(cache.context.space().prefix(), key);
   }
 
   private <T> CompletableFuture<@Nullable T> sendCommand(
@@ -115,8 +115,8 @@ public final class StoreCacheAside<V> implements Deleter {
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
     Predicate<KeyRange> matches = KeyRange.pattern(pattern).matcher();
-    Sweep due =
-        new Sweep() {
+    ClearGuard due =
+        new ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
             return found.stream()
@@ -128,12 +128,12 @@ public final class StoreCacheAside<V> implements Deleter {
   }
 
   @Override
-  public CompletableFuture<?> deleteAll(byte[] pattern, Sweep sweep) {
+  public CompletableFuture<?> deleteAll(byte[] pattern, ClearGuard sweep) {
     return scanAndDelete(pattern, false, sweep);
   }
 
   private CompletableFuture<@Nullable Void> scanAndDelete(
-      byte[] pattern, boolean leased, Sweep sweep) {
+      byte[] pattern, boolean leased, ClearGuard sweep) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     scanAndDelete(storeKey(pattern), leased, sweep, null, done);
     return done;
@@ -143,7 +143,7 @@ public final class StoreCacheAside<V> implements Deleter {
   private void scanAndDelete(
       StoreKey pattern,
       boolean leased,
-      Sweep sweep,
+      ClearGuard sweep,
       @Nullable String cursor,
       CompletableFuture<@Nullable Void> done) {
     var unused =
@@ -225,7 +225,7 @@ public final class StoreCacheAside<V> implements Deleter {
     @Override
     public @Nullable V read() {
       return readBytes() instanceof ReadReply.Found found
-          ? deserialize(RawValues.bytes(found.entry().payload()))
+          ? deserialize(RawValues.unwrap(found.entry().payload()))
           : null;
     }
 
@@ -303,7 +303,7 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public void deleteMatching() {
-      await(scanAndDelete(bytes, false, new Sweep() {}));
+      await(scanAndDelete(bytes, false, new ClearGuard() {}));
     }
 
     @Override
@@ -315,7 +315,7 @@ public final class StoreCacheAside<V> implements Deleter {
     public void revokeInBackground(List<KeyRange> ranges) {
       Coordinator.of(cache)
           .writes()
-          .revokeLeases(ranges, deleter(), OpenLoad.grantsOfCurrentThread());
+          .revokeLeases(ranges, deleter(), ActiveLoad.grantsOfCurrentThread());
     }
   }
 }

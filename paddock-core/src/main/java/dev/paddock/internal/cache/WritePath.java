@@ -4,21 +4,21 @@
  */
 package dev.paddock.internal.cache;
 
-import static dev.paddock.internal.cache.WriteOrder.complete;
+import static dev.paddock.internal.cache.KeyWriteQueues.complete;
 
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.adopt.CacheCoordinator;
-import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.entry.BarrierCache;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
-import dev.paddock.internal.limit.LoadGate;
-import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.limit.Bulkhead;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -42,23 +42,24 @@ import org.jspecify.annotations.Nullable;
 final class WritePath {
   private static final int PUT_RETRIES = 10;
 
-  private final CacheParts<?, ?> cache;
+  private final CacheContext<?, ?> cache;
   private final FlightTable<?, ?> flights;
   private final EngineContext engine;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final String cacheName;
   private final boolean returnWhenQueued;
-  final Invalidations invalidations;
-  private final WriteOrder order;
+  final InvalidationSender invalidations;
+  private final KeyWriteQueues writeQueues;
   private final CacheCoordinator<?, ?> coordinator;
   private final Map<Long, CompletableFuture<@Nullable Void>> pendingWrites =
       new ConcurrentHashMap<>();
   private final AtomicLong lastWriteId = new AtomicLong();
 
   /** Throttles resends of puts that missed their deadline, so that they don't miss it again. */
-  private final LoadGate resendGate = new LoadGate(64, Integer.MAX_VALUE);
+  private final Bulkhead resendBulkhead = new Bulkhead(64, Integer.MAX_VALUE);
 
-  WritePath(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
+  WritePath(
+      CacheContext<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> coordinator) {
     this.coordinator = coordinator;
     this.cache = cache;
     this.flights = flights;
@@ -66,8 +67,8 @@ final class WritePath {
     this.gateway = engine.gateway();
     this.cacheName = cache.config().name();
     this.returnWhenQueued = cache.config().returnWhenQueued();
-    this.invalidations = new Invalidations(cache, flights);
-    this.order = new WriteOrder(engine);
+    this.invalidations = new InvalidationSender(cache, flights);
+    this.writeQueues = new KeyWriteQueues(engine);
   }
 
   /** Replays queued invalidations now, and again after the pending writes, which may queue more. */
@@ -127,7 +128,7 @@ final class WritePath {
    * replayed before the key's pending puts are sent, so a second one is queued after those puts.
    */
   private void queueInvalidationInstead(StoreKey key, boolean hard) {
-    order.queueAfterPendingWrites(key, () -> invalidations.queueFailedKey(key, true));
+    writeQueues.queueAfterPendingWrites(key, () -> invalidations.queueFailedKey(key, true));
     invalidations.queueFailedKey(key, hard);
   }
 
@@ -159,13 +160,13 @@ final class WritePath {
         () -> queueInvalidationInstead(key, true),
         done -> {
           Consumer<StoreCallback<StoredEntry>> entry =
-              cache.entries().forPut(key, payload, ttl, tags);
+              cache.entryFactory().forPut(key, payload, ttl, tags);
           flights.detachLoads(key);
-          order.submit(
+          writeQueues.submit(
               key,
               blocking,
-              new WriteOrder.Write(
-                  WriteOrder.Kind.PUT,
+              new KeyWriteQueues.Write(
+                  KeyWriteQueues.Kind.PUT,
                   done,
                   (outage, next) -> {
                     StoreCallback<PutOutcome> then =
@@ -248,7 +249,7 @@ final class WritePath {
           if (outcome == PutOutcome.TOO_LATE
               && retries > 0
               && gateway.hasTimeoutElapsed(sentNanos)) {
-            resendGate.submit(
+            resendBulkhead.submit(
                 engine, permit -> sendPut(key, entry, ttlMillis, retries - 1, permit, then));
           } else {
             then.accept(outcome, error);
@@ -319,7 +320,8 @@ final class WritePath {
         key,
         blocking,
         () -> queueInvalidationInstead(key, hard),
-        done -> order.submit(key, blocking, invalidationWrite(key, hard, acceptQueued, done)));
+        done ->
+            writeQueues.submit(key, blocking, invalidationWrite(key, hard, acceptQueued, done)));
   }
 
   CompletableFuture<@Nullable Void> invalidateAll(List<StoreKey> keys) {
@@ -330,7 +332,7 @@ final class WritePath {
             keys,
             cache.config().maxBulkSize(),
             key -> {
-              order.flush(key);
+              writeQueues.flush(key);
               return copyOnExecutor(Objects.requireNonNull(results.remove(key)));
             });
     return startWrite(
@@ -342,16 +344,16 @@ final class WritePath {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();
             results.put(key, one);
-            order.defer(key, invalidationWrite(key, true, returnWhenQueued, one));
+            writeQueues.defer(key, invalidationWrite(key, true, returnWhenQueued, one));
           }
           var unused = bulk.start().whenComplete((nothing, error) -> complete(done, error));
         });
   }
 
-  private WriteOrder.Write invalidationWrite(
+  private KeyWriteQueues.Write invalidationWrite(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detachLoads(key);
-    // Use a separate future for the store's result. WriteOrder shares that result among merged
+    // Use a separate future for the store's result. KeyWriteQueues shares that result among merged
     // writes, and each of them applies its own acceptQueued setting.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     var unused =
@@ -362,12 +364,12 @@ final class WritePath {
               }
               completeInvalidation(
                   done,
-                  (Invalidations.Failure) error,
+                  (InvalidationSender.Failure) error,
                   acceptQueued,
                   () -> (hard ? "invalidating " : "expiring ") + key);
             });
-    return new WriteOrder.Write(
-        hard ? WriteOrder.Kind.INVALIDATE : WriteOrder.Kind.EXPIRE,
+    return new KeyWriteQueues.Write(
+        hard ? KeyWriteQueues.Kind.INVALIDATE : KeyWriteQueues.Kind.EXPIRE,
         result,
         (outage, next) ->
             invalidations.invalidateKey(
@@ -380,12 +382,12 @@ final class WritePath {
   }
 
   CompletableFuture<@Nullable Void> invalidateTagOrAll(
-      Barriers barriers, String label, @Nullable String tag) {
+      BarrierCache barriers, String label, @Nullable String tag) {
     return invalidateTagOrAll(barriers, label, tag, returnWhenQueued);
   }
 
   private CompletableFuture<@Nullable Void> invalidateTagOrAll(
-      Barriers barriers, String label, @Nullable String tag, boolean acceptQueued) {
+      BarrierCache barriers, String label, @Nullable String tag, boolean acceptQueued) {
     Supplier<String> what =
         () -> (tag == null ? "clear" : "invalidateTag of " + tag) + " of cache " + cacheName;
     return startWrite(
@@ -403,13 +405,13 @@ final class WritePath {
 
   /** Invalidates a tag or the whole cache, and fails unless the store confirms that. */
   CompletableFuture<@Nullable Void> invalidateTagOrAllConfirmed(
-      Barriers barriers, String label, @Nullable String tag) {
+      BarrierCache barriers, String label, @Nullable String tag) {
     return invalidateTagOrAll(barriers, label, tag, false);
   }
 
   private static void completeInvalidation(
       CompletableFuture<@Nullable Void> done,
-      Invalidations.@Nullable Failure failure,
+      InvalidationSender.@Nullable Failure failure,
       boolean acceptQueued,
       Supplier<String> what) {
     complete(
@@ -428,7 +430,7 @@ final class WritePath {
     try {
       await(done, action, onInterrupt);
     } catch (PaddockInterruptedException e) {
-      order.holdWritesUntil(key.get(), done);
+      writeQueues.holdWritesUntil(key.get(), done);
       throw e;
     }
   }

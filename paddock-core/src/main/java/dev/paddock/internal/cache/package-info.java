@@ -8,8 +8,8 @@
  * <ul>
  *   <li>{@code Engine} owns the lifecycle, and {@code CacheEngine} implements the API.
  *   <li>{@code ReadPath} answers a read, and {@code ReadCoalescer} shares its GET. A {@code
- *       BulkRead} runs one {@code BulkCall} per key.
- *   <li>{@code WritePath} sends writes, and {@code WriteOrder} keeps their order.
+ *       BulkRead} runs one {@code BulkKeyCall} per key.
+ *   <li>{@code WritePath} sends writes, and {@code KeyWriteQueues} keeps their order.
  *   <li>{@code StoreCacheAside} is cache-aside in plain Java, and {@code EngineInvalidator}
  *       delivers the outbox's rows.
  * </ul>

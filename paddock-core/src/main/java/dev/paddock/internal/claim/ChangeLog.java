@@ -30,7 +30,7 @@ public interface ChangeLog {
 
   String REDIS_KEY = "pdk:outbox:changes";
 
-  interface Source {
+  interface Provider {
     ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal);
   }
 
@@ -41,7 +41,7 @@ public interface ChangeLog {
    * @param isRefusal whether a failure means that this client may not use the log
    */
   static ChangeLog open(Paddock paddock, boolean hiddenShards, Predicate<Throwable> isRefusal) {
-    return ((Source) paddock.invalidator()).openChangeLog(hiddenShards, isRefusal);
+    return ((Provider) paddock.invalidator()).openChangeLog(hiddenShards, isRefusal);
   }
 
   static ChangeLog open(Paddock paddock) {

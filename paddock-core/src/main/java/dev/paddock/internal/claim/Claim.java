@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * must be quick or move to {@link Coordinator#executor()}.
  */
 public interface Claim {
-  sealed interface Answer permits Grant, Value, Failure, Unstored {}
+  sealed interface Answer permits Grant, Value, Failure, NotGranted {}
 
   /** The serialized value that another caller has loaded or stored. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -58,7 +58,7 @@ public interface Claim {
    *
    * @param reply the store's reason for not granting a refresh, if it gave one
    */
-  record Unstored(@Nullable AcquireReply reply) implements Answer {}
+  record NotGranted(@Nullable AcquireReply reply) implements Answer {}
 
   /**
    * Returns the answer, which fails with the exception that {@code Cache.get} would throw.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param method identifies the code that loads, whose load times are compared; null if unknown
  * @param arguments the method's arguments; null if callers with equal arguments may be different
  *     tenants, who must not share a failure
- * @param holdsConnection whether the caller holds a database connection that its load would use
+ * @param holdsDbConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
  * @param loadsWithoutWaiting whether it loads beside any other load of the key instead of waiting
  *     for it
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record Claimant(
     @Nullable Object method,
     @Nullable List<?> arguments,
-    boolean holdsConnection,
+    boolean holdsDbConnection,
     long waitedNanos,
     boolean loadsWithoutWaiting,
     BooleanSupplier holdsLock,
@@ -39,13 +39,13 @@ public record Claimant(
 
   public Claimant(
       @Nullable Object method,
-      boolean holdsConnection,
+      boolean holdsDbConnection,
       long waitedNanos,
       boolean loadsWithoutWaiting) {
     this(
         method,
         null,
-        holdsConnection,
+        holdsDbConnection,
         waitedNanos,
         loadsWithoutWaiting,
         () -> false,
@@ -58,7 +58,7 @@ public record Claimant(
    * A loader that supplies its caller's {@link Claimant}. Its result is shared with waiters only if
    * it can be stored.
    */
-  public interface Source {
+  public interface Provider {
     Claimant claimant();
   }
 
@@ -67,7 +67,7 @@ public record Claimant(
     return new Claimant(
         method,
         arguments,
-        holdsConnection,
+        holdsDbConnection,
         0,
         true,
         holdsLock,
@@ -80,7 +80,7 @@ public record Claimant(
     return new Claimant(
         method,
         arguments,
-        holdsConnection,
+        holdsDbConnection,
         waitedNanos,
         loadsWithoutWaiting,
         holdsLock,
@@ -93,7 +93,7 @@ public record Claimant(
     return new Claimant(
         method,
         arguments,
-        holdsConnection,
+        holdsDbConnection,
         waitedNanos,
         loadsWithoutWaiting,
         holdsLock,
@@ -106,7 +106,7 @@ public record Claimant(
     return new Claimant(
         method,
         arguments,
-        holdsConnection,
+        holdsDbConnection,
         waitedNanos,
         loadsWithoutWaiting,
         holdsLock,

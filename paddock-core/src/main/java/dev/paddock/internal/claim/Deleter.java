@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Deleter {
   /** Keeps a clear from deleting keys that this process wrote after the clear began. */
-  interface Sweep {
+  interface ClearGuard {
     /** Returns the keys to delete. Later writes to them wait until {@link #endBatch}. */
     default List<byte[]> beginBatch(List<byte[]> found) {
       return found;
@@ -36,7 +36,7 @@ public interface Deleter {
 
   /**
    * Returns whether values are stored under the engine's own keys. If not, {@link #deleteAll}
-   * ignores its {@link Sweep}.
+   * ignores its {@link ClearGuard}.
    */
   boolean storesUnderEngineKeys();
 
@@ -90,7 +90,7 @@ public interface Deleter {
   CompletionStage<?> delete(byte[] key, @Nullable String keep);
 
   /** Deletes the values that match, one batch at a time. */
-  CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep);
+  CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep);
 
   /** Returns the pattern of the cache that contains a range, or null if its prefix is unknown. */
   @Nullable CachePattern cachePatternOf(KeyRange range);

@@ -43,7 +43,7 @@ public non-sealed interface Grant extends Claim.Answer {
    * Returns whether this is a second load, which runs because another client may have deleted the
    * key during the first.
    */
-  boolean isConfirming();
+  boolean isConfirmingLoad();
 
   /**
    * Returns whether the caller's transaction may have changed the row and deleted the key without
@@ -94,5 +94,5 @@ public non-sealed interface Grant extends Claim.Answer {
    * After the delay, other callers may load the key too. If one of them stores a value first, this
    * load's value is not stored.
    */
-  void defer(Duration delay);
+  void deferFill(Duration delay);
 }

@@ -92,7 +92,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
         .array();
   }
 
-  public static byte[] bytes(byte[] payload) {
+  public static byte[] unwrap(byte[] payload) {
     if (payload.length < HEADER_BYTES || ByteBuffer.wrap(payload).getInt() != MAGIC_NUMBER) {
       throw new IllegalArgumentException(
           "the codec of an adopted cache must encode with AdoptedForm.payload");

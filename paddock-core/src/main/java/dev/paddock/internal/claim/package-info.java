@@ -5,8 +5,8 @@
 /**
  * The internal API through which integrations run the engine over an application's keys and values.
  *
- * <p>A {@code Grant} permits one load, and {@code Writes} orders and replays the application's
- * writes.
+ * <p>A {@code Grant} permits one load, and {@code WriteSequencer} orders and replays the
+ * application's writes.
  */
 @NullMarked
 package dev.paddock.internal.claim;

@@ -25,15 +25,15 @@ public interface AppKey<V> {
   enum SharingScope {
     FLEET,
     /** Only callers in this process, because the read from Redis failed. */
-    OUTAGE,
+    PROCESS_IN_OUTAGE,
     /** Only callers in this process, because the value in Redis is unusable. */
     PROCESS,
     /** Nobody. Only the load limit applies. */
     CALLER
   }
 
-  /** Access to a value that the engine cannot read itself; see {@link Placement#SIGNALLED}. */
-  interface Signals<V> {
+  /** Access to a value that the engine cannot read itself; see {@link ValueAccess#SIGNALLED}. */
+  interface SignalledValue<V> {
     /** Reads the value again. A failure counts as a miss. */
     @Nullable Found<V> readAgain();
 
@@ -61,14 +61,14 @@ public interface AppKey<V> {
   /** Returns whether the application has set {@code maxWait}, so a long wait may fail the call. */
   boolean hasMaxWait();
 
-  /** Returns the callbacks for a {@link Placement#SIGNALLED} key, or null for a direct key. */
-  default @Nullable Signals<V> signals() {
+  /** Returns the callbacks for a {@link ValueAccess#SIGNALLED} key, or null for a direct key. */
+  default @Nullable SignalledValue<V> signalledValue() {
     return null;
   }
 
   /**
-   * Decodes another load's value, or rereads the key if it uses {@link Signals}. Returns null if
-   * that gives no usable value, and throws if the value cannot be deserialized.
+   * Decodes another load's value, or rereads the key if it uses {@link SignalledValue}. Returns
+   * null if that gives no usable value, and throws if the value cannot be deserialized.
    */
   @Nullable Found<V> decode(byte[] bytes);
 

@@ -12,13 +12,13 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.ActiveLoad.Kind;
 import dev.paddock.internal.client.AppKey.SharingScope;
-import dev.paddock.internal.client.OpenLoad.Kind;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -41,9 +41,9 @@ public final class ClaimLoop<V> {
 
   private static final int MAX_CLAIMS_PER_CALL = MAX_WASTED_WAITS + 2;
 
-  /** Runs the caller's method with {@link OpenLoad#run}, and stores the result if cacheable. */
+  /** Runs the caller's method with {@link ActiveLoad#run}, and stores the result if cacheable. */
   public interface Loader<V, E extends Throwable> {
-    @Nullable V load(OpenLoad load) throws E;
+    @Nullable V load(ActiveLoad load) throws E;
   }
 
   /** Wraps another caller's failure, which is shared during a failure backoff or an overload. */
@@ -59,13 +59,13 @@ public final class ClaimLoop<V> {
     }
   }
 
-  private record LoadOrValue<V>(@Nullable OpenLoad load, @Nullable V value) {}
+  private record LoadOrValue<V>(@Nullable ActiveLoad load, @Nullable V value) {}
 
   private final AppKey<V> key;
   private final Coordinator coordinator;
   private final CacheConfiguration<?, ?> config;
   private final Supplier<Claimant> caller;
-  private final @Nullable OpenLoad parent;
+  private final @Nullable ActiveLoad parent;
   private final AppKey.@Nullable Hit<V> hitToRefresh;
   private final Executor permitScope;
   private Claimant lastClaimant = Claimant.UNKNOWN;
@@ -92,7 +92,7 @@ public final class ClaimLoop<V> {
   public ClaimLoop(
       AppKey<V> key,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent,
+      @Nullable ActiveLoad parent,
       AppKey.@Nullable Hit<V> hitToRefresh) {
     this.key = key;
     this.coordinator = Coordinator.of(key.engine());
@@ -100,7 +100,7 @@ public final class ClaimLoop<V> {
     this.caller = caller;
     this.parent = parent;
     this.hitToRefresh = hitToRefresh;
-    this.permitScope = OpenLoad.permitScopeOf(parent);
+    this.permitScope = ActiveLoad.permitScopeOf(parent);
     this.unusableBytes = key.rejectedBytes();
   }
 
@@ -116,17 +116,17 @@ public final class ClaimLoop<V> {
     Claimant claimant = nextClaimant();
     lastClaimant = claimant;
     Supplier<Claim> claim =
-        () -> OpenLoad.callInScope(permitScope, () -> claim(scope, blocking, claimant));
+        () -> ActiveLoad.callInScope(permitScope, () -> claim(scope, blocking, claimant));
     Supplier<Claim> bounded =
         hitToRefresh != null || config.loadLimit() == null
             ? claim
-            : () -> OpenLoad.abandonRefreshOnWait(claim.get(), parent);
+            : () -> ActiveLoad.abandonRefreshOnWait(claim.get(), parent);
     return permitOnly ? bounded.get() : key.claim(bounded, blocking, hitToRefresh != null);
   }
 
   private Claimant nextClaimant() {
     Claimant claimant = caller.get();
-    if (key.signals() != null) {
+    if (key.signalledValue() != null) {
       // Drop the arguments so that failures are not shared: callers with equal keys and arguments
       // may be different tenants.
       claimant = claimant.withInvocation(claimant.method(), null);
@@ -145,11 +145,12 @@ public final class ClaimLoop<V> {
     }
     byte[] name = key.engineKey();
     if (hitToRefresh != null) {
-      return requireNonNull(coordinator.refreshes())
+      return requireNonNull(coordinator.earlyRefresher())
           .claim(name, hitToRefresh.bytes(), hitToRefresh.timeToLive(), blocking, claimant);
     }
     if (scope != SharingScope.FLEET) {
-      return coordinator.claimInProcess(name, blocking, scope == SharingScope.OUTAGE, claimant);
+      return coordinator.claimInProcess(
+          name, blocking, scope == SharingScope.PROCESS_IN_OUTAGE, claimant);
     }
     return unusableBytes == null
         ? coordinator.claim(name, blocking, key.unreadableBytes(), claimant)
@@ -166,7 +167,7 @@ public final class ClaimLoop<V> {
     try {
       answer = claim.answer().join();
     } catch (CompletionException | CancellationException e) {
-      failure = Completions.unwrap(e);
+      failure = FutureErrors.unwrap(e);
     }
     if (answer instanceof Grant grant) {
       return onGranted(claim, grant, blocking);
@@ -180,7 +181,7 @@ public final class ClaimLoop<V> {
     } else if (answer instanceof Claim.Failure passed) {
       // Hide the exception if the application stores the value itself. Tenants may then share the
       // engine's key, so the exception could be another tenant's.
-      throw key.signals() == null
+      throw key.signalledValue() == null
           ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(
               "a load of the key failed a moment ago", null, config.coolDown());
@@ -203,7 +204,7 @@ public final class ClaimLoop<V> {
       }
       unusableBytes = value.bytes();
     }
-    stoppedWaiting |= answer instanceof Claim.Unstored;
+    stoppedWaiting |= answer instanceof Claim.NotGranted;
     wastedWaits += claim.whenWaitStarts().isDone() ? 1 : 0;
     return null;
   }
@@ -248,11 +249,11 @@ public final class ClaimLoop<V> {
 
   private LoadOrValue<V> onGranted(Claim claim, Grant grant, boolean blocking) {
     LoadOrValue<V> step = openLoad(grant, blocking);
-    AppKey.Signals<V> signals = permitOnly ? null : key.signals();
+    AppKey.SignalledValue<V> signals = permitOnly ? null : key.signalledValue();
     if (signals == null || !signals.needsReread(claim, grant) || needsOwnLoad()) {
       return step;
     }
-    OpenLoad load = requireNonNull(step.load);
+    ActiveLoad load = requireNonNull(step.load);
     AppKey.Found<V> found;
     try {
       found = signals.readAgain();
@@ -271,28 +272,30 @@ public final class ClaimLoop<V> {
   private LoadOrValue<V> openLoad(@Nullable Grant grant, boolean blocking) {
     Kind kind =
         permitOnly
-            ? Kind.PERMIT
-            : hitToRefresh != null ? Kind.REFRESH : evictedByTransaction ? Kind.EVICTED : Kind.MISS;
+            ? Kind.PERMIT_ONLY
+            : hitToRefresh != null
+                ? Kind.REFRESH
+                : evictedByTransaction ? Kind.MISS_AFTER_EVICT : Kind.MISS;
     UncommittedLoad uncommitted =
         grant == null || permitOnly
             ? null
             : UncommittedLoad.trackIfNeeded(key, grant, evictedByTransaction, blocking);
     return new LoadOrValue<>(
-        new OpenLoad(key, parent, grant, kind, permitScope, uncommitted), null);
+        new ActiveLoad(key, parent, grant, kind, permitScope, uncommitted), null);
   }
 
   /** Returns the hit that is being refreshed, or null if it has expired or the call missed. */
-  private AppKey.@Nullable Hit<V> unexpiredHit(OpenLoad load) {
+  private AppKey.@Nullable Hit<V> unexpiredHit(ActiveLoad load) {
     return hitToRefresh == null || load.grant().hasOldValueExpired() ? null : hitToRefresh;
   }
 
-  private @Nullable V valueToReturn(OpenLoad load, @Nullable V value) {
+  private @Nullable V valueToReturn(ActiveLoad load, @Nullable V value) {
     AppKey.Hit<V> old = load.fillResult() == null ? unexpiredHit(load) : null;
     return old == null ? value : old.value();
   }
 
   /** Returns the old value to serve after a failed refresh, or null if the call must fail. */
-  private AppKey.@Nullable Hit<V> fallbackAfterFailure(OpenLoad load, Throwable failure) {
+  private AppKey.@Nullable Hit<V> fallbackAfterFailure(ActiveLoad load, Throwable failure) {
     return failure instanceof VirtualMachineError
             || failure.getCause() instanceof VirtualMachineError
         ? null
@@ -309,7 +312,7 @@ public final class ClaimLoop<V> {
       }
       step = handleAnswer(claim, true);
     }
-    OpenLoad load = step.load;
+    ActiveLoad load = step.load;
     if (load == null) {
       return step.value;
     }
@@ -337,7 +340,7 @@ public final class ClaimLoop<V> {
    * @param left completes when nobody wants the result any longer
    */
   public CompletableFuture<@Nullable V> getAsync(
-      Function<OpenLoad, CompletableFuture<@Nullable V>> loader, CompletableFuture<?> left) {
+      Function<ActiveLoad, CompletableFuture<@Nullable V>> loader, CompletableFuture<?> left) {
     Claim claim = claim(false);
     CompletableFuture<?> answer = claim == null ? completedFuture(true) : claim.answer();
     left.thenRun(() -> answer.cancel(false));
@@ -361,14 +364,14 @@ public final class ClaimLoop<V> {
   }
 
   private CompletableFuture<@Nullable V> runLoadAsync(
-      OpenLoad load,
-      Function<OpenLoad, CompletableFuture<@Nullable V>> loader,
+      ActiveLoad load,
+      Function<ActiveLoad, CompletableFuture<@Nullable V>> loader,
       CompletableFuture<?> left) {
     CompletableFuture<@Nullable V> loaded = completedFuture(load).thenCompose(loader);
     return loaded
         .handle(
             (value, thrown) -> {
-              Throwable failure = thrown == null ? null : Completions.unwrap(thrown);
+              Throwable failure = thrown == null ? null : FutureErrors.unwrap(thrown);
               // Count a CancellationException as a failure unless the caller has stopped waiting.
               load.close(failure, left.isDone() && failure instanceof CancellationException);
               if (failure == null) {

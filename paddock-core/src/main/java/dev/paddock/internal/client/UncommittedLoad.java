@@ -84,7 +84,7 @@ public final class UncommittedLoad {
     // Skip tracking in an outage: there is no lease, and each command could cost a timeout.
     if (grant.isDegraded()
         || key.changesAtCommit()
-        || !(evicted || grant.isInDoubt() || grant.isConfirming())) {
+        || !(evicted || grant.isInDoubt() || grant.isConfirmingLoad())) {
       return null;
     }
     if (evicted && !key.storesAtCommit()) {
@@ -120,7 +120,7 @@ public final class UncommittedLoad {
         });
   }
 
-  boolean wasRefilledSinceEviction(AppKey.Signals<?> signals) {
+  boolean wasRefilledSinceEviction(AppKey.SignalledValue<?> signals) {
     return evictedByTransaction && signals.readAgain() != null;
   }
 

@@ -7,9 +7,9 @@
  * the application's value in an {@link dev.paddock.internal.client.AppKey}, and {@link
  * dev.paddock.internal.client.ClaimLoop} does the rest.
  *
- * <p>An {@code OpenLoad} tracks one caller's load until it ends. {@code Placement} says whether the
- * engine stores the value itself or only wakes the waiters. {@code UncommittedLoad} holds the rule
- * for a load whose transaction may have changed the row.
+ * <p>An {@code ActiveLoad} tracks one caller's load until it ends. {@code ValueAccess} says whether
+ * the engine stores the value itself or only wakes the waiters. {@code UncommittedLoad} holds the
+ * rule for a load whose transaction may have changed the row.
  */
 @NullMarked
 package dev.paddock.internal.client;

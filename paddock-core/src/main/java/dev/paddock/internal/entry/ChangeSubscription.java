@@ -24,7 +24,7 @@ final class ChangeSubscription implements ChangeListener {
   private final CacheEvents events;
   private final byte[] keyPrefix;
   private final @Nullable NearCache<?, ?> near;
-  private final @Nullable Barriers barriers;
+  private final @Nullable BarrierCache barriers;
   private final AtomicBoolean started = new AtomicBoolean();
 
   ChangeSubscription(
@@ -32,7 +32,7 @@ final class ChangeSubscription implements ChangeListener {
       CacheEvents events,
       byte[] keyPrefix,
       @Nullable NearCache<?, ?> near,
-      @Nullable Barriers barriers) {
+      @Nullable BarrierCache barriers) {
     this.engine = engine;
     this.events = events;
     this.keyPrefix = keyPrefix;

@@ -6,7 +6,7 @@ package dev.paddock.internal.entry;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheEvent;
-import dev.paddock.internal.Events;
+import dev.paddock.internal.EventDispatcher;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoredEntry;
@@ -28,7 +28,7 @@ public final class EarlyRefresh {
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
-  private final Events<CacheEvent> events;
+  private final EventDispatcher<CacheEvent> events;
   private final String cacheName;
   private final double xFetchBeta;
   private final double refreshAtFraction;
@@ -39,7 +39,8 @@ public final class EarlyRefresh {
   private boolean warned;
   private long warnedNanos;
 
-  public EarlyRefresh(Environment env, Events<CacheEvent> events, CacheConfiguration<?, ?> config) {
+  public EarlyRefresh(
+      Environment env, EventDispatcher<CacheEvent> events, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.events = events;
     this.cacheName = config.name();

@@ -5,7 +5,7 @@
 package dev.paddock.internal.entry;
 
 import dev.paddock.CacheConfiguration;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
@@ -24,25 +24,26 @@ public final class EntryFactory {
   public record Ttl(long softMillis, long hardMillis) {}
 
   /** When a value was loaded, by the store's clock and by ours, and under which lease. */
-  public record Origin(long startMillis, long startNanos, long loadNanos, long epoch, long seq) {}
+  public record LoadMetadata(
+      long startMillis, long startNanos, long loadNanos, long epoch, long seq) {}
 
   /**
    * A TTL that expires immediately. A load removes the stored value by storing a "not found" entry
    * with this TTL, so that the usual lease checks apply.
    */
-  public static final Ttl EXPIRED = new Ttl(0, 1);
+  public static final Ttl EXPIRE_NOW = new Ttl(0, 1);
 
   private final EngineContext engine;
   private final CacheConfiguration<?, ?> config;
   private final int schemaVersion;
-  private final @Nullable Barriers barriers;
+  private final @Nullable BarrierCache barriers;
   private final KeySpace space;
 
   public EntryFactory(
       EngineContext engine,
       CacheConfiguration<?, ?> config,
       int schemaVersion,
-      @Nullable Barriers barriers,
+      @Nullable BarrierCache barriers,
       KeySpace space) {
     this.engine = engine;
     this.config = config;
@@ -55,9 +56,9 @@ public final class EntryFactory {
   public Ttl ttl(@Nullable Duration own, boolean negative, @Nullable Duration staleWindow) {
     Duration base =
         own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
-    long soft = jittered(Limits.millisRoundedUp(base), config.jitter(), engine.randomUnit());
+    long soft = jittered(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
-    long hard = negative ? soft : soft + Limits.millisRoundedUp(window);
+    long hard = negative ? soft : soft + Checks.millisRoundedUp(window);
     // If the store cannot detect lost invalidation records, cap the TTL so that the value expires
     // before they do. Otherwise an invalidated value could become valid again.
     return new Ttl(
@@ -94,14 +95,14 @@ public final class EntryFactory {
     // If there are too many tags, drop inherited ones from the front. That preserves the tags from
     // the original call's options, which come last.
     List<String> tags = new ArrayList<>(all);
-    while (tags.size() > 2 * Limits.MAX_TAGS) {
+    while (tags.size() > 2 * Checks.MAX_TAGS) {
       tags.remove(ofLoader.size() + ofCall.size());
     }
     return tags;
   }
 
   public StoredEntry create(
-      StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags, Origin origin) {
+      StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags, LoadMetadata origin) {
     space.recordWrite(key);
     return new StoredEntry(
         payload.negative,
@@ -130,7 +131,7 @@ public final class EntryFactory {
 
   private void snapshotMarkers(
       List<String> tags, long ttlMillis, boolean put, StoreCallback<MarkerSnapshot> then) {
-    Barriers markers = Objects.requireNonNull(barriers);
+    BarrierCache markers = Objects.requireNonNull(barriers);
     long usualMillis =
         config
             .timeToLive()
@@ -139,7 +140,7 @@ public final class EntryFactory {
             .toMillis();
     long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.TTL_MARGIN_MILLIS;
     markers.commands.createOrExtend(
-        Barriers.labelsOf(tags),
+        BarrierCache.labelsOf(tags),
         keepMillis,
         put,
         (replies, error) ->
@@ -167,7 +168,7 @@ public final class EntryFactory {
             payload,
             ttl,
             tags,
-            new Origin(startMillis, callNanos, 0, StoredEntry.NO_EPOCH, 0));
+            new LoadMetadata(startMillis, callNanos, 0, StoredEntry.NO_EPOCH, 0));
     if (!usesMarkers()) {
       return then -> then.accept(entry, null);
     }

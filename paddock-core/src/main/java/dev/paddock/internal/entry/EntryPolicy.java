@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CallOptions;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.store.PendingInvalidations;
 import dev.paddock.spi.FillStore;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class EntryPolicy<V> {
   private final FillStore store;
   private final EntryCoder<V> coder;
-  private final @Nullable Barriers barriers;
+  private final @Nullable BarrierCache barriers;
   private final PendingInvalidations pending;
   private final long staleWindowMillis;
   private final long staleRetentionMillis;
@@ -31,15 +31,15 @@ public final class EntryPolicy<V> {
       FillStore store,
       CacheConfiguration<?, V> config,
       EntryCoder<V> coder,
-      @Nullable Barriers barriers,
+      @Nullable BarrierCache barriers,
       PendingInvalidations pending) {
     this.pending = pending;
     this.store = store;
     this.coder = coder;
     this.barriers = barriers;
     this.staleWindowMillis =
-        config.softLoadTimeout() == null ? Limits.millisRoundedUp(config.serveStaleFor()) : 0;
-    this.staleRetentionMillis = Limits.millisRoundedUp(staleRetention(config));
+        config.softLoadTimeout() == null ? Checks.millisRoundedUp(config.serveStaleFor()) : 0;
+    this.staleRetentionMillis = Checks.millisRoundedUp(staleRetention(config));
   }
 
   public PendingInvalidations pending() {
@@ -70,28 +70,30 @@ public final class EntryPolicy<V> {
    * @param checked whether this call has already validated the entry, so that only a known
    *     invalidation rejects it
    */
-  public Barriers.Verdict verdict(
+  public BarrierCache.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     if (barriers == null) {
-      return pending.droppedKeys().mayBeOutdated(key, entry, sinceNanos)
-          ? Barriers.Verdict.OUTDATED
-          : Barriers.Verdict.GOOD;
+      return pending.dropped().mayBeOutdated(key, entry, sinceNanos)
+          ? BarrierCache.Verdict.OUTDATED
+          : BarrierCache.Verdict.VALID;
     }
     if (pending.isAnyTagQueued(entry.tags())) {
-      return Barriers.Verdict.UNKNOWN;
+      return BarrierCache.Verdict.UNKNOWN;
     }
     if (checked) {
-      return barriers.isOutdated(entry) ? Barriers.Verdict.OUTDATED : Barriers.Verdict.GOOD;
+      return barriers.isOutdated(entry)
+          ? BarrierCache.Verdict.OUTDATED
+          : BarrierCache.Verdict.VALID;
     }
-    Barriers.Verdict verdict = barriers.checkTimestamps(entry, sinceNanos);
-    return verdict == Barriers.Verdict.GOOD
+    BarrierCache.Verdict verdict = barriers.checkTimestamps(entry, sinceNanos);
+    return verdict == BarrierCache.Verdict.VALID
         ? barriers.versions.checkCachedVersions(entry)
         : verdict;
   }
 
   /** Asks the store whether an entry was invalidated, after {@link #verdict} returned UNKNOWN. */
   public void fetchVerdict(
-      StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
+      StoredEntry entry, long sinceNanos, StoreCallback<BarrierCache.Verdict> then) {
     pending.replayTags(
         entry.tags(),
         error -> {
@@ -104,10 +106,10 @@ public final class EntryPolicy<V> {
   }
 
   private void readMarkers(
-      StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
-    Barriers known = requireNonNull(barriers);
+      StoredEntry entry, long sinceNanos, StoreCallback<BarrierCache.Verdict> then) {
+    BarrierCache known = requireNonNull(barriers);
     if (known.commands.isSupported()
-        && known.checkTimestamps(entry, sinceNanos) == Barriers.Verdict.GOOD) {
+        && known.checkTimestamps(entry, sinceNanos) == BarrierCache.Verdict.VALID) {
       known.versions.checkOrAskPrimary(entry, then);
       return;
     }
@@ -117,7 +119,7 @@ public final class EntryPolicy<V> {
           if (error != null) {
             then.accept(null, error);
           } else if (known.isOutdated(entry)) {
-            then.accept(Barriers.Verdict.OUTDATED, null);
+            then.accept(BarrierCache.Verdict.OUTDATED, null);
           } else {
             known.versions.checkOrAskPrimary(entry, then);
           }
@@ -127,7 +129,7 @@ public final class EntryPolicy<V> {
   /** Returns whether an entry has the right schema version and is known not to be invalidated. */
   public boolean isValid(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     return schemaMismatch(entry) == null
-        && verdict(key, entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
+        && verdict(key, entry, sinceNanos, checked) == BarrierCache.Verdict.VALID;
   }
 
   public boolean isFresh(StoreKey key, StoredEntry entry) {
@@ -157,7 +159,7 @@ public final class EntryPolicy<V> {
     if (entry.negative()
         || !isValid(key, entry, sinceNanos, true)
         || (barriers != null
-            && barriers.versions.checkCachedVersions(entry) != Barriers.Verdict.GOOD)) {
+            && barriers.versions.checkCachedVersions(entry) != BarrierCache.Verdict.VALID)) {
       return null;
     }
     try {

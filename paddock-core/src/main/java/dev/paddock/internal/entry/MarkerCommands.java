@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.MarkerStore.Marker;
@@ -24,18 +24,18 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a cache's {@link MarkerStore} commands, and passes the replies to {@link Barriers}. */
+/** Sends a cache's {@link MarkerStore} commands, and passes the replies to {@link BarrierCache}. */
 final class MarkerCommands {
   record Reply(Marker marker, long sentNanos) {}
 
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final String cacheName;
   private final byte[] keyPrefix;
-  private final Barriers barriers;
-  private final SharedCommands<Reply> sharedMarkerCommands = new SharedCommands<>();
-  private final SharedCommands<TagLog> sharedLogReads = new SharedCommands<>();
+  private final BarrierCache barriers;
+  private final CommandCoalescer<Reply> markerCoalescer = new CommandCoalescer<>();
+  private final CommandCoalescer<TagLog> logReadCoalescer = new CommandCoalescer<>();
 
-  MarkerCommands(Gateway gateway, String cacheName, byte[] keyPrefix, Barriers barriers) {
+  MarkerCommands(StoreGateway gateway, String cacheName, byte[] keyPrefix, BarrierCache barriers) {
     this.gateway = gateway;
     this.cacheName = cacheName;
     this.keyPrefix = keyPrefix;
@@ -55,7 +55,7 @@ final class MarkerCommands {
     sendForEachLabel(
         labels,
         (label, one) ->
-            sharedMarkerCommands.send(
+            markerCoalescer.send(
                 "read " + label,
                 done ->
                     send(
@@ -82,7 +82,7 @@ final class MarkerCommands {
         labels,
         (label, one) -> {
           BarrierRequest request = barriers.request(label, ttlMillis);
-          sharedMarkerCommands.send(
+          markerCoalescer.send(
               ttlMillis + " " + force + " " + label,
               done -> send("KEEP_MARKER", label, force, () -> store().keep(request), done),
               one);
@@ -91,17 +91,17 @@ final class MarkerCommands {
   }
 
   void appendToTagLog(BarrierRequest request, StoreCallback<Reply> then) {
-    send("RAISE", Barriers.CACHE_LABEL, true, () -> store().append(request), then);
+    send("RAISE", BarrierCache.CACHE_LABEL, true, () -> store().append(request), then);
   }
 
   void readLog(long from, StoreCallback<TagLog> then) {
-    sharedLogReads.send(
+    logReadCoalescer.send(
         Long.toString(from),
         done ->
             gateway.callIfAvailable(
                 cacheName,
                 "READ_TAG_LOG",
-                barriers.keyOf(Barriers.CACHE_LABEL),
+                barriers.keyOf(BarrierCache.CACHE_LABEL),
                 () -> store().readLog(keyPrefix, from),
                 done,
                 null),

@@ -29,7 +29,7 @@ public final class MarkerSnapshot {
   static final long TTL_MARGIN_MILLIS = 60_000;
 
   private final Environment env;
-  private final Barriers barriers;
+  private final BarrierCache barriers;
   private final long markerTtlMillis;
   private final long takenNanos;
   private final Map<String, Reply> initialMarkers;
@@ -37,7 +37,10 @@ public final class MarkerSnapshot {
   private volatile boolean verificationFailed;
 
   MarkerSnapshot(
-      Environment env, Barriers barriers, long markerTtlMillis, Map<String, Reply> initialMarkers) {
+      Environment env,
+      BarrierCache barriers,
+      long markerTtlMillis,
+      Map<String, Reply> initialMarkers) {
     this.env = env;
     this.barriers = barriers;
     this.markerTtlMillis = markerTtlMillis;
@@ -61,7 +64,7 @@ public final class MarkerSnapshot {
                   : entry.withLoadStart(0));
         };
     long neededMillis = ttlMillis + TTL_MARGIN_MILLIS;
-    List<String> labels = Barriers.labelsOf(entry.tags());
+    List<String> labels = BarrierCache.labelsOf(entry.tags());
     labels.removeIf(label -> livesAtLeast(label, neededMillis));
     barriers.commands.createOrExtend(
         labels,
@@ -96,7 +99,7 @@ public final class MarkerSnapshot {
       then.accept(true);
       return;
     }
-    Marker cache = marker(Barriers.CACHE_LABEL);
+    Marker cache = marker(BarrierCache.CACHE_LABEL);
     barriers.commands.readLog(
         cache.logLength(),
         (log, error) ->
@@ -121,7 +124,7 @@ public final class MarkerSnapshot {
    * Adds the {@link MarkerVersions} to a put's entry, and dates it after all earlier invalidations.
    * If a tag or the cache was invalidated after the put was called, marks the entry as invalid.
    *
-   * @param invalidationCount the {@link Barriers#invalidationCount()} when the put was called
+   * @param invalidationCount the {@link BarrierCache#invalidationCount()} when the put was called
    */
   StoredEntry addVersionsToPut(StoredEntry entry, long callNanos, long invalidationCount) {
     long start = entry.loadStartMillis();
@@ -145,7 +148,7 @@ public final class MarkerSnapshot {
    */
   private long adjustedLoadStart(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;
-    for (String label : Barriers.labelsOf(tags)) {
+    for (String label : BarrierCache.labelsOf(tags)) {
       Reply reply = initialMarkers.get(label);
       // Skip an invalidation under 1 ms old, because a later one could get the same timestamp.
       if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
@@ -157,7 +160,7 @@ public final class MarkerSnapshot {
 
   private StoredEntry withVersions(StoredEntry entry, long startMillis) {
     List<Long> versions = new ArrayList<>();
-    for (String label : Barriers.labelsOf(entry.tags())) {
+    for (String label : BarrierCache.labelsOf(entry.tags())) {
       versions.add(marker(label).version());
     }
     return entry.withLoadStart(startMillis).withMarkerVersions(versions);
@@ -173,12 +176,12 @@ public final class MarkerSnapshot {
         || !barriers.mayShareLoadedValue(tags, adjustedLoadStart(tags, loadStartMillis))) {
       return false;
     }
-    for (String label : Barriers.labelsOf(tags)) {
+    for (String label : BarrierCache.labelsOf(tags)) {
       boolean unchanged =
           knownMarkers.containsKey(label)
               ? barriers.versions.lastSeen(label).version() == marker(label).version()
-              : barriers.versions.lastSeen(Barriers.CACHE_LABEL).logLength()
-                  == marker(Barriers.CACHE_LABEL).logLength();
+              : barriers.versions.lastSeen(BarrierCache.CACHE_LABEL).logLength()
+                  == marker(BarrierCache.CACHE_LABEL).logLength();
       if (!unchanged) {
         return false;
       }

@@ -10,7 +10,7 @@ import static java.util.Objects.requireNonNull;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.internal.entry.Barriers.Verdict;
+import dev.paddock.internal.entry.BarrierCache.Verdict;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.MarkerStore.Marker;
 import dev.paddock.spi.MarkerStore.TagLog;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that the store has lost a marker, the record of a tag's or cache's last invalidation, by
- * comparing the versions in a value with the last ones that this process saw. {@link Barriers}
+ * comparing the versions in a value with the last ones that this process saw. {@link BarrierCache}
  * refreshes the versions together with the timestamps.
  *
  * <p>Versions are unordered, so a mismatch may also mean that this process or a replica is behind.
@@ -34,28 +34,31 @@ final class MarkerVersions {
   private static final SeenMarker NEVER_SEEN = new SeenMarker(NO_VERSION, 0, 0, 0);
 
   private final Environment env;
-  private final Barriers barriers;
+  private final BarrierCache barriers;
   private final AtomicReference<@Nullable SeenMarker> cacheMarker = new AtomicReference<>();
   private final Cache<String, SeenMarker> tagMarkers =
-      Caffeine.newBuilder().maximumSize(Barriers.MAX_CACHED_TAGS).executor(Runnable::run).build();
+      Caffeine.newBuilder()
+          .maximumSize(BarrierCache.MAX_CACHED_TAGS)
+          .executor(Runnable::run)
+          .build();
 
   /** The full log of tag invalidations, fetched only for values without marker versions. */
-  private volatile @Nullable TagLog wholeLog;
+  private volatile @Nullable TagLog fullTagLog;
 
-  MarkerVersions(Environment env, Barriers barriers) {
+  MarkerVersions(Environment env, BarrierCache barriers) {
     this.env = env;
     this.barriers = barriers;
   }
 
   SeenMarker lastSeen(String label) {
     SeenMarker seen =
-        label.equals(Barriers.CACHE_LABEL) ? cacheMarker.get() : tagMarkers.getIfPresent(label);
+        label.equals(BarrierCache.CACHE_LABEL) ? cacheMarker.get() : tagMarkers.getIfPresent(label);
     return seen == null ? NEVER_SEEN : seen;
   }
 
   void observe(String label, long version, long logLength, long sentNanos) {
     SeenMarker seen = new SeenMarker(version, logLength, sentNanos, env.nanoTime());
-    if (label.equals(Barriers.CACHE_LABEL)) {
+    if (label.equals(BarrierCache.CACHE_LABEL)) {
       cacheMarker.updateAndGet(before -> before == null ? seen : latest(before, seen));
     } else {
       tagMarkers.asMap().merge(label, seen, MarkerVersions::latest);
@@ -82,12 +85,13 @@ final class MarkerVersions {
       return checkUnversioned(entry);
     }
     for (int i = 0; i < versions.size(); i++) {
-      String label = i == 0 ? Barriers.CACHE_LABEL : Barriers.labelOf(entry.tags().get(i - 1));
+      String label =
+          i == 0 ? BarrierCache.CACHE_LABEL : BarrierCache.labelOf(entry.tags().get(i - 1));
       if (lastSeen(label).version != versions.get(i)) {
         return Verdict.UNKNOWN;
       }
     }
-    return Verdict.GOOD;
+    return Verdict.VALID;
   }
 
   /**
@@ -95,11 +99,11 @@ final class MarkerVersions {
    * log but has no timestamp.
    */
   private Verdict checkUnversioned(StoredEntry entry) {
-    SeenMarker cache = lastSeen(Barriers.CACHE_LABEL);
+    SeenMarker cache = lastSeen(BarrierCache.CACHE_LABEL);
     if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
-      return Verdict.GOOD;
+      return Verdict.VALID;
     }
-    TagLog log = wholeLog;
+    TagLog log = fullTagLog;
     return log == null || log.version() != cache.version || log.length() < cache.logLength
         ? Verdict.UNKNOWN
         : checkAgainstLog(entry, log);
@@ -107,12 +111,12 @@ final class MarkerVersions {
 
   private Verdict checkAgainstLog(StoredEntry entry, TagLog log) {
     for (String tag : entry.tags()) {
-      String label = Barriers.labelOf(tag);
+      String label = BarrierCache.labelOf(tag);
       if (!barriers.hasTimestamp(label) && log.mayContain(label)) {
-        return Verdict.LOST;
+        return Verdict.MARKER_LOST;
       }
     }
-    return Verdict.GOOD;
+    return Verdict.VALID;
   }
 
   /** Checks an entry's marker versions, asking the primary if necessary. Never reports UNKNOWN. */
@@ -121,21 +125,21 @@ final class MarkerVersions {
     if (verdict != Verdict.UNKNOWN) {
       then.accept(verdict, null);
     } else if (!barriers.commands.isSupported()) {
-      then.accept(Verdict.LOST, null);
+      then.accept(Verdict.MARKER_LOST, null);
     } else if (entry.markerVersions().isEmpty()) {
       long sentNanos = env.nanoTime();
       barriers.commands.readLog(
           0,
           (log, error) -> {
             if (log != null) {
-              wholeLog = log;
-              observe(Barriers.CACHE_LABEL, log.version(), log.length(), sentNanos);
+              fullTagLog = log;
+              observe(BarrierCache.CACHE_LABEL, log.version(), log.length(), sentNanos);
             }
             then.accept(log == null ? null : checkAgainstLog(entry, log), error);
           });
     } else {
       barriers.commands.read(
-          Barriers.labelsOf(entry.tags()),
+          BarrierCache.labelsOf(entry.tags()),
           (replies, error) ->
               then.accept(replies == null ? null : compareVersions(entry, replies), error));
     }
@@ -143,13 +147,13 @@ final class MarkerVersions {
 
   private static Verdict compareVersions(
       StoredEntry entry, Map<String, MarkerCommands.Reply> replies) {
-    List<String> labels = Barriers.labelsOf(entry.tags());
+    List<String> labels = BarrierCache.labelsOf(entry.tags());
     for (int i = 0; i < labels.size(); i++) {
       Marker marker = requireNonNull(replies.get(labels.get(i))).marker();
       if (marker.version() != entry.markerVersions().get(i)) {
-        return marker.barrierMillis() == 0 ? Verdict.LOST : Verdict.OUTDATED;
+        return marker.barrierMillis() == 0 ? Verdict.MARKER_LOST : Verdict.OUTDATED;
       }
     }
-    return Verdict.GOOD;
+    return Verdict.VALID;
   }
 }

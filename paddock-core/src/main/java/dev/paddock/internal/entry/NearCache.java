@@ -139,7 +139,7 @@ public final class NearCache<K, V> {
     int[] stamps = new int[2 * tags.size()];
     int i = 0;
     for (String tag : tags) {
-      int stripe = stripe(Barriers.labelOf(tag).hashCode());
+      int stripe = stripe(BarrierCache.labelOf(tag).hashCode());
       stamps[i++] = stripe;
       stamps[i++] = tagInvalidationCounters.get(stripe);
     }
@@ -180,9 +180,9 @@ public final class NearCache<K, V> {
     keyInvalidationCounters.incrementAndGet(stripe(key.hashCode()));
   }
 
-  /** Invalidates a tag's entries, or all entries. Update {@link Barriers} first. */
+  /** Invalidates a tag's entries, or all entries. Update {@link BarrierCache} first. */
   public void invalidateTagOrAll(String label) {
-    if (label.equals(Barriers.CACHE_LABEL)) {
+    if (label.equals(BarrierCache.CACHE_LABEL)) {
       clear();
     } else {
       tagInvalidationCounters.incrementAndGet(stripe(label.hashCode()));
@@ -193,11 +193,6 @@ public final class NearCache<K, V> {
   public void clear() {
     clearCount.incrementAndGet();
     values.invalidateAll();
-  }
-
-  /** Returns the approximate number of entries, including invalid ones. */
-  public long size() {
-    return values.estimatedSize();
   }
 
   private static int stripe(int hash) {

@@ -8,12 +8,12 @@
  * <ul>
  *   <li>{@code EntryFactory} sets the TTL and tags, {@code EntryCoder} encodes and compresses, and
  *       {@code EntryPolicy} decides whether an entry is usable.
- *   <li>{@code LocalState} holds the local data that an invalidation discards, including the {@code
- *       NearCache}.
- *   <li>{@code Barriers} caches invalidation timestamps. {@code MarkerVersions} and {@code
+ *   <li>{@code LocalCaches} holds the local data that an invalidation discards, including the
+ *       {@code NearCache}.
+ *   <li>{@code BarrierCache} caches invalidation timestamps. {@code MarkerVersions} and {@code
  *       MarkerCommands} detect lost markers.
  *   <li>{@code KeySpace} rejects colliding keys, and {@code BatchedChangeLog} reaches the outbox's
- *       change log, which {@code WatchedChangeLog} bypasses while only the log is unavailable.
+ *       change log, which {@code FailOpenChangeLog} bypasses while only the log is unavailable.
  * </ul>
  *
  * <p>A <em>marker</em> records the last invalidation of a tag or cache, and a value records the

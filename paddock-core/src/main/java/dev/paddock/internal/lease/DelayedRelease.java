@@ -22,7 +22,7 @@ final class DelayedRelease {
   private static final long MAX_RETRY_DELAY_NANOS = 1_000_000_000L;
 
   /** Beyond this many delayed releases, leases are left to expire if the store supports that. */
-  private static final int MAX_TRACKED_HOLDS = 10_000;
+  private static final int MAX_DELAYED_RELEASES = 10_000;
 
   private final LeaseEngine engine;
   private final String name;
@@ -68,7 +68,7 @@ final class DelayedRelease {
     engine.delayedReleases().add(this);
     long leftMillis = (releaseAtNanos - now + 999_999) / 1_000_000L;
     boolean expires = engine.store() instanceof LeaseExpiry;
-    long millis = expires ? leftMillis : LeaseTerms.clampToStore(leftMillis, engine.store());
+    long millis = expires ? leftMillis : LeaseDurations.clampToStore(leftMillis, engine.store());
     engine
         .gateway()
         .<LeaseExtension>call(
@@ -112,7 +112,7 @@ final class DelayedRelease {
     long longestMillis = engine.store().leaseTimeMax().toMillis();
     if (releaseAtNanos - keptUntilNanos > 0) {
       scheduleExtendOrRelease(grantedMillis * 1_000_000L / 3);
-    } else if (expires && engine.delayedReleases().size() > MAX_TRACKED_HOLDS) {
+    } else if (expires && engine.delayedReleases().size() > MAX_DELAYED_RELEASES) {
       engine.delayedReleases().remove(this);
     } else if (grantedMillis > longestMillis) {
       // Repeat the request, to restore the lease on Redlock servers that have restarted.

@@ -10,7 +10,7 @@ import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LossWatch;
@@ -58,9 +58,9 @@ final class HeldLease implements Lease {
   private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
   private LeaseEvent.@Nullable LossReason lossReason;
-  private boolean renewing;
+  private boolean autoRenew;
   private boolean fullDurationRequired;
-  private long holdUntilNanos;
+  private long renewUntilNanos;
   private long validUntilNanos;
   private long wallSentMillis;
   private long wallValidMillis;
@@ -79,19 +79,20 @@ final class HeldLease implements Lease {
     this.owner = grant.owner();
     this.storeToken = grant.token();
     this.token = engine.identity().tokenBase() + storeToken;
-    this.leaseTimeMillis = Limits.millisRoundedUp(options.leaseTime());
+    this.leaseTimeMillis = Checks.millisRoundedUp(options.leaseTime());
     this.lossWarningMarginNanos =
-        Math.min(LeaseTerms.clampToStore(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
+        Math.min(
+            LeaseDurations.clampToStore(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
     Duration renewFor = options.holdTimeMax();
-    long wantedMillis = LeaseTerms.wantedLeaseMillis(options);
+    long wantedMillis = LeaseDurations.wantedLeaseMillis(options);
     this.fullDurationRequired =
-        wantedMillis > LeaseTerms.clampToStore(wantedMillis, engine.store());
-    this.renewing = renewFor != null || fullDurationRequired;
-    this.holdUntilNanos =
+        wantedMillis > LeaseDurations.clampToStore(wantedMillis, engine.store());
+    this.autoRenew = renewFor != null || fullDurationRequired;
+    this.renewUntilNanos =
         grant.sentNanos()
-            + Math.max(wantedMillis, renewFor == null ? 0 : Limits.millisRoundedUp(renewFor))
+            + Math.max(wantedMillis, renewFor == null ? 0 : Checks.millisRoundedUp(renewFor))
                 * 1_000_000L;
     this.validUntilNanos = grant.sentNanos() + grant.validMillis() * 1_000_000L;
     this.wallSentMillis = grant.sentWallMillis();
@@ -105,7 +106,7 @@ final class HeldLease implements Lease {
   void start() {
     lock.lock();
     try {
-      if (renewing) {
+      if (autoRenew) {
         renewTimer = engine.schedule(this::renew, renewalIntervalNanos());
       }
       armLossTimer();
@@ -127,17 +128,17 @@ final class HeldLease implements Lease {
     }
   }
 
-  private long holdLeftNanos(long now) {
+  private long minHoldLeftNanos(long now) {
     return holdAtLeastNanos - (now - acquiredNanos);
   }
 
   /** Returns the lease time, or the rest of the minimum hold if that is longer. */
   private long wantedLeaseMillis() {
-    return Math.max(leaseTimeMillis, (holdLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
+    return Math.max(leaseTimeMillis, (minHoldLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
   }
 
   private long clampedLeaseMillis() {
-    return LeaseTerms.clampToStore(wantedLeaseMillis(), engine.store());
+    return LeaseDurations.clampToStore(wantedLeaseMillis(), engine.store());
   }
 
   private long renewalIntervalNanos() {
@@ -176,7 +177,7 @@ final class HeldLease implements Lease {
   private long renewalMillis() {
     lock.lock();
     try {
-      long until = renewing ? holdUntilNanos : validUntilNanos;
+      long until = autoRenew ? renewUntilNanos : validUntilNanos;
       return Math.max(1, Math.min(clampedLeaseMillis(), (until - env.nanoTime()) / 1_000_000L));
     } finally {
       lock.unlock();
@@ -199,7 +200,7 @@ final class HeldLease implements Lease {
     long leaseMillis = clampedLeaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
-    return holdUntilNanos - validUntilNanos < slackNanos;
+    return renewUntilNanos - validUntilNanos < slackNanos;
   }
 
   private void renew() {
@@ -409,21 +410,21 @@ final class HeldLease implements Lease {
 
   @Override
   public CompletableFuture<ExtensionOutcome> extendAsync() {
-    return callerExecutor().copyOnExecutor(sendExtension());
+    return completionExecutor().copyOnExecutor(sendExtension());
   }
 
   @Override
   public CompletableFuture<ExtensionOutcome> extendAsync(Duration duration) {
-    return callerExecutor().copyOnExecutor(sendExtension(duration));
+    return completionExecutor().copyOnExecutor(sendExtension(duration));
   }
 
-  CallerExecutor callerExecutor() {
-    return engine.callerExecutor();
+  CompletionExecutor completionExecutor() {
+    return engine.completionExecutor();
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension() {
     long wantedMillis = wantedLeaseMillis();
-    long leaseMillis = LeaseTerms.clampToStore(wantedMillis, engine.store());
+    long leaseMillis = LeaseDurations.clampToStore(wantedMillis, engine.store());
     if (wantedMillis > leaseMillis) {
       return sendExtension(Duration.ofMillis(wantedMillis));
     }
@@ -433,11 +434,11 @@ final class HeldLease implements Lease {
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension(Duration duration) {
-    long millis = Limits.millisRoundedUp(LeaseTerms.checkDuration(duration, "duration", 1));
+    long millis = Checks.millisRoundedUp(LeaseDurations.checkDuration(duration, "duration", 1));
     long untilNanos = env.nanoTime() + millis * 1_000_000L;
     CompletableFuture<ExtensionOutcome> result = new CompletableFuture<>();
     extendInStore(
-        LeaseTerms.clampToStore(millis, engine.store()),
+        LeaseDurations.clampToStore(millis, engine.store()),
         outcome -> {
           if (outcome == ExtensionOutcome.EXTENDED) {
             renewUntil(untilNanos);
@@ -451,13 +452,13 @@ final class HeldLease implements Lease {
   private void renewUntil(long untilNanos) {
     lock.lock();
     try {
-      if (state != State.HELD || untilNanos - holdUntilNanos <= 0) {
+      if (state != State.HELD || untilNanos - renewUntilNanos <= 0) {
         return;
       }
-      holdUntilNanos = untilNanos;
+      renewUntilNanos = untilNanos;
       fullDurationRequired = true;
       if (!lastsLongEnough()) {
-        renewing = true;
+        autoRenew = true;
         renewalLimitReached = false;
         if (renewTimer == null && !renewalInProgress) {
           renewTimer =
@@ -511,13 +512,13 @@ final class HeldLease implements Lease {
 
   @Override
   public CompletableFuture<LeaseOutcome> releaseAfter(Duration delay) {
-    return callerExecutor().copyOnExecutor(sendRelease(delay));
+    return completionExecutor().copyOnExecutor(sendRelease(delay));
   }
 
   CompletableFuture<LeaseOutcome> sendRelease(Duration delay) {
     long now = env.nanoTime();
     long delayNanos =
-        Math.max(LeaseTerms.checkDuration(delay, "delay", 0).toNanos(), holdLeftNanos(now));
+        Math.max(LeaseDurations.checkDuration(delay, "delay", 0).toNanos(), minHoldLeftNanos(now));
     return releaseAt(now, delayNanos);
   }
 

@@ -14,11 +14,11 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Deadlines;
-import dev.paddock.internal.Events;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.DeadlineTimer;
+import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.internal.Wording;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseRequest;
@@ -53,9 +53,9 @@ public final class LeaseEngine {
 
   private final Environment env;
   private final LeaseGateway gateway;
-  private final CallerExecutor callerExecutor;
-  private final Deadlines deadlines;
-  private final Events<LeaseEvent> events;
+  private final CompletionExecutor completionExecutor;
+  private final DeadlineTimer deadlines;
+  private final EventDispatcher<LeaseEvent> events;
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
   private final Set<DelayedRelease> delayedReleases = ConcurrentHashMap.newKeySet();
@@ -72,7 +72,7 @@ public final class LeaseEngine {
       implements AcquireAnswer {}
 
   /** Another owner holds the lease, which expires in {@code leftMillis} (0 if unknown). */
-  record Refusal(long leftMillis) implements AcquireAnswer {}
+  record HeldByAnother(long leftMillis) implements AcquireAnswer {}
 
   record UnsentRelease(
       String name, String owner, long retryWindowNanos, Consumer<@Nullable Boolean> onResult) {}
@@ -103,21 +103,21 @@ public final class LeaseEngine {
       LeaseIdentity identity) {
     this.identity = identity;
     this.env = env;
-    this.callerExecutor = new CallerExecutor(env);
-    this.events = Events.ofLeases(listeners);
+    this.completionExecutor = new CompletionExecutor(env);
+    this.events = EventDispatcher.ofLeases(listeners);
     Duration timeout = store.patience(options.commandTimeout());
-    this.deadlines = new Deadlines(env, timeout.toNanos());
+    this.deadlines = new DeadlineTimer(env, timeout.toNanos());
     this.gateway =
         new LeaseGateway(
-            store, deadlines, events, Wording.current(), Limits.millisRoundedUp(timeout));
+            store, deadlines, events, OptionWording.current(), Checks.millisRoundedUp(timeout));
   }
 
   Environment env() {
     return env;
   }
 
-  CallerExecutor callerExecutor() {
-    return callerExecutor;
+  CompletionExecutor completionExecutor() {
+    return completionExecutor;
   }
 
   LeaseIdentity identity() {
@@ -136,7 +136,7 @@ public final class LeaseEngine {
     return gateway;
   }
 
-  Events<LeaseEvent> events() {
+  EventDispatcher<LeaseEvent> events() {
     return events;
   }
 
@@ -185,7 +185,7 @@ public final class LeaseEngine {
               + StoreKey.of(name)
               + "\"");
     }
-    Limits.encodeUtf8("the name of a lease", name);
+    Checks.encodeUtf8("the name of a lease", name);
     return name;
   }
 
@@ -267,10 +267,10 @@ public final class LeaseEngine {
               if (error != null) {
                 caller.completeExceptionally(error);
               } else if (caller.isDone() || !receiver.test(lease)) {
-                lease.ifPresent(DirectCalls::releaseUnused);
+                lease.ifPresent(DirectLeaseOps::releaseUnused);
               }
             },
-            callerExecutor);
+            completionExecutor);
     var unusedEnd = caller.whenComplete((value, error) -> pending.stopWaiting());
   }
 
@@ -291,7 +291,7 @@ public final class LeaseEngine {
     /** Cancels the wait, and releases the lease even if it has already been granted. */
     void abandon() {
       if (!stopWaiting() && !result.isCompletedExceptionally()) {
-        result.join().ifPresent(DirectCalls::releaseUnused);
+        result.join().ifPresent(DirectLeaseOps::releaseUnused);
       }
     }
   }
@@ -346,7 +346,7 @@ public final class LeaseEngine {
           } else if (answer instanceof Grant grant) {
             HeldLease lease = startHolding(grant, options);
             if (!result.complete(Optional.of(lease))) {
-              DirectCalls.releaseUnused(lease);
+              DirectLeaseOps.releaseUnused(lease);
             }
           } else {
             mayHaveReleased.thenAccept(
@@ -428,7 +428,8 @@ public final class LeaseEngine {
       @Nullable Long contestedSinceNanos,
       StoreCallback<AcquireAnswer> answer) {
     String owner = newOwner();
-    long leaseMillis = LeaseTerms.clampToStore(LeaseTerms.wantedLeaseMillis(options), store());
+    long leaseMillis =
+        LeaseDurations.clampToStore(LeaseDurations.wantedLeaseMillis(options), store());
     long sentNanos = env.nanoTime();
     long sentWallMillis = env.wallMillis();
     LeaseRequest request =
@@ -524,7 +525,7 @@ public final class LeaseEngine {
               null);
         }
       }
-      case HELD -> answer.accept(new Refusal(reply.millis()), null);
+      case HELD -> answer.accept(new HeldByAnother(reply.millis()), null);
       case TOO_LATE -> failAcquire(request.name(), "reached the store too late", answer);
     }
   }
@@ -697,7 +698,7 @@ public final class LeaseEngine {
           }
         },
         null);
-    return callerExecutor.copyOnExecutor(result);
+    return completionExecutor.copyOnExecutor(result);
   }
 
   /** Fails all waiters, notifies all holders, and closes the store and environment. Idempotent. */

@@ -6,11 +6,11 @@ package dev.paddock.internal.lease;
 
 import dev.paddock.LeaseEvent;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Deadlines;
-import dev.paddock.internal.Events;
+import dev.paddock.internal.DeadlineTimer;
+import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.internal.Wording;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.LeaseStore;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseGateway {
   private final LeaseStore store;
-  private final Deadlines deadlines;
-  private final Events<LeaseEvent> events;
-  private final Wording wording;
+  private final DeadlineTimer deadlines;
+  private final EventDispatcher<LeaseEvent> events;
+  private final OptionWording wording;
   private final long timeoutMillis;
 
   LeaseGateway(
       LeaseStore store,
-      Deadlines deadlines,
-      Events<LeaseEvent> events,
-      Wording wording,
+      DeadlineTimer deadlines,
+      EventDispatcher<LeaseEvent> events,
+      OptionWording wording,
       long timeoutMillis) {
     this.store = store;
     this.deadlines = deadlines;
@@ -70,7 +70,7 @@ final class LeaseGateway {
     stage.whenComplete(sent);
   }
 
-  private final class Operation<T> extends Deadlines.Deadline
+  private final class Operation<T> extends DeadlineTimer.Deadline
       implements BiConsumer<T, @Nullable Throwable> {
     private final String operation;
     private final String name;
@@ -108,7 +108,7 @@ final class LeaseGateway {
 
     @Override
     public void accept(@Nullable T reply, @Nullable Throwable error) {
-      if (!finish()) {
+      if (!tryFinish()) {
         if (reply != null && onLateReply != null) {
           onLateReply.accept(reply);
         }
@@ -128,7 +128,7 @@ final class LeaseGateway {
   }
 
   private static StoreException asStoreException(String operation, String name, Throwable error) {
-    Throwable cause = Completions.unwrap(error);
+    Throwable cause = FutureErrors.unwrap(error);
     String subject = " of the lease " + name;
     if (!(cause instanceof StoreException known)) {
       return new StoreException(operation + subject + " failed", cause, true);

@@ -7,8 +7,8 @@ package dev.paddock.internal.lease;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Limits;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseRequest;
@@ -46,7 +46,7 @@ final class LeaseQueue {
 
   private final LeaseEngine engine;
   private final String name;
-  private final Serial serial;
+  private final SerialExecutor serial;
   private final ArrayDeque<LeaseWaiter> waiters = new ArrayDeque<>();
   private @Nullable LeaseWaiter requestingWaiter;
   private boolean storeKnowsOfWaiters;
@@ -68,7 +68,7 @@ final class LeaseQueue {
   LeaseQueue(LeaseEngine engine, String name) {
     this.engine = engine;
     this.name = name;
-    this.serial = new Serial(engine::logQueueFailure);
+    this.serial = new SerialExecutor(engine::logQueueFailure);
   }
 
   String name() {
@@ -87,7 +87,7 @@ final class LeaseQueue {
           waiter.timer =
               engine.schedule(
                   () -> serial.execute(() -> onTimeout(waiter)),
-                  Limits.millisRoundedUp(waiter.options.waitTime()) * 1_000_000L);
+                  Checks.millisRoundedUp(waiter.options.waitTime()) * 1_000_000L);
           if (requestingWaiter == null && waiters.size() == 1) {
             if (localHolder != null && localHolder.isValid() && subscribed) {
               schedulePoll(localHolder.remaining().toMillis());
@@ -199,7 +199,7 @@ final class LeaseQueue {
         dequeue(waiter);
       }
       if (!waiter.offer(lease)) {
-        DirectCalls.releaseUnused(lease);
+        DirectLeaseOps.releaseUnused(lease);
       }
       leftMillis = grant.validMillis();
       // Start a new turn, with a fresh allowance of local handovers, only if this process had to
@@ -222,7 +222,7 @@ final class LeaseQueue {
       if (waiter.timedOut && waiters.contains(waiter)) {
         giveUp(waiter);
       }
-      leftMillis = answer instanceof LeaseEngine.Refusal refusal ? refusal.leftMillis() : 0;
+      leftMillis = answer instanceof LeaseEngine.HeldByAnother refusal ? refusal.leftMillis() : 0;
     }
     handingOver = false;
     if (waiters.isEmpty()) {

@@ -7,13 +7,13 @@
  *
  * <ul>
  *   <li>{@code LeaseEngine} acquires and cleans up, and {@code LeaseQueue} waits and hands over.
- *   <li>{@code HeldLease} tracks validity, renewal and loss, and {@code LeasedWork} runs work under
- *       a lease.
- *   <li>{@code LeaseTerms} holds the durations, {@code LeaseIdentity} the label and token offset,
- *       and {@code DelayedRelease} the minimum hold.
- *   <li>{@code CallerExecutor} completes the public futures, and {@code DirectCalls} bypasses it
- *       for blocking callers.
- *   <li>{@code WorkScope} lets a nested call find the lease of the work around it.
+ *   <li>{@code HeldLease} tracks validity, renewal and loss, and {@code LeaseWorkRunner} runs work
+ *       under a lease.
+ *   <li>{@code LeaseDurations} holds the durations, {@code LeaseIdentity} the label and token
+ *       offset, and {@code DelayedRelease} the minimum hold.
+ *   <li>{@code CompletionExecutor} completes the public futures, and {@code DirectLeaseOps}
+ *       bypasses it for blocking callers.
+ *   <li>{@code LeaseScope} lets a nested call find the lease of the work around it.
  * </ul>
  *
  * <p>A lease is handed over within a process, because each release would otherwise wake every

@@ -6,7 +6,7 @@ package dev.paddock.internal.limit;
 
 import dev.paddock.LoadLimit;
 import dev.paddock.LoadLimitState;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.internal.limit.Permit.KeyDemand;
 import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.store.EngineContext;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class LoadLimiter {
   public interface Waiter {
     /** Returns false for a refresh, which has a lower priority. */
-    boolean needsValue();
+    boolean isForeground();
 
     boolean isInsideLoader();
 
@@ -47,12 +47,12 @@ public final class LoadLimiter {
   private static final int MAX_OVERTAKES = 3;
 
   /** The recent timeouts of all caches that share this limit. */
-  public final TimeoutBalance timeoutBalance;
+  public final TimeoutTracker timeoutTracker;
 
   final LoadLimit limit;
   private final String cacheName;
   final EngineContext engine;
-  private final Serial serial = new Serial(LoadLimiter::logBug);
+  private final SerialExecutor serial = new SerialExecutor(LoadLimiter::logBug);
   private final PermitLease lease;
   private @Nullable PermitLease reservedLease;
   private final BlockedCalls blockedCalls = new BlockedCalls();
@@ -64,7 +64,7 @@ public final class LoadLimiter {
   private final Set<Permit> queuedRefreshes = new LinkedHashSet<>();
   private final Set<Permit> foregroundAtBulkhead = new LinkedHashSet<>();
   private final Set<Permit> queuedPermitBorrowers = new LinkedHashSet<>();
-  private final Set<Permit> queuedWithConnection = new LinkedHashSet<>();
+  private final Set<Permit> queuedWithDbConnection = new LinkedHashSet<>();
 
   /** New requests, which move to {@link #reportedRequests} with the next report to the store. */
   private final Set<Permit> unreportedRequests = new LinkedHashSet<>();
@@ -91,7 +91,7 @@ public final class LoadLimiter {
 
   LoadLimiter(EngineContext engine, String cacheName, LoadLimit limit) {
     this.engine = engine;
-    this.timeoutBalance = new TimeoutBalance(engine.env());
+    this.timeoutTracker = new TimeoutTracker(engine.env());
     this.limit = limit;
     this.cacheName = cacheName;
     this.lease =
@@ -149,7 +149,7 @@ public final class LoadLimiter {
                     true,
                     this::updateAndGrant,
                     waits ->
-                        queuedWithConnection.forEach(
+                        queuedWithDbConnection.forEach(
                             permit -> permit.reserveRequestAnswered = true));
           }
         });
@@ -198,7 +198,7 @@ public final class LoadLimiter {
    * @param withConnection whether the load can run on a connection that the call holds
    */
   public void addWaiter(KeyDemand demand, Waiter call, boolean withConnection) {
-    boolean urgent = call.needsValue();
+    boolean urgent = call.isForeground();
     updateAndGrant(
         () -> {
           demand.foreground |= urgent;
@@ -230,7 +230,7 @@ public final class LoadLimiter {
     setMembership(queuedRefreshes, permit, !permit.foreground && !permit.awaitsBulkhead);
     setMembership(foregroundAtBulkhead, permit, permit.foreground && permit.awaitsBulkhead);
     setMembership(queuedPermitBorrowers, permit, !permit.borrowablePermits.isEmpty());
-    setMembership(queuedWithConnection, permit, permit.hasDbConnection && !permit.awaitsBulkhead);
+    setMembership(queuedWithDbConnection, permit, permit.hasDbConnection && !permit.awaitsBulkhead);
   }
 
   private void setMembership(Set<Permit> set, Permit permit, boolean belongs) {
@@ -280,7 +280,7 @@ public final class LoadLimiter {
   public Runnable registerWait(Waiter call, @Nullable StoreKey key) {
     BlockedCalls.Wait wait =
         new BlockedCalls.Wait(key, permitsHeldBy(call), engine.env().nanoTime());
-    if (wait.heldPermits.isEmpty() && (key == null || !call.needsValue())) {
+    if (wait.heldPermits.isEmpty() && (key == null || !call.isForeground())) {
       return () -> {};
     }
     updateAndGrant(
@@ -317,10 +317,10 @@ public final class LoadLimiter {
     }
 
     if (reservedLease != null
-        && !queuedWithConnection.isEmpty()
+        && !queuedWithDbConnection.isEmpty()
         && reservedPermitsInUse < reservedLease.allowedLoads()
-        && lease.mayUseReserve(reservedLease)) {
-      Permit permit = queuedWithConnection.iterator().next();
+        && lease.mayUseReservedPermit(reservedLease)) {
+      Permit permit = queuedWithDbConnection.iterator().next();
       permit.usesReservedPermit = true;
       reservedPermitsInUse++;
       grantTo(permit, new ArrayDeque<>(List.of(permit)));
@@ -341,10 +341,10 @@ public final class LoadLimiter {
   private Permit preferConnectionHolder(Permit first) {
     boolean overtaken =
         !first.hasDbConnection
-            && !queuedWithConnection.isEmpty()
+            && !queuedWithDbConnection.isEmpty()
             && overtakesInARow < MAX_OVERTAKES;
     overtakesInARow = overtaken ? overtakesInARow + 1 : 0;
-    return overtaken ? queuedWithConnection.iterator().next() : first;
+    return overtaken ? queuedWithDbConnection.iterator().next() : first;
   }
 
   private void grantTo(Permit permit) {
@@ -375,7 +375,7 @@ public final class LoadLimiter {
       unreportedRequests.clear();
       lease.reportDemand(permitsInUse, urgent, wanted, waitTokens());
     }
-    int wantedReserved = reservedPermitsInUse + queuedWithConnection.size();
+    int wantedReserved = reservedPermitsInUse + queuedWithDbConnection.size();
     if (reservedLease != null
         && reservedLease.needsReport(reservedPermitsInUse, wantedReserved, wantedReserved)) {
       reservedLease.reportDemand(reservedPermitsInUse, wantedReserved, wantedReserved, List.of());

@@ -6,10 +6,10 @@ package dev.paddock.internal.limit;
 
 import dev.paddock.LoadLimit;
 import dev.paddock.LoadLimitState;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.PermitReply;
@@ -54,7 +54,7 @@ final class PermitLease {
   private final LoadLimit limit;
   private final boolean forReservedPermit;
   private final StoreKey key;
-  private final String id;
+  private final String processId;
   private final Executor serial;
   private final Consumer<List<String>> onPeerWaitTokens;
   private final List<CompletableFuture<Boolean>> pendingUnregistrations = new ArrayList<>();
@@ -104,7 +104,7 @@ final class PermitLease {
     // "/reserve" goes inside the braces to match the ACL pattern pdk:limit:{*}. It cannot collide
     // with another limit, because limit names contain no slash.
     this.key = StoreKey.of("pdk:limit:{" + limit.name() + (forReservedPermit ? "/reserve}" : "}"));
-    this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
+    this.processId = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
     this.onPeerWaitTokens = onPeerWaitTokens;
     this.lastRequest = newRequest(0, 0, 0, 0, List.of());
@@ -117,14 +117,14 @@ final class PermitLease {
     limitSize--;
     // Request the permits again, because the store granted them under the larger limit.
     reportDue |= allowedLoads > 0;
-    allowedLoads = usingLocalShare ? Math.min(allowedLoads, fallbackShare()) : 0;
+    allowedLoads = usingLocalShare ? Math.min(allowedLoads, unreservedLocalShare()) : 0;
   }
 
   /**
    * Returns whether the reserved permit is usable. In an outage, that requires this process's share
    * of the limit to be at least two.
    */
-  boolean mayUseReserve(PermitLease reserve) {
+  boolean mayUseReservedPermit(PermitLease reserve) {
     return !reserve.usingLocalShare || localPermitShare() > 1;
   }
 
@@ -156,7 +156,7 @@ final class PermitLease {
         : count == 0 ? 1 : Math.max(1, effectiveLimitSize() / count);
   }
 
-  private int fallbackShare() {
+  private int unreservedLocalShare() {
     return Math.max(1, localPermitShare() - reservedPermits);
   }
 
@@ -236,10 +236,10 @@ final class PermitLease {
       long sequence, int holding, int foreground, int wanted, List<String> waits) {
     return new PermitRequest(
         key,
-        id,
+        processId,
         sequence,
         limitSize,
-        Limits.millisRoundedUp(limit.leaseTime()),
+        Checks.millisRoundedUp(limit.leaseTime()),
         holding,
         foreground,
         wanted,
@@ -262,7 +262,7 @@ final class PermitLease {
     lastRequest = request;
     List<CompletableFuture<Boolean>> stops = List.copyOf(pendingUnregistrations);
     pendingUnregistrations.clear();
-    Gateway gateway = engine.gateway();
+    StoreGateway gateway = engine.gateway();
     Duration sinceFailure = gateway.timeSinceLastFailure();
     boolean lastTry =
         lastReportFailed
@@ -360,7 +360,7 @@ final class PermitLease {
 
   private void useLocalShare(String cause) {
     usingLocalShare = true;
-    allowedLoads = fallbackShare();
+    allowedLoads = unreservedLocalShare();
     if (!forReservedPermit) {
       events.loadLimitDegraded(
           limit.name(),
@@ -405,7 +405,7 @@ final class PermitLease {
     var store = engine.gateway().store();
     HintSubscription opened =
         store.watchPermits(
-            key, id, (count, report) -> serial.execute(() -> onNotified(count, report)));
+            key, processId, (count, report) -> serial.execute(() -> onNotified(count, report)));
     subscription = opened;
     if (opened != null) {
       opened.ready().thenAccept(ready -> serial.execute(() -> onSubscribed(opened, ready)));

@@ -5,7 +5,7 @@
 /**
  * Limits on how many loads run concurrently, in one process and across the fleet.
  *
- * <p>{@code LoadGate} is the limit of one process. {@code LoadLimiter} queues loads for a {@code
+ * <p>{@code Bulkhead} is the limit of one process. {@code LoadLimiter} queues loads for a {@code
  * Permit} of a fleet-wide limit, and {@code PermitLease} reports to Redis.
  *
  * <p>A process keeps its fair share of permits for as long as it wants them. If each load acquired

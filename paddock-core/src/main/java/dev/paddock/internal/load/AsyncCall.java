@@ -120,7 +120,7 @@ public final class AsyncCall<K, V> extends Call<K, V> {
     try {
       step.run();
     } catch (Throwable e) {
-      if (!step.reportsFailure()) {
+      if (!step.handlesOwnFailure()) {
         future.completeExceptionally(e);
       }
       throw e;

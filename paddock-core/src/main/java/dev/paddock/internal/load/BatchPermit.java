@@ -6,7 +6,7 @@ package dev.paddock.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
 import dev.paddock.internal.limit.Permit.Outcome;
@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 /** Gets the permit for one batch, whose keys can leave while it is queued. Thread-safe. */
 final class BatchPermit<K, V> {
   final Permit permit;
-  private final Serial serial;
+  private final SerialExecutor serial;
   private final Set<LoadRun<K, V>> runs;
   private Consumer<Set<LoadRun<K, V>>> onDone = remaining -> {};
   private boolean done;
 
   private BatchPermit(
-      CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> demands) {
+      CacheContext<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> demands) {
     this.runs = new LinkedHashSet<>(runs);
-    this.serial = new Serial(LoadLimiter::logBug);
+    this.serial = new SerialExecutor(LoadLimiter::logBug);
     this.permit =
         new Permit(
             requireNonNull(cache.limiter()),
@@ -38,7 +38,7 @@ final class BatchPermit<K, V> {
   }
 
   /** Creates the permit request for a batch. Returns null if its loads need no permit. */
-  static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
+  static <K, V> @Nullable BatchPermit<K, V> of(CacheContext<K, V> cache, List<LoadRun<K, V>> runs) {
     List<Permit.KeyDemand> demands = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
       if (run.permits != null && run.permits.permitDemand != null) {
@@ -81,7 +81,7 @@ final class BatchPermit<K, V> {
     if (done || !runs.remove(run)) {
       return;
     }
-    run.giveUp();
+    run.cancel();
     if (runs.stream().allMatch(other -> other.permits == null)) {
       done = true;
       permit.release();

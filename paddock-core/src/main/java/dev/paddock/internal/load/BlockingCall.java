@@ -190,7 +190,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
 
   private static void dropSteps(@Nullable QueuedStep first) {
     for (QueuedStep mail = first; mail != null; mail = mail.below) {
-      mail.step.dropped();
+      mail.step.onDropped();
     }
   }
 

@@ -70,12 +70,12 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
   final List<Permit> callerPermits = LoadStack.borrowablePermits();
 
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final Environment env;
   private final BulkLoader<K, V> loader;
   private final KeySpace space;
   private final CallerContext callerContext;
-  private final boolean isCacheBulkLoader;
+  private final boolean usesConfiguredLoader;
   private final int maxBatchSize;
   private final Duration maxLoadTime;
   private final StepExecutor stepExecutor;
@@ -101,7 +101,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
    * @param onIdle runs when no key is expected, ready or loading; new keys may arrive concurrently
    */
   public BulkLoad(
-      CacheParts<K, V> cache,
+      CacheContext<K, V> cache,
       BulkLoader<K, V> loader,
       CallerContext callerContext,
       StepExecutor stepExecutor,
@@ -111,7 +111,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     this.env = cache.engine().env();
     this.space = cache.space();
     this.callerContext = callerContext;
-    this.isCacheBulkLoader = loader.equals(cache.config().bulkLoader());
+    this.usesConfiguredLoader = loader.equals(cache.config().bulkLoader());
     this.loader = loader;
     this.maxBatchSize = cache.config().maxBulkSize();
     this.maxLoadTime = cache.config().maxLoadTime();
@@ -124,7 +124,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     return loader instanceof AsyncBulkLoader;
   }
 
-  public Runnable inCallerScope(Runnable task) {
+  public Runnable withCallerPermits(Runnable task) {
     return () -> LoadStack.runWithPermits(callerPermits, task);
   }
 
@@ -191,7 +191,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       lock.unlock();
     }
     if (late) {
-      run.giveUp();
+      run.cancel();
     } else {
       if (all) {
         onKeysCollected.run();
@@ -216,7 +216,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   }
 
   private void giveUp(List<KeyLoad<K, V>> parts) {
-    parts.forEach(part -> part.run.giveUp());
+    parts.forEach(part -> part.run.cancel());
   }
 
   private void startNextBatch() {
@@ -273,14 +273,14 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
           }
 
           @Override
-          public void dropped() {
+          public void onDropped() {
             permits.forEach(Permit::release);
             giveUp(parts);
             onBatchEnded(number);
           }
         };
     if (parts.isEmpty() || !stepExecutor.execute(step)) {
-      step.dropped();
+      step.onDropped();
     }
   }
 
@@ -326,7 +326,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     List<Permit> scope =
         parts.stream().map(part -> part.run.borrowablePermits()).reduce(permits, Permit::union);
     callerContext.run(
-        () -> LoadStack.run(space, storeKeys, isCacheBulkLoader, scope, loading),
+        () -> LoadStack.run(space, storeKeys, usesConfiguredLoader, scope, loading),
         error -> completeBatch(byKey, null, error, overdue, number, permits));
   }
 

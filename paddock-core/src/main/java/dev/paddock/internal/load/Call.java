@@ -45,7 +45,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   final List<Permit> enclosingLoadPermits;
 
-  public final NextAttempt nextAttempt;
+  public final AttemptFlags nextAttempt;
 
   private CallerContext context = CallerContext.NONE;
   private boolean fromBulkLoader;
@@ -56,8 +56,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   private boolean refreshing;
 
   // The history and the timers are created on demand, because a hit needs neither.
-  private @Nullable WaitHistory history;
-  private Callers.@Nullable Timers timers;
+  private @Nullable WaitHistory waitHistory;
+  private FlightCallers.@Nullable Timers timers;
   private @Nullable Runnable endKeyWait;
   private List<Runnable> endOtherLimitWaits = List.of();
 
@@ -70,10 +70,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether the call has been counted as a miss. Written by {@code ReadPath}. */
   public volatile boolean missed;
 
-  /** Whether the call has waited for a load or a permit. Written by {@link Callers}. */
+  /** Whether the call has waited for a load or a permit. Written by {@link FlightCallers}. */
   public volatile boolean waited;
 
-  /** Ends the wait of a cancelled or released caller, on any thread. Set by {@link Callers}. */
+  /**
+   * Ends the wait of a cancelled or released caller, on any thread. Set by {@link FlightCallers}.
+   */
   volatile @Nullable Runnable onCallerLeft;
 
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
@@ -91,9 +93,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.loader = loader;
     this.options = options;
     this.startNanos = startNanos;
-    this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
+    this.claimant =
+        loader instanceof Claimant.Provider source ? source.claimant() : Claimant.UNKNOWN;
     this.explicitRefresh = explicitRefresh;
-    this.nextAttempt = new NextAttempt(explicitRefresh);
+    this.nextAttempt = new AttemptFlags(explicitRefresh);
     this.enclosingLoadPermits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
@@ -117,7 +120,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /** Returns whether the call is from an annotated method or cache-aside, not the Cache API. */
   boolean hasClaimant() {
-    return loader instanceof Claimant.Source;
+    return loader instanceof Claimant.Provider;
   }
 
   /** Returns when the application's call began, including any earlier attempts. */
@@ -156,16 +159,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     bypassesCache = true;
   }
 
-  WaitHistory history() {
-    if (history == null) {
-      history = new WaitHistory();
+  WaitHistory waitHistory() {
+    if (waitHistory == null) {
+      waitHistory = new WaitHistory();
     }
-    return history;
+    return waitHistory;
   }
 
-  Callers.Timers timers() {
+  FlightCallers.Timers timers() {
     if (timers == null) {
-      timers = new Callers.Timers();
+      timers = new FlightCallers.Timers();
     }
     return timers;
   }
@@ -175,10 +178,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     void run();
 
     /** Called instead of {@link #run} if the call ends before the step can run. */
-    default void dropped() {}
+    default void onDropped() {}
 
     /** Returns whether the caller gets an answer even if {@link #run} throws. */
-    default boolean reportsFailure() {
+    default boolean handlesOwnFailure() {
       return false;
     }
   }
@@ -296,7 +299,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   @Override
-  public boolean needsValue() {
+  public boolean isForeground() {
     return !explicitRefresh && !refreshing;
   }
 

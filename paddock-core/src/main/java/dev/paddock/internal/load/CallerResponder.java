@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Otherwise;
 import dev.paddock.internal.entry.LoadedValue;
-import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.internal.load.FallbackHandler.Reason;
 import dev.paddock.internal.load.WaitPolicy.WaiterAction;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
 final class CallerResponder<K, V> {
   private final FlightTable<K, V> table;
   private final StoreKey key;
-  private final Callers<K, V> callers;
+  private final FlightCallers<K, V> callers;
   private final Supplier<StoreCondition> storeCondition;
 
   CallerResponder(
       FlightTable<K, V> table,
       StoreKey key,
-      Callers<K, V> callers,
+      FlightCallers<K, V> callers,
       Supplier<StoreCondition> storeCondition) {
     this.table = table;
     this.key = key;
@@ -64,7 +64,7 @@ final class CallerResponder<K, V> {
     if (call == load.loadingCall) {
       call.answer(LoadedValue.toLookup(load.currentRun().value()));
     } else if (!load.mayShareWith(call)) {
-      redirect(call, WaiterAction.LOAD_ALONE, UnstoredOutcome.UNSTORED);
+      redirect(call, WaiterAction.LOAD_ALONE, UnstoredOutcome.NOT_CACHEABLE);
     } else {
       table.shareValue(call, load.result());
     }
@@ -82,7 +82,7 @@ final class CallerResponder<K, V> {
   void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
     if (call.isFromBulkLoader()) {
       call.bypassCache();
-      table.loadWithoutCache(call, requireNonNull(call.loader));
+      table.runLoaderDirectly(call, requireNonNull(call.loader));
     } else if (queued) {
       table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
     } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
@@ -124,7 +124,8 @@ final class CallerResponder<K, V> {
   void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
     // Process OVERLOADED first, so that any other outcome resets the key's overloaded state.
     for (UnstoredOutcome ending :
-        List.of(UnstoredOutcome.OVERLOADED, UnstoredOutcome.FAILED, UnstoredOutcome.UNSTORED)) {
+        List.of(
+            UnstoredOutcome.OVERLOADED, UnstoredOutcome.FAILED, UnstoredOutcome.NOT_CACHEABLE)) {
       long loads = ending.decodeCount(tally);
       if (loads > 0) {
         List<Call<K, V>> waiters =
@@ -168,8 +169,8 @@ final class CallerResponder<K, V> {
     } else {
       for (Call<K, V> call : waiters) {
         then.accept(
-            call, call.history().hasRetried() ? WaiterAction.LOAD_ALONE : WaiterAction.RETRY);
-        call.history().markRetried();
+            call, call.waitHistory().hasRetried() ? WaiterAction.LOAD_ALONE : WaiterAction.RETRY);
+        call.waitHistory().markRetried();
       }
     }
     if (!again.isEmpty()) {
@@ -179,7 +180,8 @@ final class CallerResponder<K, V> {
 
   /** Gives a caller that was removed from the flight a failure, a stale value or another load. */
   void redirect(Call<K, V> call, WaiterAction next, UnstoredOutcome ending) {
-    callers.endWait(call, ending == UnstoredOutcome.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
+    callers.endWait(
+        call, ending == UnstoredOutcome.NOT_CACHEABLE ? WaitEnd.ANSWERED : WaitEnd.FAILED);
     if (storeCondition.get() == StoreCondition.FAILED) {
       call.nextAttempt.onStoreFailed();
     }
@@ -189,7 +191,7 @@ final class CallerResponder<K, V> {
       table.readCallbacks.startOver(List.of(call));
     } else if (next.failure() != null) {
       table.fallbacks.shareTimeout(call, next.failure(), () -> table.loadWithoutWaiting(call));
-    } else if (ending == UnstoredOutcome.UNSTORED || !table.fallbacks.serveStale(call)) {
+    } else if (ending == UnstoredOutcome.NOT_CACHEABLE || !table.fallbacks.serveStale(call)) {
       table.loadWithoutWaiting(call);
     }
   }

@@ -24,12 +24,12 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** A stand-in loader that hands the load to the caller as a {@link GrantedLoad}. */
   record GrantingLoader<K, V>(
       CompletableFuture<Answer> answer, boolean blocking, Claimant claimant, GrantObserver observer)
-      implements Loader<K, V>, Claimant.Source {
+      implements Loader<K, V>, Claimant.Provider {
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) {
       LoadRun<K, V> run = (LoadRun<K, V>) context;
       if (!answer.complete(new GrantedLoad<>(run, observer))) {
-        run.giveUp();
+        run.cancel();
       }
       return null;
     }
@@ -74,8 +74,8 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     answer()
         .complete(
             result.value() instanceof byte[] payload
-                ? new Value(RawValues.bytes(payload))
-                : new Unstored(null));
+                ? new Value(RawValues.unwrap(payload))
+                : new NotGranted(null));
   }
 
   @Override
@@ -93,7 +93,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   /** Ends the caller's wait without a value or a lease. */
   public void stopWaiting() {
-    if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
+    if (answer().complete(new NotGranted(null)) || answer().isCancelled()) {
       Runnable endWait = onCallerLeft;
       if (endWait != null) {
         endWait.run();
@@ -117,7 +117,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   void onNotGranted(@Nullable AcquireReply reply) {
-    answer().complete(new Unstored(reply));
+    answer().complete(new NotGranted(reply));
   }
 
   @Override

@@ -5,8 +5,8 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.CacheEvent;
-import dev.paddock.internal.Events;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
@@ -40,8 +40,8 @@ final class FillLease {
   }
 
   private final Environment env;
-  private final Gateway gateway;
-  private final Events<CacheEvent> events;
+  private final StoreGateway gateway;
+  private final EventDispatcher<CacheEvent> events;
   private final String cacheName;
   private final StoreKey key;
   private final long leaseMillis;
@@ -75,8 +75,8 @@ final class FillLease {
 
   FillLease(
       Environment env,
-      Gateway gateway,
-      Events<CacheEvent> events,
+      StoreGateway gateway,
+      EventDispatcher<CacheEvent> events,
       String cacheName,
       StoreKey key,
       String owner,

@@ -7,7 +7,7 @@ package dev.paddock.internal.load;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
@@ -25,9 +25,9 @@ final class FillWriter {
   private static final int FILL_RETRIES = 2;
   private static final long MIN_GRACE_MILLIS = 60_000;
 
-  private final CacheParts<?, ?> cache;
+  private final CacheContext<?, ?> cache;
   private final EngineContext engine;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final LeaseSizing leaseSizing;
 
   /**
@@ -36,7 +36,7 @@ final class FillWriter {
    */
   private final Map<StoreKey, String> pendingOutcomeReports = new ConcurrentHashMap<>();
 
-  FillWriter(CacheParts<?, ?> cache, LeaseSizing leaseSizing) {
+  FillWriter(CacheContext<?, ?> cache, LeaseSizing leaseSizing) {
     this.cache = cache;
     this.engine = cache.engine();
     this.gateway = engine.gateway();

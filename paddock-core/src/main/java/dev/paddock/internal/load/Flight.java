@@ -9,9 +9,9 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockClosedException;
-import dev.paddock.internal.Serial;
-import dev.paddock.internal.limit.LoadGate;
-import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.limit.Bulkhead;
+import dev.paddock.internal.load.FallbackHandler.Reason;
 import dev.paddock.internal.load.LoadAttempt.BackgroundLoad;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * One load of one key in this process, and the callers that share it.
  *
  * <p>This class lets callers join and leave, and makes every change of {@link FlightState}. Three
- * stages do the work in between: {@link Acquisition}, {@link LoadSupervisor} and {@link
+ * stages do the work in between: {@link AcquireStage}, {@link LoadSupervisor} and {@link
  * LoadCompletion}. {@code docs/internals/loads.md} has the diagram and the invariants.
  *
- * <p>They all run in the tasks of one {@link Serial}, so they need no locks. Loaders, codecs and
- * fallbacks never run there, but in a caller's context.
+ * <p>They all run in the tasks of one {@link SerialExecutor}, so they need no locks. Loaders,
+ * codecs and fallbacks never run there, but in a caller's context.
  *
  * <p>There is no class per state, because states share data: a subscription lasts through many
  * polls, and a load outlives its timeout. {@link CallerResponder} and {@link
@@ -40,16 +40,16 @@ public final class Flight<K, V> {
   final long id;
   final FlightMode mode;
   private final FlightTable<K, V> table;
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final EngineContext engine;
   private final StoreKey key;
-  private final Serial serial = new Serial(this::onInternalFailure);
-  private final Callers<K, V> callers;
+  private final SerialExecutor serial = new SerialExecutor(this::onInternalFailure);
+  private final FlightCallers<K, V> callers;
   private final CallerResponder<K, V> responder;
   private final Hedging<K, V> hedging;
   private final LoadTimeouts<K, V> timeouts;
   private final CurrentLease lease;
-  private final Acquisition<K, V> acquisition;
+  private final AcquireStage<K, V> acquireStage;
   private final LoadSupervisor<K, V> supervisor;
 
   /** Limits the wait for {@link #admission}, a backoff, or the pause after {@link #yieldLease}. */
@@ -61,7 +61,7 @@ public final class Flight<K, V> {
   private @Nullable BackgroundLoad<K, V> backgroundLoad;
 
   /** The permit for a loader thread or a background refresh, granted or queued. */
-  private LoadGate.@Nullable Ticket admission;
+  private Bulkhead.@Nullable Ticket admission;
 
   Flight(
       long id,
@@ -78,14 +78,14 @@ public final class Flight<K, V> {
     this.key = key;
     this.timer = new RestartableTimer(engine);
     this.lease = new CurrentLease(table.fillWriter, key);
-    this.callers = new Callers<>(cache, table.waitCounter, serial::execute, this::onMaxWait);
+    this.callers = new FlightCallers<>(cache, table.waitCounter, serial::execute, this::onMaxWait);
     this.responder = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);
     this.hedging = new Hedging<>(this, table, callers, responder, serial);
-    FlightParts<K, V> parts =
-        new FlightParts<>(
+    FlightContext<K, V> parts =
+        new FlightContext<>(
             table, key, mode, entryToRefresh, serial, callers, responder, hedging, timeouts, lease);
-    this.acquisition = new Acquisition<>(this, parts, lastReadMissed);
+    this.acquireStage = new AcquireStage<>(this, parts, lastReadMissed);
     this.supervisor = new LoadSupervisor<>(this, parts);
   }
 
@@ -95,13 +95,13 @@ public final class Flight<K, V> {
   void begin(
       List<Call<K, V>> first,
       @Nullable BackgroundLoad<K, V> refresh,
-      LoadGate.@Nullable Partition limit) {
+      Bulkhead.@Nullable CacheLimit limit) {
     serial.execute(
         () -> {
           boolean joined = !callers.isEmpty();
           backgroundLoad = refresh;
           first.forEach(this::addLateCaller);
-          acquisition.skipStore(
+          acquireStage.setSkipStore(
               !first.isEmpty()
                   && callers.all().stream().allMatch(call -> call.nextAttempt.skipsStore()));
           if (engine.isClosed()) {
@@ -142,7 +142,7 @@ public final class Flight<K, V> {
           String holder =
               held != null
                   ? held.owner
-                  : state == FlightState.ACQUIRING ? acquisition.pendingOwner() : null;
+                  : state == FlightState.ACQUIRING ? acquireStage.pendingOwner() : null;
           lease.stopRenewing();
           CompletionStage<Boolean> released =
               holder == null
@@ -168,7 +168,7 @@ public final class Flight<K, V> {
 
   /** Returns whether a read would most likely miss and join this flight. */
   boolean lastReadMissed() {
-    return acquisition.lastReadMissed();
+    return acquireStage.lastReadMissed();
   }
 
   public boolean holdsLease() {
@@ -202,7 +202,7 @@ public final class Flight<K, V> {
     table.detachLoads(key, this);
   }
 
-  private void awaitAdmission(LoadGate.Partition limit) {
+  private void awaitAdmission(Bulkhead.CacheLimit limit) {
     // Resume on the executor, so that a queue of flights that end immediately does not recurse.
     admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
     if (admission == null) {
@@ -242,7 +242,7 @@ public final class Flight<K, V> {
       case DONE, ABANDONED -> table.readCallbacks.startOver(List.of(call));
       case NEW -> {
         addLateCaller(call);
-        acquisition.skipStore(
+        acquireStage.setSkipStore(
             storeCondition() == StoreCondition.FAILED && call.nextAttempt.skipsStore());
         if (admission != null && (backgroundLoad != null || !table.mayQueueForThread(call))) {
           releaseAdmission();
@@ -262,7 +262,7 @@ public final class Flight<K, V> {
       }
       case BACKING_OFF -> {
         // The store may have recovered, so skip it only if it has already failed for this call.
-        acquisition.skipStore(call.nextAttempt.skipsStore());
+        acquireStage.setSkipStore(call.nextAttempt.skipsStore());
         addLateCaller(call);
         acquire();
       }
@@ -270,7 +270,7 @@ public final class Flight<K, V> {
         addLateCaller(call);
         callers.startWait(call);
         if (state == FlightState.WAITING) {
-          acquisition.addWaiter(call);
+          acquireStage.addWaiter(call);
         }
       }
     }
@@ -334,19 +334,19 @@ public final class Flight<K, V> {
     return backgroundLoad;
   }
 
-  void cancelBackground() {
+  void cancelBackgroundLoad() {
     backgroundLoad = null;
   }
 
   /** Returns the time left on the key's lease, whoever holds it. */
   Duration retryAfter() {
     FillLease held = lease.get();
-    long left = held != null ? held.leftNanos() : acquisition.holderLeftNanos();
+    long left = held != null ? held.leftNanos() : acquireStage.holderLeftNanos();
     return Duration.ofNanos(Math.max(left, 1_000_000L));
   }
 
   private StoreCondition storeCondition() {
-    return acquisition.storeCondition();
+    return acquireStage.storeCondition();
   }
 
   /** Asks for the value or the lease, for all callers so far. */
@@ -355,7 +355,7 @@ public final class Flight<K, V> {
     if (!finishIfUnneeded()) {
       callers.markAllArrivedEarly();
       state = FlightState.ACQUIRING;
-      acquisition.requestValueOrLease();
+      acquireStage.requestValueOrLease();
     }
   }
 
@@ -376,8 +376,8 @@ public final class Flight<K, V> {
     }
     releaseAdmission();
     state = FlightState.BACKING_OFF;
-    acquisition.reset();
-    acquisition.stopWatching();
+    acquireStage.reset();
+    acquireStage.stopWatching();
     timer.start(Math.max(millis, 1) * 1_000_000L, this::endIfBackingOff);
   }
 
@@ -411,8 +411,8 @@ public final class Flight<K, V> {
   /** Loads as soon as the load limits allow it, under the current lease if there is one. */
   void queueLoad() {
     callers.removeEnded();
-    hedging.chooseLeader();
-    acquisition.stopWatching();
+    hedging.chooseLoadingCall();
+    acquireStage.stopWatching();
     lease.startRenewing();
     state = FlightState.QUEUED;
     supervisor.requestPermits();
@@ -423,8 +423,8 @@ public final class Flight<K, V> {
     if (lease.getIfOwned() != null) {
       supervisor.stopSupervising(false);
       lease.release();
-      callers.all().forEach(call -> call.nextAttempt.forceIfRefresh());
-      acquisition.reset();
+      callers.all().forEach(call -> call.nextAttempt.forceLoadIfRefresh());
+      acquireStage.reset();
       startWaiting();
       timer.start(nanos, () -> serial.execute(this::poll));
     }
@@ -445,7 +445,7 @@ public final class Flight<K, V> {
   void beginLoad() {
     callers.markAllArrivedEarly();
     state = FlightState.LOADING;
-    supervisor.startAttempt(acquisition.startState());
+    supervisor.startAttempt(acquireStage.startConditions());
   }
 
   void startFilling() {
@@ -524,7 +524,7 @@ public final class Flight<K, V> {
     List<Call<K, V>> all = callers.all();
     callers.clear();
     hedging.close();
-    acquisition.stopWatching();
+    acquireStage.stopWatching();
     timer.cancel();
     return all;
   }

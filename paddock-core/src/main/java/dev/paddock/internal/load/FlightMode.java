@@ -19,7 +19,7 @@ enum FlightMode {
   /** One caller's extra load after {@code maxWait}, as {@code Otherwise.LoadDegraded} requests. */
   DEGRADED,
   /** A load without a lease. No further caller can join it, and nothing is stored. */
-  PRIVATE,
+  UNCACHED,
   /** One caller's early refresh in an adopted cache. It is skipped if it gets no lease. */
   REFRESH;
 
@@ -31,6 +31,6 @@ enum FlightMode {
   /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean affectsWaitPolicy() {
     // Ignore refreshes, whose key still has a value, and uncached loads, which nobody can join.
-    return this != REFRESH && this != PRIVATE;
+    return this != REFRESH && this != UNCACHED;
   }
 }

@@ -11,7 +11,7 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.claim.WaitCounter;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.LoadedValue;
-import dev.paddock.internal.limit.LoadGate;
+import dev.paddock.internal.limit.Bulkhead;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -37,22 +37,22 @@ public final class FlightTable<K, V> {
   public final WaitPolicy waitPolicy;
   public final WaitCounter waitCounter = new WaitCounter();
   public final KeysInDoubt keysInDoubt;
-  final CacheParts<K, V> cache;
+  final CacheContext<K, V> cache;
   final ReadCallbacks<K, V> readCallbacks;
-  final Fallbacks<K, V> fallbacks;
-  final LeaseSizing leaseSizing;
+  final FallbackHandler<K, V> fallbacks;
+  final LeaseSizing leaseSizer;
   final FillWriter fillWriter;
-  final Receipts receipts;
-  final LoadGate.Partition bulkhead;
+  final ReceiptPolicy receiptPolicy;
+  final Bulkhead.CacheLimit bulkhead;
 
-  private final LoadGate refreshGate = new LoadGate(MAX_CONCURRENT_REFRESHES, MAX_QUEUED_REFRESHES);
-  final LoadGate.Partition refreshLimit =
-      refreshGate.partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
-  private final LoadGate.Partition loaderThreadLimit =
-      new LoadGate(MAX_LOADER_THREADS, LoadGate.NO_LIMIT)
-          .partition(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
+  private final Bulkhead refreshGate = new Bulkhead(MAX_CONCURRENT_REFRESHES, MAX_QUEUED_REFRESHES);
+  final Bulkhead.CacheLimit refreshLimit =
+      refreshGate.partition(Bulkhead.NO_LIMIT, Bulkhead.NO_LIMIT);
+  private final Bulkhead.CacheLimit loaderThreadLimit =
+      new Bulkhead(MAX_LOADER_THREADS, Bulkhead.NO_LIMIT)
+          .partition(Bulkhead.NO_LIMIT, Bulkhead.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinableFlights = new ConcurrentHashMap<>();
-  private final Map<StoreKey, Flight<K, V>> inProcessFlights = new ConcurrentHashMap<>();
+  private final Map<StoreKey, Flight<K, V>> localOnlyFlights = new ConcurrentHashMap<>();
 
   /** All flights by ID. They are sorted so that closing is deterministic. */
   private final Map<Long, Flight<K, V>> flightsById = new ConcurrentSkipListMap<>();
@@ -62,20 +62,20 @@ public final class FlightTable<K, V> {
 
   private final AtomicLong lastFlightId = new AtomicLong();
 
-  public FlightTable(CacheParts<K, V> cache, LoadGate gate, ReadCallbacks<K, V> readCallbacks) {
+  public FlightTable(CacheContext<K, V> cache, Bulkhead gate, ReadCallbacks<K, V> readCallbacks) {
     this.cache = cache;
     this.readCallbacks = readCallbacks;
     this.waitPolicy = new WaitPolicy(cache);
 
-    this.leaseSizing =
+    this.leaseSizer =
         new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
-    this.fillWriter = new FillWriter(cache, leaseSizing);
+    this.fillWriter = new FillWriter(cache, leaseSizer);
     this.keysInDoubt = new KeysInDoubt(cache);
-    this.receipts = new Receipts(cache, keysInDoubt);
+    this.receiptPolicy = new ReceiptPolicy(cache, keysInDoubt);
     this.bulkhead =
         gate.partition(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
     this.fallbacks =
-        new Fallbacks<>(
+        new FallbackHandler<>(
             cache, readCallbacks, new WaitExceptions(cache, bulkhead.hasProcessLimit()));
   }
 
@@ -139,7 +139,7 @@ public final class FlightTable<K, V> {
   private @Nullable Flight<K, V> startIfAbsent(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
-        calls.get(0).nextAttempt.isInProcess() ? inProcessFlights : joinableFlights;
+        calls.get(0).nextAttempt.isLocalOnly() ? localOnlyFlights : joinableFlights;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
@@ -200,21 +200,21 @@ public final class FlightTable<K, V> {
   }
 
   /** Lets a call load by itself, within the load limits. Nothing is shared or stored. */
-  public void loadPrivately(Call<K, V> call) {
-    loadAlone(call, FlightMode.PRIVATE);
+  public void loadUncached(Call<K, V> call) {
+    loadAlone(call, FlightMode.UNCACHED);
   }
 
   /** Lets a call stop waiting and run its own load, whose value can still be stored. */
   void loadWithoutWaiting(Call<K, V> call) {
     if (!call.tryLoadAlone()) {
-      call.nextAttempt.forceIfRefresh();
+      call.nextAttempt.forceLoadIfRefresh();
       loadAlone(call, FlightMode.BYPASS);
     }
   }
 
   /** Starts one load for several calls. Nobody can join it, and nothing is stored. */
-  void loadPrivatelyTogether(List<Call<K, V>> calls) {
-    registerAndStart(newFlight(calls.get(0).storeKey, FlightMode.PRIVATE, null), calls, null);
+  void loadUncachedTogether(List<Call<K, V>> calls) {
+    registerAndStart(newFlight(calls.get(0).storeKey, FlightMode.UNCACHED, null), calls, null);
   }
 
   /** Starts a flight for one caller. No other caller can join it. */
@@ -238,7 +238,7 @@ public final class FlightTable<K, V> {
           flights.add(flight);
           return flights;
         });
-    LoadGate.Partition limit = null;
+    Bulkhead.CacheLimit limit = null;
     if (background != null) {
       limit = background.isBatch() ? null : refreshLimit;
     } else if (!bulkhead.isLimited() && calls.stream().allMatch(this::mayQueueForThread)) {
@@ -255,12 +255,12 @@ public final class FlightTable<K, V> {
         && !cache.loadsOnExecutor();
   }
 
-  public void loadWithoutCache(Call<K, V> call, Loader<K, V> loader) {
+  public void runLoaderDirectly(Call<K, V> call, Loader<K, V> loader) {
     LoadRun<K, V> run =
         new LoadRun<>(
             call.key,
             call.storeKey,
-            call.bypassesCache() && loader instanceof CoalescedLoads<K, V> batches
+            call.bypassesCache() && loader instanceof BatchingLoader<K, V> batches
                 ? batches.sameThreadLoader()
                 : loader,
             null,
@@ -275,7 +275,8 @@ public final class FlightTable<K, V> {
                     new PaddockInterruptedException(
                         "interrupted while loading " + call.storeKey, failure));
               } else {
-                fallbacks.answer(call, Fallbacks.Reason.OWN_LOAD_FAILED, Duration.ZERO, failure);
+                fallbacks.answer(
+                    call, FallbackHandler.Reason.OWN_LOAD_FAILED, Duration.ZERO, failure);
               }
             });
     run.callerPermits = call.enclosingLoadPermits;
@@ -287,7 +288,7 @@ public final class FlightTable<K, V> {
           }
 
           @Override
-          public boolean reportsFailure() {
+          public boolean handlesOwnFailure() {
             return true;
           }
         });
@@ -308,7 +309,7 @@ public final class FlightTable<K, V> {
 
   /** Answers with another caller's value, or with a copy of it. */
   void shareValue(Call<K, V> call, LoadedValue<V> loaded) {
-    shareValue(call, loaded, () -> loadAlone(call, FlightMode.PRIVATE));
+    shareValue(call, loaded, () -> loadAlone(call, FlightMode.UNCACHED));
   }
 
   void shareValue(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
@@ -350,12 +351,12 @@ public final class FlightTable<K, V> {
   }
 
   /** Returns a live view. Removing a key from it keeps new callers from joining its flight. */
-  public Set<StoreKey> inProcessFlightKeys() {
-    return inProcessFlights.keySet();
+  public Set<StoreKey> localOnlyFlightKeys() {
+    return localOnlyFlights.keySet();
   }
 
   boolean isJoinable(StoreKey key, Flight<K, V> flight) {
-    return joinableFlights.get(key) == flight || inProcessFlights.get(key) == flight;
+    return joinableFlights.get(key) == flight || localOnlyFlights.get(key) == flight;
   }
 
   public void detachMatchingLoads(Predicate<StoreKey> test) {
@@ -364,7 +365,7 @@ public final class FlightTable<K, V> {
 
   void makeUnjoinable(StoreKey key, Flight<K, V> flight) {
     joinableFlights.remove(key, flight);
-    inProcessFlights.remove(key, flight);
+    localOnlyFlights.remove(key, flight);
   }
 
   void unregister(Flight<K, V> flight) {

@@ -27,7 +27,7 @@ public final class GrantedLoad<K, V> implements Grant {
   private final LoadAttempt<K, V> attempt;
   private final Executor inheritedPermitsExecutor = LoadStack.capturePermits();
   private final AtomicBoolean ended = new AtomicBoolean();
-  private final AtomicReference<CompletableFuture<?>> loaderWrites =
+  private final AtomicReference<CompletableFuture<?>> writesBeforeFill =
       new AtomicReference<>(completedFuture(true));
 
   private final GrantObserver observer;
@@ -50,7 +50,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   /** Returns whether the load is still running, and shares an engine with the given cache. */
-  public boolean isRunningInEngine(CacheParts<?, ?> cache) {
+  public boolean isRunningInEngine(CacheContext<?, ?> cache) {
     return attempt.sharesEngineWith(cache) && !ended.get();
   }
 
@@ -83,7 +83,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   public void delayFillUntil(CompletableFuture<?> write) {
-    loaderWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
+    writesBeforeFill.updateAndGet(before -> CompletableFuture.allOf(before, write));
   }
 
   @Override
@@ -102,7 +102,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public boolean isConfirming() {
+  public boolean isConfirmingLoad() {
     return attempt.loadReason == Reason.CONFIRMATION;
   }
 
@@ -128,7 +128,7 @@ public final class GrantedLoad<K, V> implements Grant {
         .thenApply(
             reply ->
                 reply instanceof ReadReply.Found found
-                    ? !Arrays.equals(RawValues.bytes(found.entry().payload()), bytes)
+                    ? !Arrays.equals(RawValues.unwrap(found.entry().payload()), bytes)
                     : reply == null);
   }
 
@@ -147,7 +147,7 @@ public final class GrantedLoad<K, V> implements Grant {
     }
     filledTtl = timeToLive;
     V payload = cast(RawValues.payload(bytes, timeToLive));
-    return requireNonNull(loaderWrites.get())
+    return requireNonNull(writesBeforeFill.get())
         .thenCompose(
             written -> {
               run.completeGrantedLoad(payload, null);
@@ -187,7 +187,7 @@ public final class GrantedLoad<K, V> implements Grant {
   @Override
   public CompletableFuture<?> giveUp() {
     if (ended.compareAndSet(false, true)) {
-      run.giveUp();
+      run.cancel();
     }
     return resultHandled;
   }
@@ -205,7 +205,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public void defer(Duration delay) {
+  public void deferFill(Duration delay) {
     run.releasePermit();
     attempt.supervisor.deferFill(attempt, delay.toNanos());
   }

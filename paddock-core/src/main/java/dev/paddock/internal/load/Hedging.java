@@ -7,7 +7,7 @@ package dev.paddock.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheEvent.WaitEnd;
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.internal.load.LoadStatus.Phase;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.AcquireReply;
@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
-  record LeaseTerms(long encodedStatus, long takeOverEpoch, long takeOverSeq) {
-    static final LeaseTerms NONE = new LeaseTerms(0, StoredEntry.NO_EPOCH, 0);
+  record AcquireArgs(long encodedStatus, long takeOverEpoch, long takeOverSeq) {
+    static final AcquireArgs NONE = new AcquireArgs(0, StoredEntry.NO_EPOCH, 0);
   }
 
   private record LeaseHolder(long epoch, long seq, LoadStatus status, long loadStartNanos) {}
@@ -51,9 +51,9 @@ final class Hedging<K, V> {
   private final FlightTable<K, V> table;
   private final WaitPolicy policy;
   private final EngineContext engine;
-  private final Callers<K, V> callers;
+  private final FlightCallers<K, V> callers;
   private final CallerResponder<K, V> responder;
-  private final Serial serial;
+  private final SerialExecutor serial;
   private final List<FormerWaiter<K, V>> formerWaiters = new ArrayList<>();
 
   private @Nullable LeaseHolder holder;
@@ -63,7 +63,7 @@ final class Hedging<K, V> {
   /** The lease that an {@link FlightMode#IN_DOUBT} load takes over without waiting. */
   private @Nullable AcquireReply leaseToTakeOver;
 
-  private LeaseTerms leaseTerms = LeaseTerms.NONE;
+  private AcquireArgs acquireArgs = AcquireArgs.NONE;
   private int hedgeCount;
 
   private boolean waitedForEarlierLoad;
@@ -82,9 +82,9 @@ final class Hedging<K, V> {
   Hedging(
       Flight<K, V> flight,
       FlightTable<K, V> table,
-      Callers<K, V> callers,
+      FlightCallers<K, V> callers,
       CallerResponder<K, V> responder,
-      Serial serial) {
+      SerialExecutor serial) {
     this.responder = responder;
     this.flight = flight;
     this.table = table;
@@ -95,33 +95,33 @@ final class Hedging<K, V> {
   }
 
   /** Chooses which waiter runs a hedged load or a retry. */
-  void chooseLeader() {
+  void chooseLoadingCall() {
     if (policy.isAdaptive() && (waitedForEarlierLoad || hedgeCount > 0) && !callers.isEmpty()) {
       callers.markAllArrivedEarly();
       callers.putFirst(WaitPolicy.chooseNextLoader(callers.earlyArrivals(), hedgeCount));
     }
   }
 
-  LeaseTerms nextLeaseTerms(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
+  AcquireArgs nextAcquireArgs(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     if (leaseToTakeOver != null) {
       long encoded = policy.loadStatusFor(callers.all().get(0), 0).encode();
-      leaseTerms = new LeaseTerms(encoded, leaseToTakeOver.epoch(), leaseToTakeOver.seq());
-      return leaseTerms;
+      acquireArgs = new AcquireArgs(encoded, leaseToTakeOver.epoch(), leaseToTakeOver.seq());
+      return acquireArgs;
     }
     if (!policy.isAdaptive()) {
-      return LeaseTerms.NONE;
+      return AcquireArgs.NONE;
     }
     LeaseHolder overdue = nanosUntilTakeover() <= 0 ? holder : null;
     hedgeCount = overdue != null ? overdue.status.hedges() + 1 : hedgesWithoutLease();
-    chooseLeader();
+    chooseLoadingCall();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
     long encoded = policy.loadStatusFor(leader, hedgeCount).encode();
-    leaseTerms =
+    acquireArgs =
         overdue == null
-            ? new LeaseTerms(encoded, StoredEntry.NO_EPOCH, 0)
-            : new LeaseTerms(encoded, overdue.epoch, overdue.seq);
-    return leaseTerms;
+            ? new AcquireArgs(encoded, StoredEntry.NO_EPOCH, 0)
+            : new AcquireArgs(encoded, overdue.epoch, overdue.seq);
+    return acquireArgs;
   }
 
   /**
@@ -138,7 +138,7 @@ final class Hedging<K, V> {
   private int hedgesWithoutLease() {
     int most = 0;
     for (Call<K, V> call : callers.all()) {
-      most = Math.max(most, call.history().hedgesWithoutLease());
+      most = Math.max(most, call.waitHistory().hedgesWithoutLease());
     }
     return most;
   }
@@ -151,25 +151,26 @@ final class Hedging<K, V> {
     long now = engine.env().nanoTime();
     LeaseHolder before = holder;
     boolean same = before != null && before.epoch == reply.epoch() && before.seq == reply.seq();
-    takeoverRefused = same && (takeoverRefused || leaseTerms.takeOverEpoch != StoredEntry.NO_EPOCH);
+    takeoverRefused =
+        same && (takeoverRefused || acquireArgs.takeOverEpoch != StoredEntry.NO_EPOCH);
     if (reply.note() != 0) {
       long since = now - reply.noteAgeMillis() * 1_000_000L;
       LoadStatus published = LoadStatus.decode(reply.note());
       // Keep the load's original start time while it waits for its transaction to commit.
-      if (before != null && same && published.phase() == Phase.COMMITTING) {
+      if (before != null && same && published.phase() == Phase.AWAITING_COMMIT) {
         since = before.loadStartNanos;
       }
       holder = new LeaseHolder(reply.epoch(), reply.seq(), published, since);
     } else if (!same) {
       long usual = policy.loadStatusFor(callers.all().get(0), 0).usualLoadMillis();
-      LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_CONNECTION);
+      LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_DB_CONNECTION);
       holder = new LeaseHolder(reply.epoch(), reply.seq(), guess, now);
     }
     hedgeCount = hedgesWithoutLease();
     waitedForEarlierLoad = true;
     for (Call<K, V> call : callers.all()) {
-      call.history()
-          .addLoad(reply.epoch(), reply.seq(), LoadStatus.decode(reply.note()).hedges() > 0);
+      call.waitHistory()
+          .countLoad(reply.epoch(), reply.seq(), LoadStatus.decode(reply.note()).hedges() > 0);
       trySkipCommitWait(call, requireNonNull(holder).status);
     }
   }
@@ -179,17 +180,17 @@ final class Hedging<K, V> {
     return holder == null ? 0 : engine.env().nanoTime() - holder.loadStartNanos;
   }
 
-  boolean hasWaitedTooOften() {
+  boolean awaitedTooManyLoads() {
     return callers.all().stream()
         .anyMatch(
             call ->
                 !mayAwaitAnotherLoad(call)
-                    && call.history().awaitedLoads() > WaitPolicy.MAX_AWAITED_LOADS);
+                    && call.waitHistory().awaitedLoads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
   void onCallerJoined(Call<K, V> call) {
     if (holder != null) {
-      call.history().addLoad(holder.epoch, holder.seq, holder.status.hedges() > 0);
+      call.waitHistory().countLoad(holder.epoch, holder.seq, holder.status.hedges() > 0);
       trySkipCommitWait(call, holder.status);
     }
   }
@@ -209,7 +210,9 @@ final class Hedging<K, V> {
           if (runningLoad == deferred) {
             loadStatus =
                 new LoadStatus(
-                    requireNonNull(loadStatus).usualLoadMillis(), hedgeCount, Phase.COMMITTING);
+                    requireNonNull(loadStatus).usualLoadMillis(),
+                    hedgeCount,
+                    Phase.AWAITING_COMMIT);
             if (lease != null) {
               lease.stopRenewing();
             }
@@ -227,17 +230,17 @@ final class Hedging<K, V> {
    */
   private boolean trySkipCommitWait(Call<K, V> call, LoadStatus awaited) {
     boolean leaves =
-        awaited.phase() == Phase.COMMITTING
+        awaited.phase() == Phase.AWAITING_COMMIT
             && call.claimant().hasDeferredPuts()
             && callers.remove(call);
     if (leaves) {
-      responder.redirect(call, WaitPolicy.WaiterAction.LOAD_ALONE, UnstoredOutcome.UNSTORED);
+      responder.redirect(call, WaitPolicy.WaiterAction.LOAD_ALONE, UnstoredOutcome.NOT_CACHEABLE);
     }
     return leaves;
   }
 
   boolean mayAwaitAnotherLoad(Call<K, V> call) {
-    return !policy.isAdaptive() || call.history().awaitedLoads() < WaitPolicy.MAX_AWAITED_LOADS;
+    return !policy.isAdaptive() || call.waitHistory().awaitedLoads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
   long nanosUntilTakeover() {
@@ -253,7 +256,7 @@ final class Hedging<K, V> {
     LeaseHolder other = holder;
     return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER_NANOS
-        : WaitPolicy.hedgeDelayNanos(other.status, call.claimant().holdsConnection())
+        : WaitPolicy.hedgeDelayNanos(other.status, call.claimant().holdsDbConnection())
             - (engine.env().nanoTime() - other.loadStartNanos);
   }
 
@@ -262,14 +265,14 @@ final class Hedging<K, V> {
     if (leaseToTakeOver != null) {
       policy.warnings.reportExpectedExtraLoad(callers.all().get(0));
     }
-    if (leaseTerms.takeOverEpoch == StoredEntry.NO_EPOCH
-        || reply.epoch() != leaseTerms.takeOverEpoch) {
+    if (acquireArgs.takeOverEpoch == StoredEntry.NO_EPOCH
+        || reply.epoch() != acquireArgs.takeOverEpoch) {
       hedgeCount = hedgesWithoutLease();
       return;
     }
     callers.removeEnded();
-    chooseLeader();
-    moveWaitersAway(callers.isEmpty() ? null : callers.all().get(0));
+    chooseLoadingCall();
+    handOffWaiters(callers.isEmpty() ? null : callers.all().get(0));
   }
 
   /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
@@ -295,11 +298,11 @@ final class Hedging<K, V> {
 
   /** Updates the {@link LoadStatus} in the store if its phase or hedge count has changed. */
   private void publishLoadStatus(@Nullable FillLease lease, LoadStatus actual, long minMillis) {
-    LoadStatus stored = LoadStatus.decode(leaseTerms.encodedStatus);
+    LoadStatus stored = LoadStatus.decode(acquireArgs.encodedStatus);
     if (lease != null
-        && leaseTerms.encodedStatus != 0
+        && acquireArgs.encodedStatus != 0
         && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
-      leaseTerms = new LeaseTerms(actual.encode(), StoredEntry.NO_EPOCH, 0);
+      acquireArgs = new AcquireArgs(actual.encode(), StoredEntry.NO_EPOCH, 0);
       lastStatusUpdate =
           lastStatusUpdate.thenCompose(
               sent ->
@@ -329,8 +332,8 @@ final class Hedging<K, V> {
     // have. Local waiters are then already watching the store when another process starts a hedge.
     boolean early =
         ownedLease != null
-            ? policy.waitersMayHoldConnections()
-            : waiter.claimant().holdsConnection();
+            ? policy.waitersMayHoldDbConnections()
+            : waiter.claimant().holdsDbConnection();
     long hedgeDelay =
         mayBeNested(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
@@ -367,21 +370,21 @@ final class Hedging<K, V> {
       loadOverdue = true;
       nested.forEach(this::removeWaiter);
       policy.warnings.reportHedge(nested.get(0));
-      table.loadPrivatelyTogether(nested);
+      table.loadUncachedTogether(nested);
     }
     if (due.size() > nested.size()) {
       loadOverdue = true;
       if (ownedLease == null) {
-        waiters().forEach(call -> call.history().setHedgesWithoutLease(hedgeCount + 1));
+        waiters().forEach(call -> call.waitHistory().setHedgesWithoutLease(hedgeCount + 1));
       }
-      moveWaitersAway(loadingCall());
+      handOffWaiters(loadingCall());
     } else {
       waiters().forEach(this::scheduleOverdueCheck);
     }
   }
 
   /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
-  void moveWaitersAway(@Nullable Call<K, V> loading) {
+  void handOffWaiters(@Nullable Call<K, V> loading) {
     table.makeUnjoinable(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
     others.removeIf(call -> call == loading || call.hasEnded());
@@ -444,9 +447,11 @@ final class Hedging<K, V> {
   void onLeaderLeft() {
     FillLease lost = ownedLease;
     if (lost != null) {
-      callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedgeCount > 0));
+      callers
+          .all()
+          .forEach(call -> call.waitHistory().countLoad(lost.epoch, lost.seq, hedgeCount > 0));
     } else {
-      callers.all().forEach(call -> call.history().addLoad());
+      callers.all().forEach(call -> call.waitHistory().countLoad());
     }
     waitedForEarlierLoad = true;
     loadOverdue = false;

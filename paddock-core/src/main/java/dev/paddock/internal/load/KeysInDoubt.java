@@ -33,10 +33,10 @@ public final class KeysInDoubt {
   private final LruMap<StoreKey, Long> deleteNoticedAtNanos = new LruMap<>(MAX_KEYS);
 
   private final AtomicBoolean anyDeleteNoticed = new AtomicBoolean();
-  private volatile Supplier<String> confirmAlwaysSetting =
+  private volatile Supplier<String> confirmAlwaysAdvice =
       () -> ".confirmLoads(ConfirmLoads.ALWAYS)";
 
-  KeysInDoubt(CacheParts<?, ?> cache) {
+  KeysInDoubt(CacheContext<?, ?> cache) {
     this.engine = cache.engine();
     this.cacheName = cache.config().name();
     this.confirmLoads = RawValues.confirmLoads(cache.config());
@@ -54,8 +54,8 @@ public final class KeysInDoubt {
     }
   }
 
-  public void setConfirmAlwaysSetting(Supplier<String> advice) {
-    confirmAlwaysSetting = advice;
+  public void setConfirmAlwaysAdvice(Supplier<String> advice) {
+    confirmAlwaysAdvice = advice;
   }
 
   public @Nullable String unseenDeleteMessage() {
@@ -69,7 +69,7 @@ public final class KeysInDoubt {
         + " Confirming all loads would also cover keys that are not in doubt yet, but a herd would"
         + " load twice, and read-write transactions would load every key for themselves."
         + " To do so, use "
-        + confirmAlwaysSetting.get();
+        + confirmAlwaysAdvice.get();
   }
 
   boolean isInDoubt(StoreKey key) {

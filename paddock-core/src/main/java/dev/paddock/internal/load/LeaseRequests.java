@@ -11,7 +11,7 @@ import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.StoreKey;
@@ -34,7 +34,7 @@ final class LeaseRequests<K, V> {
 
   private final FlightTable<K, V> table;
   private final EngineContext engine;
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final CacheEvents events;
   private final StoreKey key;
 
@@ -42,7 +42,7 @@ final class LeaseRequests<K, V> {
   @Nullable String ownerId;
 
   /** The tags' versions, read just before the latest load; null if unused or the read failed. */
-  volatile @Nullable MarkerSnapshot markers;
+  volatile @Nullable MarkerSnapshot tagVersions;
 
   /** Whether the callers may load under another holder's lease instead of waiting for it. */
   volatile boolean mayBorrowLease;
@@ -80,7 +80,7 @@ final class LeaseRequests<K, V> {
       List<Call<K, V>> calls,
       @Nullable StoredEntry toRefresh,
       boolean degraded,
-      Hedging.LeaseTerms args,
+      Hedging.AcquireArgs args,
       Consumer<@Nullable AcquireReply> then) {
     AcquireRequest.Mode mode =
         toRefresh == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
@@ -98,7 +98,7 @@ final class LeaseRequests<K, V> {
     }
     String owner = ownerId == null ? engine.newOwnerId() : ownerId;
     ownerId = owner;
-    leaseMillis = table.leaseSizing.leaseMillis();
+    leaseMillis = table.leaseSizer.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
         new AcquireRequest(
@@ -127,8 +127,8 @@ final class LeaseRequests<K, V> {
               && (reply.granted()
                   || reply.status() == AcquireReply.Status.DEGRADED
                   || (mayBorrowLease && isHeldByAnother(reply)))
-              && table.cache.entries().usesMarkers()) {
-            readMarkers(calls, request, reply, then);
+              && table.cache.entryFactory().usesMarkers()) {
+            readTagVersions(calls, request, reply, then);
           } else {
             then.accept(reply);
           }
@@ -143,7 +143,7 @@ final class LeaseRequests<K, V> {
   }
 
   /** Reads the tag versions to store with the loaded value. A failure counts as an outage. */
-  private void readMarkers(
+  private void readTagVersions(
       List<Call<K, V>> calls,
       AcquireRequest request,
       AcquireReply grant,
@@ -158,13 +158,13 @@ final class LeaseRequests<K, V> {
     }
     StoreCallback<MarkerSnapshot> done =
         (snapshot, error) -> {
-          markers = snapshot;
+          tagVersions = snapshot;
           if (snapshot == null && !engine.isClosed()) {
             table.fillWriter.release(key, request.owner(), 0);
           }
           then.accept(snapshot == null ? null : grant);
         };
-    table.cache.entries().snapshotMarkers(tags, done);
+    table.cache.entryFactory().snapshotMarkers(tags, done);
   }
 
   /**
@@ -242,7 +242,7 @@ final class LeaseRequests<K, V> {
         sentNanos,
         leaseMillis,
         FillWriter.graceMillis(leaseMillis),
-        table.cache.config().renewal() ? table.leaseSizing.firstRenewalDelayNanos(leaseMillis) : 0);
+        table.cache.config().renewal() ? table.leaseSizer.firstRenewalDelayNanos(leaseMillis) : 0);
   }
 
   void onHeldByAnother(AcquireReply reply) {
@@ -257,7 +257,7 @@ final class LeaseRequests<K, V> {
   }
 
   /** Returns why the callers should load without the lease, or null if they should keep waiting. */
-  @Nullable String reasonToStopWaiting(Callers<K, V> callers) {
+  @Nullable String reasonToStopWaiting(FlightCallers<K, V> callers) {
     if (epochsSeen > MAX_EPOCHS_PER_WAIT && callers.anyHasUsedHalfOfMaxWait()) {
       events.reportUnstorableValue(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";

@@ -6,8 +6,8 @@ package dev.paddock.internal.load;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheEvent;
-import dev.paddock.internal.Events;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.EventDispatcher;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
@@ -26,12 +26,12 @@ import java.util.concurrent.TimeUnit;
 final class LeaseSizing {
   private static final int LOAD_HISTORY_SIZE = 100;
 
-  private static final int LEASES_PER_SAMPLE = 50;
-  private static final double MAX_SHORT_LEASE_FRACTION = 0.1;
+  private static final int SAMPLE_SIZE = 50;
+  private static final double TOO_SHORT_WARNING_RATIO = 0.1;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
-  private final Events<CacheEvent> events;
+  private final EventDispatcher<CacheEvent> events;
   private final String cacheName;
   private final boolean adaptive;
   private final long floorMillis;
@@ -49,14 +49,15 @@ final class LeaseSizing {
   private boolean warned;
   private long lastWarningNanos;
 
-  LeaseSizing(Environment env, Events<CacheEvent> events, CacheConfiguration<?, ?> config) {
+  LeaseSizing(
+      Environment env, EventDispatcher<CacheEvent> events, CacheConfiguration<?, ?> config) {
     this.env = env;
     this.events = events;
     this.cacheName = config.name();
     this.adaptive = config.leaseMeasured();
-    this.floorMillis = Limits.millisRoundedUp(config.leaseFloor());
-    this.capMillis = Limits.millisRoundedUp(config.leaseCap());
-    this.leaseMillis = Limits.millisRoundedUp(config.leaseTime());
+    this.floorMillis = Checks.millisRoundedUp(config.leaseFloor());
+    this.capMillis = Checks.millisRoundedUp(config.leaseCap());
+    this.leaseMillis = Checks.millisRoundedUp(config.leaseTime());
   }
 
   long leaseMillis() {
@@ -101,7 +102,7 @@ final class LeaseSizing {
       // Count renewals only for fixed-length leases, because renewing an adaptive lease is normal.
       renewedLeases += renewals > 0 && !adaptive ? 1 : 0;
       expiredLeases += ranOut ? 1 : 0;
-      if (sampledLeases < LEASES_PER_SAMPLE) {
+      if (sampledLeases < SAMPLE_SIZE) {
         return;
       }
       fraction = (double) Math.max(renewedLeases, expiredLeases) / sampledLeases;
@@ -109,7 +110,7 @@ final class LeaseSizing {
       renewedLeases = 0;
       expiredLeases = 0;
       long now = env.nanoTime();
-      if (fraction <= MAX_SHORT_LEASE_FRACTION
+      if (fraction <= TOO_SHORT_WARNING_RATIO
           || (warned && now - lastWarningNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }

@@ -12,7 +12,7 @@ import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.entry.MarkerSnapshot;
-import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
@@ -51,17 +51,17 @@ final class LoadAttempt<K, V> {
    * The information from the lease request that a load starts with.
    *
    * @param replacedEntry the old value that came with the grant, if any
-   * @param markers the tags' versions when the lease was granted; null if the cache uses none
+   * @param tagVersions the tags' versions when the lease was granted; null if the cache uses none
    */
   record StartConditions(
       StoreCondition store,
       @Nullable StoredEntry replacedEntry,
-      @Nullable MarkerSnapshot markers) {}
+      @Nullable MarkerSnapshot tagVersions) {}
 
   final long startNanos;
   private final long startMillis;
   private final AtomicLong expectedChangeCount;
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final StoreKey key;
 
   /** The lease that this load owns; null if it has none or has borrowed one. */
@@ -69,7 +69,7 @@ final class LoadAttempt<K, V> {
 
   private final @Nullable StoredEntry oldEntry;
   final StoreCondition storeCondition;
-  final @Nullable MarkerSnapshot markers;
+  final @Nullable MarkerSnapshot tagVersions;
 
   /** Whether the load has a lease, owned or borrowed, and may therefore store its result. */
   final boolean mayStoreResult;
@@ -106,7 +106,7 @@ final class LoadAttempt<K, V> {
   LoadAttempt(
       Flight<K, V> flight,
       LoadSupervisor<K, V> supervisor,
-      CacheParts<K, V> cache,
+      CacheContext<K, V> cache,
       CurrentLease current,
       StartConditions startState) {
     this.cache = cache;
@@ -119,7 +119,7 @@ final class LoadAttempt<K, V> {
     this.loadReason = held == null ? AcquireReply.Reason.USUAL : held.reason;
     this.storeCondition = startState.store();
     this.oldEntry = startState.replacedEntry();
-    this.markers = startState.markers();
+    this.tagVersions = startState.tagVersions();
     this.expectedChangeCount = new AtomicLong(cache.local().invalidationCount(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
@@ -155,12 +155,12 @@ final class LoadAttempt<K, V> {
             }
 
             @Override
-            public void dropped() {
+            public void onDropped() {
               onLeaderLeft.run();
             }
 
             @Override
-            public boolean reportsFailure() {
+            public boolean handlesOwnFailure() {
               return true;
             }
           };
@@ -242,7 +242,7 @@ final class LoadAttempt<K, V> {
   }
 
   @SuppressWarnings("ReferenceEquality") // EngineContexts are compared by identity.
-  boolean sharesEngineWith(CacheParts<?, ?> other) {
+  boolean sharesEngineWith(CacheContext<?, ?> other) {
     return cache.engine() == other.engine();
   }
 
@@ -299,7 +299,7 @@ final class LoadAttempt<K, V> {
    */
   boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0
-        || call.nextAttempt.isInProcess()
+        || call.nextAttempt.isLocalOnly()
         || (storeCondition == StoreCondition.FAILED
             && call.nextAttempt.skipsStore()
             && isKeyUnchanged());
@@ -308,10 +308,10 @@ final class LoadAttempt<K, V> {
   /** Returns false if the value's tags or cache may have been invalidated during the load. */
   boolean areTagsCurrent(@Nullable FillRequest fill) {
     return fill == null
-        ? cache.policy().mayShareLoadedValue(markers, tags(), startMillis)
+        ? cache.policy().mayShareLoadedValue(tagVersions, tags(), startMillis)
         : cache
             .policy()
-            .mayShareLoadedValue(markers, fill.entry().tags(), fill.entry().loadStartMillis());
+            .mayShareLoadedValue(tagVersions, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
   /** Returns whether a waiter may be given the result of this successful load. */
@@ -334,7 +334,7 @@ final class LoadAttempt<K, V> {
       own = requireNonNull(loadingCall).options.timeToLive();
     }
     return cache
-        .entries()
+        .entryFactory()
         .ttl(own, currentRun().value() == null, currentRun().staleWindowOverride());
   }
 
@@ -342,15 +342,17 @@ final class LoadAttempt<K, V> {
     Call<K, V> call = requireNonNull(loadingCall);
     boolean inherit =
         (call.explicitRefresh && call.options.tags().isEmpty())
-            || (currentRun().isUnchanged() && currentRun().tags().isEmpty());
-    return cache.entries().mergeTags(currentRun().tags(), call.options.tags(), oldEntry, inherit);
+            || (currentRun().keepsStaleValue() && currentRun().tags().isEmpty());
+    return cache
+        .entryFactory()
+        .mergeTags(currentRun().tags(), call.options.tags(), oldEntry, inherit);
   }
 
   @Nullable FillRequest fillRequest(FillLease held) {
     if (!isCacheable()) {
       boolean obsolete = !currentRun().isCachingSkipped() || !cache.config().shareUncachedResults();
       return oldEntry != null && obsolete
-          ? newFillRequest(held, cache.coder().encode(null), EntryFactory.EXPIRED)
+          ? newFillRequest(held, cache.coder().encode(null), EntryFactory.EXPIRE_NOW)
           : null;
     }
     EntryCoder.Payload payload = requireNonNull(currentRun().encodedValue);
@@ -365,19 +367,20 @@ final class LoadAttempt<K, V> {
 
   private FillRequest newFillRequest(
       FillLease held, EntryCoder.Payload payload, EntryFactory.Ttl ttl) {
-    EntryFactory.Origin origin =
-        new EntryFactory.Origin(startMillis, startNanos, elapsedNanos(), held.epoch, held.seq);
+    EntryFactory.LoadMetadata origin =
+        new EntryFactory.LoadMetadata(
+            startMillis, startNanos, elapsedNanos(), held.epoch, held.seq);
     return new FillRequest(
         key,
         held.owner,
-        cache.entries().create(key, payload, ttl, tags(), origin),
+        cache.entryFactory().create(key, payload, ttl, tags(), origin),
         ttl.hardMillis());
   }
 
   /** Reads the key from the store again. The future completes with null if the read fails. */
   CompletableFuture<@Nullable ReadReply> readAgain() {
     CompletableFuture<@Nullable ReadReply> read = new CompletableFuture<>();
-    Gateway gateway = cache.engine().gateway();
+    StoreGateway gateway = cache.engine().gateway();
     gateway.callIfAvailable(
         cache.config().name(),
         "GET",

@@ -7,8 +7,8 @@ package dev.paddock.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheEvent.WaitEnd;
-import dev.paddock.internal.Limits;
-import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.load.FallbackHandler.Reason;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.StoreKey;
@@ -34,10 +34,10 @@ final class LoadCompletion<K, V> {
   private static final long MIN_REFRESH_BACKOFF_MILLIS = 1_000;
 
   private final Flight<K, V> flight;
-  private final FlightParts<K, V> parts;
+  private final FlightContext<K, V> parts;
   private final FlightTable<K, V> table;
   private final StoreKey key;
-  private final Callers<K, V> callers;
+  private final FlightCallers<K, V> callers;
   private final CurrentLease lease;
   private final LoadAttempt<K, V> load;
   private final Call<K, V> loadingCall;
@@ -45,7 +45,7 @@ final class LoadCompletion<K, V> {
   /** The callers that arrived during the load, before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingConfirmation = new HashSet<>();
 
-  LoadCompletion(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
+  LoadCompletion(Flight<K, V> flight, FlightContext<K, V> parts, LoadAttempt<K, V> load) {
     this.flight = flight;
     this.parts = parts;
     this.table = parts.table();
@@ -70,26 +70,26 @@ final class LoadCompletion<K, V> {
       return false;
     }
     if (shared) {
-      table.waitPolicy.recentUnstored.forget(key);
+      table.waitPolicy.recentUnstored.onValueAvailable(key);
     } else if (countsAsUnstored) {
       table.waitPolicy.recentUnstored.onNothingStored(
-          key, UnstoredOutcome.UNSTORED, load.loadNanos(), false, false);
+          key, UnstoredOutcome.NOT_CACHEABLE, load.loadNanos(), false, false);
     }
     FillLease held = lease.get();
     FillRequest request = held == null ? null : load.fillRequest(held);
     if (held != null && request != null) {
-      boolean awaited = parts.hedging().hasWaitersBesides(loadingCall);
-      fill(held, table.receipts.addTo(request, load, awaited));
+      boolean awaited = parts.hedger().hasWaitersBesides(loadingCall);
+      fill(held, table.receiptPolicy.addTo(request, load, awaited));
       return true;
     }
-    parts.hedging().onLoaded(load, null);
+    parts.hedger().onLoaded(load, null);
     if (held != null
         && shared
         && !callers.lateArrivals().isEmpty()
         && !load.currentRun().isCachingSkipped()) {
       confirmLeaseStillHeld(held);
     } else {
-      lease.release(countsAsUnstored ? UnstoredOutcome.UNSTORED : null, 0);
+      lease.release(countsAsUnstored ? UnstoredOutcome.NOT_CACHEABLE : null, 0);
       endWithoutConfirmation();
     }
     return false;
@@ -97,13 +97,13 @@ final class LoadCompletion<K, V> {
 
   private void fill(FillLease held, FillRequest request) {
     if (!held.borrowed && flight.state() == FlightState.LOADING) {
-      table.leaseSizing.recordLeaseEnd(
+      table.leaseSizer.recordLeaseEnd(
           key, held.leaseMillis(), held.renewals(), held.expiredLocally());
     }
     startAwaitingConfirmation();
     table.fillWriter.fill(
         request,
-        load.markers,
+        load.tagVersions,
         !held.borrowed,
         outcome -> parts.serial().execute(() -> onFilled(request, outcome)));
   }
@@ -112,7 +112,7 @@ final class LoadCompletion<K, V> {
     if (outcome == null || outcome == FillOutcome.REFUSED) {
       load.keepValueForOutage();
     }
-    parts.hedging().onLoaded(load, outcome);
+    parts.hedger().onLoaded(load, outcome);
     // In an adopted cache, REFUSED (out of memory) also proves that the key was not invalidated,
     // because the store checks the lease before it tries to write.
     boolean proven =
@@ -148,7 +148,7 @@ final class LoadCompletion<K, V> {
       // Pause, or every stale hit would start another refresh whose value can't be stored.
       flight.backOff(
           Math.max(
-              Limits.millisRoundedUp(table.cache.config().coolDown()), MIN_REFRESH_BACKOFF_MILLIS));
+              Checks.millisRoundedUp(table.cache.config().coolDown()), MIN_REFRESH_BACKOFF_MILLIS));
     } else {
       answerCallers(false);
     }
@@ -170,7 +170,7 @@ final class LoadCompletion<K, V> {
       (shares ? served : again).add(call);
     }
     List<Call<K, V>> former =
-        parts.hedging().eligibleFormerWaiters(call -> proven || load.mayShareUnconfirmed(call));
+        parts.hedger().eligibleFormerWaiters(call -> proven || load.mayShareUnconfirmed(call));
     flight.finish();
     for (Call<K, V> call : served) {
       parts.responder().deliver(load, call);
@@ -183,7 +183,7 @@ final class LoadCompletion<K, V> {
         call.nextAttempt.onStoreFailed();
       }
       call.nextAttempt.expectMiss(load.currentRun().isCachingSkipped());
-      call.history().addLoad();
+      call.waitHistory().countLoad();
     }
     parts.responder().startOver(again);
   }
@@ -210,7 +210,7 @@ final class LoadCompletion<K, V> {
                 && !table.waitPolicy.acceptsUncachedResults(loadingCall)
             ? table.waitPolicy.recordFailure(loadingCall, classified, load.loadNanos())
             : null;
-    lease.release(ending, Limits.millisRoundedUp(coolDown));
+    lease.release(ending, Checks.millisRoundedUp(coolDown));
     List<Call<K, V>> all = flight.finish();
     if (mode == FlightMode.REFRESH
         || !all.contains(loadingCall)

@@ -9,9 +9,9 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import dev.paddock.internal.async.CallerContext;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.Permit;
@@ -32,7 +32,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private final StoreKey storeKey;
   private final Loader<K, V> loader;
   private final @Nullable FillLease lease;
-  private final CacheParts<K, V> cache;
+  private final CacheContext<K, V> cache;
   private final Supplier<@Nullable V> staleValue;
 
   private final Consumer<LoadRun<K, V>> onEnd;
@@ -40,14 +40,14 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   private volatile @Nullable Duration timeToLive;
   private volatile @Nullable Duration serveStaleFor;
   private volatile @Nullable Duration coolDown;
-  private volatile @Nullable V unchangedValue;
+  private volatile @Nullable V keptStaleValue;
   private final AtomicReference<List<String>> tags = new AtomicReference<>(List.of());
   private volatile boolean cachingSkipped;
   private volatile boolean markedAbsent;
   private @Nullable V value;
   private @Nullable Throwable failure;
   private boolean interrupted;
-  private boolean givenUp;
+  private boolean cancelled;
 
   EntryCoder.@Nullable Payload encodedValue;
 
@@ -64,7 +64,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       StoreKey storeKey,
       Loader<K, V> loader,
       @Nullable FillLease lease,
-      CacheParts<K, V> cache,
+      CacheContext<K, V> cache,
       Supplier<@Nullable V> staleValue,
       Consumer<LoadRun<K, V>> onEnd) {
     this.key = key;
@@ -80,7 +80,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** Runs the loader and records its result or failure. Only an {@link Error} is rethrown. */
   void run(CallerContext context) {
     if (permits != null && !permits.tryTakePermit(loader)) {
-      giveUp();
+      cancel();
     } else if (loader instanceof BulkLoad) {
       // Skip restoring the caller's thread-locals, because the batch does that when it runs.
       load();
@@ -113,7 +113,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
               if (error == null) {
                 complete(result, null);
               } else {
-                complete(null, Completions.unwrapAll(error));
+                complete(null, FutureErrors.unwrapAll(error));
               }
             });
       } else if (loader instanceof ClaimCall.GrantingLoader) {
@@ -130,14 +130,14 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   /** Ends the run without a result, so that another caller or a retry can load the key. */
-  void giveUp() {
-    givenUp = true;
+  void cancel() {
+    cancelled = true;
     failure = new CancellationException("all callers left before the load started");
     onEnd.accept(this);
   }
 
   private void complete(@Nullable V result, @Nullable Throwable error) {
-    V unchanged = unchangedValue;
+    V unchanged = keptStaleValue;
     value = markedAbsent ? null : unchanged != null ? unchanged : result;
     failure = error;
     if (error != null) {
@@ -181,8 +181,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return interrupted;
   }
 
-  boolean isGivenUp() {
-    return givenUp;
+  boolean isCancelled() {
+    return cancelled;
   }
 
   boolean isNonBlocking() {
@@ -208,8 +208,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return requireNonNull(tags.get());
   }
 
-  boolean isUnchanged() {
-    return unchangedValue != null;
+  boolean keepsStaleValue() {
+    return keptStaleValue != null;
   }
 
   @Nullable Duration timeToLiveOverride() {
@@ -257,12 +257,12 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public void timeToLive(Duration duration) {
-    timeToLive = Limits.checkTimeToLive(duration, "timeToLive");
+    timeToLive = Checks.checkTimeToLive(duration, "timeToLive");
   }
 
   @Override
   public void serveStaleFor(Duration duration) {
-    Limits.checkUpToTenYears(duration, "serveStaleFor");
+    Checks.checkUpToTenYears(duration, "serveStaleFor");
     Duration staleLimit = EntryPolicy.staleRetention(cache.config());
     if (duration.compareTo(staleLimit) > 0) {
       throw new IllegalArgumentException(
@@ -284,12 +284,12 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
               + storeKey
               + " that could be kept: call notModified only if staleValue() is not null");
     }
-    unchangedValue = unchanged;
+    keptStaleValue = unchanged;
   }
 
   @Override
   public void coolDown(Duration duration) {
-    coolDown = Limits.checkUpToOneDay(duration, "coolDown");
+    coolDown = Checks.checkUpToOneDay(duration, "coolDown");
   }
 
   @Override
@@ -298,7 +298,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       throw new IllegalStateException(
           "the cache of " + storeKey + " was built without tags: set tagLag to use them");
     }
-    tags.updateAndGet(before -> Limits.mergeTags(before, names));
+    tags.updateAndGet(before -> Checks.mergeTags(before, names));
   }
 
   @Override

@@ -17,9 +17,9 @@ record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
 
   enum Phase {
     QUEUED,
-    WITHOUT_CONNECTION,
-    WITH_CONNECTION,
-    COMMITTING
+    WITHOUT_DB_CONNECTION,
+    WITH_DB_CONNECTION,
+    AWAITING_COMMIT
   }
 
   LoadStatus {
@@ -31,9 +31,9 @@ record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
     int digit =
         switch (phase) {
           case QUEUED -> 1;
-          case WITHOUT_CONNECTION -> 2;
-          case WITH_CONNECTION -> 3;
-          case COMMITTING -> 4;
+          case WITHOUT_DB_CONNECTION -> 2;
+          case WITH_DB_CONNECTION -> 3;
+          case AWAITING_COMMIT -> 4;
         };
     return usualLoadMillis * 1000 + hedges * 10L + digit;
   }
@@ -42,9 +42,9 @@ record LoadStatus(long usualLoadMillis, int hedges, Phase phase) {
     Phase phase =
         switch ((int) (encoded % 10)) {
           case 1 -> Phase.QUEUED;
-          case 2 -> Phase.WITHOUT_CONNECTION;
-          case 4 -> Phase.COMMITTING;
-          default -> Phase.WITH_CONNECTION;
+          case 2 -> Phase.WITHOUT_DB_CONNECTION;
+          case 4 -> Phase.AWAITING_COMMIT;
+          default -> Phase.WITH_DB_CONNECTION;
         };
     return new LoadStatus(encoded / 1000, (int) (encoded % 1000 / 10), phase);
   }

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 /** Ends callers' waits at {@code softLoadTimeout} and {@code hardLoadTimeout}. */
 final class LoadTimeouts<K, V> {
   private final FlightTable<K, V> table;
-  private final Callers<K, V> callers;
+  private final FlightCallers<K, V> callers;
   private final Consumer<Call<K, V>> leaveFlight;
   private final Supplier<Duration> retryAfter;
   private @Nullable LoadAttempt<K, V> attempt;
 
   LoadTimeouts(
       FlightTable<K, V> table,
-      Callers<K, V> callers,
+      FlightCallers<K, V> callers,
       Consumer<Call<K, V>> leaveFlight,
       Supplier<Duration> retryAfter) {
     this.table = table;
@@ -63,6 +63,6 @@ final class LoadTimeouts<K, V> {
 
   private void onHardTimeout(Call<K, V> call) {
     leaveFlight.accept(call);
-    table.fallbacks.answer(call, Fallbacks.Reason.HARD_TIMEOUT, retryAfter.get(), null);
+    table.fallbacks.answer(call, FallbackHandler.Reason.HARD_TIMEOUT, retryAfter.get(), null);
   }
 }

@@ -6,7 +6,7 @@ package dev.paddock.internal.load;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.load.RecentUnstoredLoads.FailureTypes;
 import java.lang.reflect.Method;
@@ -34,8 +34,8 @@ public final class LoadWarnings {
     MAX_WAIT
   }
 
-  private final CacheParts<?, ?> cache;
-  private final Wording wording;
+  private final CacheContext<?, ?> cache;
+  private final OptionWording wording;
   private final RecentUnstoredLoads recentUnstored;
 
   // This map needs no size limit, because an application has a fixed number of methods.
@@ -44,7 +44,7 @@ public final class LoadWarnings {
   private volatile Supplier<String> suggestedLimitSetting =
       () -> ".loadLimit(\"source\", " + Coordinator.RECOMMENDED_LOAD_LIMIT + ")";
 
-  LoadWarnings(CacheParts<?, ?> cache, RecentUnstoredLoads recentUnstored) {
+  LoadWarnings(CacheContext<?, ?> cache, RecentUnstoredLoads recentUnstored) {
     this.cache = cache;
     this.wording = cache.wording();
     this.recentUnstored = recentUnstored;
@@ -143,7 +143,8 @@ public final class LoadWarnings {
 
   private String limitAdvice(String rationale) {
     if (cache.config().loadLimit() != null) {
-      return wording.reword(" If the source does not recover, lower " + Wording.PERMITS_TERM + ".")
+      return wording.reword(
+              " If the source does not recover, lower " + OptionWording.PERMITS_TERM + ".")
           + wording.rewordOrOmit(
               " Callers keep their threads while they wait for a permit, so keep"
                   + " maxQueuedLoads small.");

@@ -94,7 +94,7 @@ public final class RecentUnstoredLoads {
     return historyByKey.isEmpty();
   }
 
-  public void forget(StoreKey key) {
+  public void onValueAvailable(StoreKey key) {
     KeyHistory known = isEmpty() ? null : historyByKey.get(key);
     if (known != null) {
       known.hasValue = true;
@@ -102,7 +102,10 @@ public final class RecentUnstoredLoads {
     }
   }
 
-  /** Returns a supplier that becomes true once {@link #forget} reports that the key has a value. */
+  /**
+   * Returns a supplier that becomes true once {@link #onValueAvailable} reports that the key has a
+   * value.
+   */
   BooleanSupplier watchForValue(StoreKey key) {
     KeyHistory known = historyByKey.get(key);
     return () -> known != null && known.hasValue;
@@ -137,12 +140,12 @@ public final class RecentUnstoredLoads {
         key -> {
           boolean follows =
               key.bypassUntilNanos - (now - loadNanos) > 0 && (key.bypassed || !fromStore);
-          key.bypassed = ending == UnstoredOutcome.UNSTORED || again || follows;
+          key.bypassed = ending == UnstoredOutcome.NOT_CACHEABLE || again || follows;
           key.bypassUntilNanos =
               now + Math.max(key.bypassUntilNanos - now, BYPASS_LOAD_TIME_MULTIPLE * loadNanos);
           // Remember the key after its bypass ends, because a running load may renew the bypass.
           extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
-          if (ending == UnstoredOutcome.UNSTORED) {
+          if (ending == UnstoredOutcome.NOT_CACHEABLE) {
             key.failureTypes = null;
           }
           if (ending != UnstoredOutcome.OVERLOADED) {
@@ -191,7 +194,8 @@ public final class RecentUnstoredLoads {
                 // A caller without a database connection may have timed out waiting for the pool.
                 // Do not share its failure with a caller that already has a connection.
                 Optional.ofNullable(key.failure)
-                    .filter(any -> key.failedCaller.holdsConnection() || !caller.holdsConnection())
+                    .filter(
+                        any -> key.failedCaller.holdsDbConnection() || !caller.holdsDbConnection())
                     .filter(any -> Objects.equals(key.failedCaller.method(), caller.method()))
                     .map(thrown -> new Claim.Failure(thrown, key.failedCaller.arguments(), null)))
         .orElse(null);

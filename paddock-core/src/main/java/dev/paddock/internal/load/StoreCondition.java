@@ -8,7 +8,7 @@ package dev.paddock.internal.load;
 enum StoreCondition {
   HEALTHY,
   /** Unlike after {@link #FAILED}, the flight's next attempt still uses the store. */
-  FULL,
+  OUT_OF_MEMORY,
   /** The flight loads without the store, because a command failed or its callers skip the store. */
   FAILED;
 

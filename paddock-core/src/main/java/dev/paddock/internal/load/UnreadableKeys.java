@@ -20,19 +20,19 @@ public final class UnreadableKeys {
   private final RecentUnstoredLoads recentlyReplaced;
   private final boolean adaptiveWaiting;
 
-  public UnreadableKeys(CacheParts<?, ?> cache) {
+  public UnreadableKeys(CacheContext<?, ?> cache) {
     this.recentlyReplaced = new RecentUnstoredLoads(cache.engine().env());
     this.adaptiveWaiting = cache.config().adaptiveWaiting();
   }
 
-  public boolean isBypassed(StoreKey key) {
+  public boolean skipsWaiting(StoreKey key) {
     return adaptiveWaiting
         && recentlyReplaced.touchAndGetStatus(key) == RecentUnstoredLoads.KeyStatus.BYPASSED;
   }
 
   /** Records that a load in any process has produced a replacement for an unreadable value. */
   public void onReplaced(StoreKey key, long loadNanos) {
-    recentlyReplaced.onNothingStored(key, UnstoredOutcome.UNSTORED, loadNanos, false, false);
+    recentlyReplaced.onNothingStored(key, UnstoredOutcome.NOT_CACHEABLE, loadNanos, false, false);
   }
 
   public GrantObserver observeReplacement(StoreKey key, boolean bypassed, GrantObserver delegate) {

@@ -11,7 +11,7 @@ package dev.paddock.internal.load;
  */
 enum UnstoredOutcome {
   /** The result was excluded from caching, or was a null that is not cached. */
-  UNSTORED(1),
+  NOT_CACHEABLE(1),
   /** The load failed, possibly for a reason specific to its caller. */
   FAILED(100_000L),
   /** The load timed out or found its source unavailable; see {@link FailureClassifier}. */

@@ -12,12 +12,12 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.LoadLimit;
 import dev.paddock.PaddockException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.limit.LoadGate;
-import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.internal.limit.Bulkhead;
+import dev.paddock.internal.load.FallbackHandler.Reason;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.Arrays;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the exception for a caller that gets no value, with advice that fits its cache. */
 final class WaitExceptions {
-  private final CacheParts<?, ?> cache;
+  private final CacheContext<?, ?> cache;
   private final CacheConfiguration<?, ?> config;
-  private final Wording wording;
+  private final OptionWording wording;
   private final boolean hasProcessLimit;
 
-  WaitExceptions(CacheParts<?, ?> cache, boolean hasProcessLimit) {
+  WaitExceptions(CacheContext<?, ?> cache, boolean hasProcessLimit) {
     this.cache = cache;
     this.config = cache.config();
     this.wording = cache.wording();
@@ -68,7 +68,7 @@ final class WaitExceptions {
               noPermitMessage(key)
                   + ", because too many loads are running and queued."
                   + limitAdvice(true));
-      case LOADS_TIME_OUT ->
+      case LOADS_TIMING_OUT ->
           new TooManyLoadsException(
               noPermitMessage(key)
                   + ", because the loads that have the permits keep timing out."
@@ -113,7 +113,7 @@ final class WaitExceptions {
     String own =
         StoreKey.of(Arrays.copyOfRange(bytes, cache.space().prefix().length, bytes.length))
             .toString();
-    if (own.equals(Coordinator.PLACEHOLDER_KEY) || !wording.mayShowKeys()) {
+    if (own.equals(Coordinator.PLACEHOLDER_KEY) || !wording.hasReadableKeys()) {
       return "a value of cache " + config.name();
     }
     if (!(config.keyFormat() instanceof RawValues)) {
@@ -132,12 +132,12 @@ final class WaitExceptions {
   }
 
   private String limitAdvice(boolean queueFull) {
-    Wording process = cache.engine().wording();
+    OptionWording process = cache.engine().wording();
     Set<String> limits = new LinkedHashSet<>();
     if (config.loadLimit() != null) {
-      limits.add(wording.rewordOrOmit(Wording.PERMITS_TERM));
+      limits.add(wording.rewordOrOmit(OptionWording.PERMITS_TERM));
     }
-    if (config.maxConcurrentLoads() != LoadGate.NO_LIMIT) {
+    if (config.maxConcurrentLoads() != Bulkhead.NO_LIMIT) {
       limits.add(wording.rewordOrOmit("maxConcurrentLoads"));
     }
     if (hasProcessLimit) {

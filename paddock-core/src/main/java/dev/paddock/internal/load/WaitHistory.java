@@ -23,7 +23,7 @@ final class WaitHistory {
   }
 
   /** Counts a lease holder's load, unless it is already counted or is a hedge of a counted load. */
-  void addLoad(long epoch, long seq, boolean hedge) {
+  void countLoad(long epoch, long seq, boolean hedge) {
     if (epoch != lastEpoch || (seq != lastSeq && !hedge)) {
       awaitedLoads++;
     }
@@ -32,7 +32,7 @@ final class WaitHistory {
   }
 
   /** Counts a load of the call's own flight. */
-  void addLoad() {
+  void countLoad() {
     awaitedLoads++;
   }
 

@@ -10,20 +10,20 @@
  *
  * <ul>
  *   <li>{@code FlightTable} starts, joins and limits loads. {@code Flight} is the state machine of
- *       one load, whose stages are {@code Acquisition}, {@code LoadSupervisor} and {@code
+ *       one load, whose stages are {@code AcquireStage}, {@code LoadSupervisor} and {@code
  *       LoadCompletion}.
  *   <li>{@code LeaseRequests} acquires the lease, {@code FillLease} renews it, and {@code
- *       FillWriter} fills or releases it. {@code Receipts} decides whether a fill records that the
- *       key had a value.
+ *       FillWriter} fills or releases it. {@code ReceiptPolicy} decides whether a fill records that
+ *       the key had a value.
  *   <li>A caller is a {@code BlockingCall}, an {@code AsyncCall}, or a {@code ClaimCall} that runs
  *       its {@code GrantedLoad} itself.
  *   <li>{@code LoadAttempt} holds a load's options, {@code LoadRun} is the loader's context, and
  *       {@code LoadStack} detects recursion.
- *   <li>{@code Callers} and {@code HolderWatch} wait. {@code WaitPolicy}, {@code
- *       RecentUnstoredLoads} and {@code Hedging} decide how long, and {@code Fallbacks} and {@code
- *       LoadTimeouts} answer callers that get no fresh value. {@code LoadWarnings} logs slow and
- *       failing loads.
- *   <li>{@code BulkLoad} collects granted keys for one loader call. {@code CoalescedLoads} does the
+ *   <li>{@code FlightCallers} and {@code KeyPoller} wait. {@code WaitPolicy}, {@code
+ *       RecentUnstoredLoads} and {@code Hedging} decide how long, and {@code FallbackHandler} and
+ *       {@code LoadTimeouts} answer callers that get no fresh value. {@code LoadWarnings} logs slow
+ *       and failing loads.
+ *   <li>{@code BulkLoad} collects granted keys for one loader call. {@code BatchingLoader} does the
  *       same for single reads within a time window.
  * </ul>
  *

@@ -6,17 +6,17 @@ package dev.paddock.internal.store;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheProblem.Kind;
-import dev.paddock.internal.Events;
+import dev.paddock.internal.EventDispatcher;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Reports what happens in one cache to listeners and to {@link Problems}. */
+/** Reports what happens in one cache to listeners and to {@link ProblemTracker}. */
 public final class CacheEvents {
   private final EngineContext engine;
-  private final Events<CacheEvent> events;
-  private final Problems problems;
+  private final EventDispatcher<CacheEvent> events;
+  private final ProblemTracker problems;
   private final String cacheName;
 
   public CacheEvents(EngineContext engine, String cacheName) {
@@ -213,7 +213,7 @@ public final class CacheEvents {
     }
   }
 
-  public void droppedKeysCleared() {
+  public void overflowResolved() {
     problems.resolve(cacheName, Kind.INVALIDATIONS_OVERFLOWED, this);
   }
 

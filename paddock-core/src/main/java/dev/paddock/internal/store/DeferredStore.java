@@ -4,10 +4,10 @@
  */
 package dev.paddock.internal.store;
 
+import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.RetryingStoreOpener;
-import dev.paddock.internal.Wording;
 import dev.paddock.internal.async.NoOpSubscription;
-import dev.paddock.internal.claim.BackgroundStoreFactory;
+import dev.paddock.internal.claim.LazyStoreFactory;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
@@ -57,17 +57,17 @@ public final class DeferredStore implements FillStore {
 
   /**
    * Opens a store and returns it. If that fails, returns a proxy that keeps retrying. A {@link
-   * BackgroundStoreFactory} always gets a proxy, which opens the store on demand.
+   * LazyStoreFactory} always gets a proxy, which opens the store on demand.
    */
   public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
-    Wording wording = Wording.current();
+    OptionWording wording = OptionWording.current();
     RetryingStoreOpener<FillStore> opening =
         new RetryingStoreOpener<>(
             env,
-            () -> wording.openRewordingErrors(() -> factory.open(env, options)),
+            () -> wording.withRewordedErrors(() -> factory.open(env, options)),
             FillStore::close);
     String meanwhile = wording.outageDescription();
-    if (factory instanceof BackgroundStoreFactory background) {
+    if (factory instanceof LazyStoreFactory background) {
       opening.openOnDemand(meanwhile);
       background.setOpener(opening::startIfDeferred);
     } else {
@@ -87,8 +87,8 @@ public final class DeferredStore implements FillStore {
     return new DeferredStore(opener, env, true);
   }
 
-  public boolean isUnused() {
-    return opener.isDeferred();
+  public boolean awaitsFirstUse() {
+    return opener.awaitsFirstUse();
   }
 
   public boolean isConnected() {

@@ -8,10 +8,10 @@ import dev.paddock.CacheEvent;
 import dev.paddock.CacheProblem;
 import dev.paddock.PaddockListener;
 import dev.paddock.TooManyCallsException;
-import dev.paddock.internal.Deadlines;
-import dev.paddock.internal.Events;
-import dev.paddock.internal.Limits;
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.Checks;
+import dev.paddock.internal.DeadlineTimer;
+import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreOptions;
@@ -27,13 +27,13 @@ public final class EngineContext {
   private static final int MAX_PENDING_CALLS = 250_000;
 
   private final Environment env;
-  private final Gateway gateway;
-  private final Events<CacheEvent> events;
-  private final Problems problems;
+  private final StoreGateway gateway;
+  private final EventDispatcher<CacheEvent> events;
+  private final ProblemTracker problems;
   private final StoreOptions options;
-  private final Wording wording;
+  private final OptionWording wording;
   private final AtomicInteger pendingCalls = new AtomicInteger();
-  private final RunningRefreshes refreshes = new RunningRefreshes();
+  private final RefreshLimiter refreshLimiter = new RefreshLimiter();
   private final AtomicBoolean closed;
   private final CompletableFuture<Boolean> stopped;
 
@@ -43,9 +43,9 @@ public final class EngineContext {
         env,
         store,
         options,
-        Wording.current(),
-        Events.ofCaches(listeners),
-        new Problems(env),
+        OptionWording.current(),
+        EventDispatcher.ofCaches(listeners),
+        new ProblemTracker(env),
         new AtomicBoolean(),
         new CompletableFuture<>());
   }
@@ -54,9 +54,9 @@ public final class EngineContext {
       Environment env,
       FillStore store,
       StoreOptions options,
-      Wording wording,
-      Events<CacheEvent> events,
-      Problems problems,
+      OptionWording wording,
+      EventDispatcher<CacheEvent> events,
+      ProblemTracker problems,
       AtomicBoolean closed,
       CompletableFuture<Boolean> stopped) {
     this.env = env;
@@ -66,17 +66,17 @@ public final class EngineContext {
     this.problems = problems;
     this.closed = closed;
     this.stopped = stopped;
-    Deadlines deadlines = new Deadlines(env, options.commandTimeout().toNanos());
+    DeadlineTimer deadlines = new DeadlineTimer(env, options.commandTimeout().toNanos());
     this.gateway =
-        new Gateway(
+        new StoreGateway(
             env,
             store,
             deadlines,
-            new Breaker(env, events, store, deadlines),
+            new CircuitBreaker(env, events, store, deadlines),
             problems,
             events,
             wording,
-            Limits.millisRoundedUp(options.commandTimeout()));
+            Checks.millisRoundedUp(options.commandTimeout()));
   }
 
   /** Returns a context for another store, with the same environment, listeners and lifecycle. */
@@ -85,11 +85,11 @@ public final class EngineContext {
   }
 
   /** Returns how options are named in messages that are not about one particular cache. */
-  public Wording wording() {
+  public OptionWording wording() {
     return wording;
   }
 
-  public Problems problems() {
+  public ProblemTracker problems() {
     return problems;
   }
 
@@ -133,15 +133,15 @@ public final class EngineContext {
     return env;
   }
 
-  public RunningRefreshes refreshes() {
-    return refreshes;
+  public RefreshLimiter refreshLimiter() {
+    return refreshLimiter;
   }
 
-  public Gateway gateway() {
+  public StoreGateway gateway() {
     return gateway;
   }
 
-  public Events<CacheEvent> events() {
+  public EventDispatcher<CacheEvent> events() {
     return events;
   }
 
@@ -165,7 +165,7 @@ public final class EngineContext {
     return (int) epoch == 0 ? epoch + 1 : epoch;
   }
 
-  public double randomUnit() {
+  public double randomDouble() {
     return env.randomUnit();
   }
 }

@@ -23,10 +23,10 @@ public final class PendingInvalidations {
   /** The key of a value or, if {@code isTagOrClear} is set, of an invalidation timestamp. */
   public record Target(StoreKey key, boolean isTagOrClear) {}
 
-  private final Gateway gateway;
+  private final StoreGateway gateway;
   private final byte[] keyPrefix;
   private final ReplayQueue<Target> queue;
-  private final DroppedKeys dropped;
+  private final DroppedInvalidations dropped;
 
   public PendingInvalidations(
       EngineContext engine, CacheConfiguration<?, ?> config, byte[] keyPrefix) {
@@ -38,14 +38,14 @@ public final class PendingInvalidations {
             engine.env(),
             config.maxQueuedInvalidations(),
             target -> List.of(engine.gateway().store().shardOf(target.key), target.isTagOrClear));
-    this.dropped = new DroppedKeys(gateway, config);
+    this.dropped = new DroppedInvalidations(gateway, config);
   }
 
   public ReplayQueue<Target> queue() {
     return queue;
   }
 
-  public DroppedKeys droppedKeys() {
+  public DroppedInvalidations dropped() {
     return dropped;
   }
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** Turns the outcomes of store commands into problems and recoveries. */
 final class StoreHealth {
   private final FillStore store;
-  private final Problems problems;
+  private final ProblemTracker problems;
 
-  StoreHealth(FillStore store, Problems problems) {
+  StoreHealth(FillStore store, ProblemTracker problems) {
     this.store = store;
     this.problems = problems;
   }

@@ -6,18 +6,18 @@
  * Store access for caches: timeouts, the circuit breaker, events and problem reports.
  *
  * <ul>
- *   <li>{@code Gateway} turns each command into exactly one reply or exception, and {@code Breaker}
- *       is its circuit breaker.
- *   <li>{@code CacheEvents} emits events, and {@code Problems} and {@code StoreHealth} report
+ *   <li>{@code StoreGateway} turns each command into exactly one reply or exception, and {@code
+ *       CircuitBreaker} is its circuit breaker.
+ *   <li>{@code CacheEvents} emits events, and {@code ProblemTracker} and {@code StoreHealth} report
  *       warnings and health. {@code EngineContext} holds the state that all layers share.
  *   <li>{@code PendingInvalidations} queues failed invalidations. A read of such a key replays
  *       first, so recovery needs no unprotected loads.
  * </ul>
  *
- * <p>If that queue overflows in a cache without tags, {@code DroppedKeys} remembers the loss.
- * Scanning for the cache's keys would need more ACL permissions, and distrusting all values would
- * let one dead shard disable the whole cache. Like tags, this assumes that Redis's clock does not
- * step back.
+ * <p>If that queue overflows in a cache without tags, {@code DroppedInvalidations} remembers the
+ * loss. Scanning for the cache's keys would need more ACL permissions, and distrusting all values
+ * would let one dead shard disable the whole cache. Like tags, this assumes that Redis's clock does
+ * not step back.
  */
 @NullMarked
 package dev.paddock.internal.store;

@@ -4,15 +4,15 @@
  */
 package dev.paddock.badexamples.spi;
 
-import dev.paddock.internal.Limits;
+import dev.paddock.internal.Checks;
 import java.time.Duration;
 
 final class KnowsTheEngine {
   Duration call() {
-    return Limits.checkMaxWait(Duration.ZERO);
+    return Checks.checkMaxWait(Duration.ZERO);
   }
 
   Class<?> mention() {
-    return Limits.class;
+    return Checks.class;
   }
 }

@@ -27,11 +27,11 @@ final class OwnershipTest {
   @ValueSource(
       classes = {
         Flight.class,
-        Acquisition.class,
+        AcquireStage.class,
         LoadSupervisor.class,
         LoadCompletion.class,
         CurrentLease.class,
-        NextAttempt.class,
+        AttemptFlags.class,
         WaitHistory.class
       })
   void fields_areWrittenOnlyByTheirOwnClass(Class<?> type) {
@@ -51,10 +51,10 @@ final class OwnershipTest {
   void acquisition_isReachedOnlyThroughItsFlight() {
     noClasses()
         .that()
-        .doNotBelongToAnyOf(Flight.class, Acquisition.class)
+        .doNotBelongToAnyOf(Flight.class, AcquireStage.class)
         .should()
         .dependOnClassesThat()
-        .belongToAnyOf(Acquisition.class)
+        .belongToAnyOf(AcquireStage.class)
         .check(CORE);
   }
 
@@ -62,7 +62,7 @@ final class OwnershipTest {
   void otherStages_doNotReachTheSupervisor() {
     noClasses()
         .that()
-        .belongToAnyOf(Acquisition.class, LoadCompletion.class)
+        .belongToAnyOf(AcquireStage.class, LoadCompletion.class)
         .should()
         .accessClassesThat()
         .belongToAnyOf(LoadSupervisor.class, LoadPermits.class)

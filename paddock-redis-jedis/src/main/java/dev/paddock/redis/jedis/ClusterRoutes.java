@@ -7,7 +7,7 @@ package dev.paddock.redis.jedis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.StoreException;
-import dev.paddock.redis.internal.OpenFailures;
+import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.TopologyRefresh;
 import dev.paddock.spi.HintSubscription;
@@ -36,7 +36,7 @@ final class ClusterRoutes implements Routes {
   private static final int SLOT_COUNT = 16384;
 
   private final StoreContext context;
-  private final Target target;
+  private final RedisTarget target;
   private final String description;
   private final boolean shardedPubSub;
   private final TopologyRefresh topologyRefresh;
@@ -54,7 +54,7 @@ final class ClusterRoutes implements Routes {
   private volatile boolean closed;
 
   /** Reads the slot map and the server version. Blocks. */
-  ClusterRoutes(StoreContext context, Target target, OpenFailures failures) {
+  ClusterRoutes(StoreContext context, RedisTarget target, ConnectErrors failures) {
     this.context = context;
     this.target = target;
     this.description = target.description();
@@ -63,7 +63,7 @@ final class ClusterRoutes implements Routes {
     for (HostAndPort seed : target.hosts()) {
       try (Connection connection =
           new NonReconnectingConnection(
-              seed, context.withStartupTimeouts(target.config(), target.hosts().size()))) {
+              seed, context.withStartupTimeouts(target.clientConfig(), target.hosts().size()))) {
         check = JedisStore.checkServer(connection, failures);
         if (check.version() != null && !check.isCluster()) {
           throw failures.notACluster();
@@ -161,7 +161,7 @@ final class ClusterRoutes implements Routes {
             absent ->
                 new Node(
                     context,
-                    new OwnConnections(context, address, target.config(), made -> {}),
+                    new OwnedPool(context, address, target.clientConfig(), made -> {}),
                     this));
     if (closed) {
       node.close();
@@ -195,7 +195,7 @@ final class ClusterRoutes implements Routes {
   }
 
   private Connection connect(HostAndPort address) {
-    return new NonReconnectingConnection(address, context.withTimeouts(target.config()));
+    return new NonReconnectingConnection(address, context.withTimeouts(target.clientConfig()));
   }
 
   boolean ownsSlots(Node node) {
@@ -239,7 +239,7 @@ final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
+  public HintSubscription subscribeUnsharded(byte[] channel, Consumer<byte[]> onMessage) {
     return unshardedSubscriptions.subscribe(channel, onMessage);
   }
 

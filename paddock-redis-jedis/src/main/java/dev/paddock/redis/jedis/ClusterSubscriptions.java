@@ -50,7 +50,7 @@ final class ClusterSubscriptions {
             channels.close();
           }
         });
-    slotSubscriptions.topologyChanged();
+    slotSubscriptions.resubscribeMovedSlots();
   }
 
   private Subscriptions subscriptionsOn(Node node) {

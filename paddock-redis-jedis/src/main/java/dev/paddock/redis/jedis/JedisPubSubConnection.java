@@ -38,7 +38,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final StoreContext context;
   private final Connection connection;
   private final boolean sharded;
-  private final Events events;
+  private final Listener listener;
   private final Queue<Request> unsentRequests = new ConcurrentLinkedQueue<>();
 
   /** Requests that await a reply. An error reply names no channel, so it belongs to the oldest. */
@@ -50,11 +50,11 @@ final class JedisPubSubConnection implements PubSubConnection {
   private volatile boolean hasSubscriptions;
 
   private JedisPubSubConnection(
-      StoreContext context, Connection connection, boolean sharded, Events events) {
+      StoreContext context, Connection connection, boolean sharded, Listener listener) {
     this.context = context;
     this.connection = connection;
     this.sharded = sharded;
-    this.events = events;
+    this.listener = listener;
   }
 
   static Connector connector(StoreContext context, boolean sharded, Supplier<Connection> connect) {
@@ -77,7 +77,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private void readUntilClosed() {
     try {
       connection.setSoTimeout(SOCKET_TIMEOUT_MILLIS);
-      events.onOpened(this);
+      listener.onOpened(this);
       pingLater();
       while (!closed.get()) {
         readAndDispatch();
@@ -96,7 +96,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     } catch (JedisDataException e) {
       Request request = unansweredRequests.poll();
       if (request != null) {
-        events.onCommandRejected(request.channel(), String.valueOf(e.getMessage()));
+        listener.onCommandRejected(request.channel(), String.valueOf(e.getMessage()));
       }
       return;
     }
@@ -105,7 +105,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         && words.get(0) instanceof byte[] type
         && words.get(1) instanceof byte[] channel) {
       if (words.get(2) instanceof byte[] message) {
-        events.onMessage(channel, message);
+        listener.onMessage(channel, message);
       } else if (words.get(2) instanceof Long count) {
         hasSubscriptions = count > 0;
         onConfirmation(channel, !new String(type, US_ASCII).endsWith("unsubscribe"));
@@ -120,7 +120,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         && Arrays.equals(oldest.channel(), channel)) {
       unansweredRequests.poll();
     }
-    events.onSubscriptionChanged(channel, subscribe);
+    listener.onSubscriptionChanged(channel, subscribe);
   }
 
   @Override
@@ -169,7 +169,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         connection.getMany(0); // Reading zero replies flushes the output.
       }
     } catch (JedisException e) {
-      events.onConnectionFailed(e);
+      listener.onConnectionFailed(e);
     } finally {
       writeLock.unlock();
     }

@@ -51,7 +51,7 @@ public final class JedisRedis {
    */
   public static JedisStore connect(String uri) {
     JedisVersion.requireSupported();
-    return JedisStore.of(Target.parse(uri));
+    return JedisStore.of(RedisTarget.parse(uri));
   }
 
   /**
@@ -66,7 +66,7 @@ public final class JedisRedis {
     JedisVersion.requireSupported();
     requireNonNull(server, "server");
     requireNonNull(config, "config");
-    return JedisStore.of(new Target(List.of(server), null, false, config, config));
+    return JedisStore.of(new RedisTarget(List.of(server), null, false, config, config));
   }
 
   /**
@@ -90,7 +90,7 @@ public final class JedisRedis {
       throw new IllegalArgumentException("name the primary and at least one Sentinel");
     }
     return JedisStore.of(
-        new Target(List.copyOf(sentinels), primary, false, config, sentinelConfig));
+        new RedisTarget(List.copyOf(sentinels), primary, false, config, sentinelConfig));
   }
 
   /**
@@ -109,7 +109,7 @@ public final class JedisRedis {
     if (config.getDatabase() != 0) {
       throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE_MESSAGE);
     }
-    return JedisStore.of(new Target(List.copyOf(nodes), null, true, config, config));
+    return JedisStore.of(new RedisTarget(List.copyOf(nodes), null, true, config, config));
   }
 
   /**

@@ -18,14 +18,14 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** The connection to one Sentinel, which is replaced after any failure. */
-final class JedisSentinel implements SentinelWatch.Sentinel {
-  private final Workers workers;
+final class JedisSentinel implements SentinelWatch.SentinelClient {
+  private final JedisExecutor workers;
   private final HostAndPort address;
   private final JedisClientConfig config;
   private volatile @Nullable Connection connection;
   private volatile boolean closed;
 
-  JedisSentinel(Workers workers, HostAndPort address, JedisClientConfig config) {
+  JedisSentinel(JedisExecutor workers, HostAndPort address, JedisClientConfig config) {
     this.workers = workers;
     this.address = address;
     this.config = config;
@@ -38,7 +38,7 @@ final class JedisSentinel implements SentinelWatch.Sentinel {
 
   @Override
   public CompletionStage<List<byte[]>> sendCommand(String subcommand, String name) {
-    return workers.supply(
+    return workers.supplyAsync(
         () -> executeCommand(new CommandArguments(Command.SENTINEL).add(subcommand).add(name)));
   }
 
@@ -50,7 +50,7 @@ final class JedisSentinel implements SentinelWatch.Sentinel {
     }
     boolean keep = false;
     try {
-      List<byte[]> reply = Replies.flatten(open.executeCommand(command));
+      List<byte[]> reply = JedisReplies.flatten(open.executeCommand(command));
       keep = !closed;
       return reply;
     } catch (JedisDataException e) {

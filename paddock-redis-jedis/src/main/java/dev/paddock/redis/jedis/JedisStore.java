@@ -10,9 +10,9 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
 import dev.paddock.spi.Environment;
@@ -48,13 +48,13 @@ public final class JedisStore implements StoreFactory {
   /** The default maximum number of worker threads of a store. */
   public static final int THREADS_MAX_DEFAULT = 16;
 
-  private final @Nullable Target target;
+  private final @Nullable RedisTarget target;
   private final @Nullable Pool<Connection> applicationPool;
   private final int connectionsMax;
   private final int threadsMax;
 
   private JedisStore(
-      @Nullable Target target,
+      @Nullable RedisTarget target,
       @Nullable Pool<Connection> applicationPool,
       int connectionsMax,
       int threadsMax) {
@@ -64,7 +64,7 @@ public final class JedisStore implements StoreFactory {
     this.threadsMax = threadsMax;
   }
 
-  static JedisStore of(Target target) {
+  static JedisStore of(RedisTarget target) {
     return new JedisStore(target, null, CONNECTIONS_MAX_DEFAULT, THREADS_MAX_DEFAULT);
   }
 
@@ -137,17 +137,18 @@ public final class JedisStore implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
-    Secrets secrets = target == null ? Secrets.unknown() : target.secrets();
-    OpenFailures failures =
-        new OpenFailures(
+    Redactor secrets = target == null ? Redactor.noOp() : target.secrets();
+    ConnectErrors failures =
+        new ConnectErrors(
             toString(),
-            target == null ? 0 : target.config().getDatabase(),
-            target != null && (target.config().isSsl() || target.config().getSslOptions() != null),
+            target == null ? 0 : target.clientConfig().getDatabase(),
+            target != null
+                && (target.clientConfig().isSsl() || target.clientConfig().getSslOptions() != null),
             secrets,
             options,
             JedisDataException.class::isInstance);
-    AuthXManager tokens = target == null ? null : target.config().getAuthXManager();
-    Workers workers = new Workers(threadsMax);
+    AuthXManager tokens = target == null ? null : target.clientConfig().getAuthXManager();
+    JedisExecutor workers = new JedisExecutor(threadsMax);
     StoreContext context = new StoreContext(environment, workers, options, secrets, connectionsMax);
     CompletableFuture<Routes> connecting = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
@@ -177,16 +178,16 @@ public final class JedisStore implements StoreFactory {
       if (e.getCause() instanceof Error error) {
         throw error;
       }
-      throw failures.explain(e.getCause() instanceof Exception cause ? cause : e);
+      throw failures.translate(e.getCause() instanceof Exception cause ? cause : e);
     } catch (Exception e) {
       abandonConnect(connecting, workers, e);
-      throw failures.explain(e);
+      throw failures.translate(e);
     }
   }
 
   /** Gives up on connecting, and closes the connections if the attempt succeeds anyway. */
   private static void abandonConnect(
-      CompletableFuture<Routes> connecting, Workers workers, Exception why) {
+      CompletableFuture<Routes> connecting, JedisExecutor workers, Exception why) {
     if (!connecting.completeExceptionally(why)) {
       CompletionStage<Routes> connected = connecting;
       connected.whenComplete(
@@ -199,7 +200,7 @@ public final class JedisStore implements StoreFactory {
     workers.close();
   }
 
-  private Routes connectRoutes(StoreContext context, OpenFailures failures) {
+  private Routes connectRoutes(StoreContext context, ConnectErrors failures) {
     if (applicationPool != null) {
       try (Connection probe = applicationPool.getResource()) {
         if (checkServer(probe, failures).isCluster()) {
@@ -207,32 +208,32 @@ public final class JedisStore implements StoreFactory {
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }
-      return new StandaloneRoutes(context, new ApplicationConnections(context, applicationPool));
+      return new StandaloneRoutes(context, new ApplicationPool(context, applicationPool));
     }
-    Target to = requireNonNull(target);
+    RedisTarget to = requireNonNull(target);
     if (to.primaryName() != null) {
       return new SentinelRoutes(context, to, failures);
     }
     if (!to.cluster()) {
       HostAndPort host = to.hosts().get(0);
       try (Connection probe =
-          new NonReconnectingConnection(host, context.withStartupTimeouts(to.config(), 1))) {
+          new NonReconnectingConnection(host, context.withStartupTimeouts(to.clientConfig(), 1))) {
         if (!checkServer(probe, failures).isCluster()) {
           return new StandaloneRoutes(
-              context, new OwnConnections(context, host, to.config(), made -> {}));
+              context, new OwnedPool(context, host, to.clientConfig(), made -> {}));
         }
       }
     }
     return new ClusterRoutes(context, to, failures);
   }
 
-  static ServerCheck checkServer(Connection connection, OpenFailures failures) {
+  static ServerCheck checkServer(Connection connection, ConnectErrors failures) {
     return ServerCheck.run(
         words -> {
           connection.sendCommand(
               Protocol.Command.valueOf(words[0]), Arrays.copyOfRange(words, 1, words.length));
           try {
-            return Replies.flatten(connection.getOne());
+            return JedisReplies.flatten(connection.getOne());
           } catch (JedisDataException e) {
             // Rethrow authentication errors as connection failures, because Jedis's handshake does
             // not detect a missing password.
@@ -245,6 +246,6 @@ public final class JedisStore implements StoreFactory {
 
   @Override
   public String toString() {
-    return target == null ? ApplicationConnections.SERVER_DESCRIPTION : target.description();
+    return target == null ? ApplicationPool.SERVER_DESCRIPTION : target.description();
   }
 }

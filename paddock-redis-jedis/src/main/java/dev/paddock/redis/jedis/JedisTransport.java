@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisTransport;
+import dev.paddock.redis.internal.CommandRouter;
 import dev.paddock.redis.internal.KeyScanner;
-import dev.paddock.redis.internal.Router;
 import dev.paddock.spi.HintSubscription;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,9 +32,9 @@ import redis.clients.jedis.exceptions.JedisDataException;
 final class JedisTransport implements RedisTransport, KeyScanner {
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
-  private final Workers workers;
+  private final JedisExecutor workers;
   private final Routes routes;
-  private final Router<Node> router;
+  private final CommandRouter<Node> router;
   private final @Nullable AuthXManager authManager;
   private final Consumer<Token> onTokenRenewal = this::reauthenticate;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -45,7 +45,8 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     this.routes = routes;
     this.authManager = authManager;
     this.router =
-        new Router<>(context.environment(), routes, context.options().commandTimeout().toNanos());
+        new CommandRouter<>(
+            context.environment(), routes, context.options().commandTimeout().toNanos());
     if (authManager != null) {
       authManager.addPostAuthenticationHook(onTokenRenewal);
     }
@@ -74,7 +75,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       connection.sendCommand(Command.GET, key);
       Object reply = node.connections().readReply(connection);
       if (!(reply instanceof JedisDataException error)) {
-        return CompletableFuture.completedFuture(Replies.value(reply));
+        return CompletableFuture.completedFuture(JedisReplies.asBytes(reply));
       }
       node.onErrorReply(connection, error);
     } catch (RuntimeException | Error e) {
@@ -95,7 +96,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
     return router.send(
-        key, newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, Replies::value));
+        key, newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, JedisReplies::asBytes));
   }
 
   @Override
@@ -105,7 +106,10 @@ final class JedisTransport implements RedisTransport, KeyScanner {
         this,
         names ->
             newRouterCommand(
-                names.get(0), Command.MGET, mode -> names.toArray(byte[][]::new), Replies::values));
+                names.get(0),
+                Command.MGET,
+                mode -> names.toArray(byte[][]::new),
+                JedisReplies::asBytesList));
   }
 
   @Override
@@ -120,10 +124,10 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   private CompletionStage<List<byte[]>> sendScript(
       Command type, byte[] script, byte[][] keys, byte[][] args) {
-    Function<Router.SendMode, byte[][]> words =
+    Function<CommandRouter.SendMode, byte[][]> words =
         mode -> {
           int declared =
-              mode == Router.SendMode.ASKING_ONE_KEY && keys.length == 2 ? 1 : keys.length;
+              mode == CommandRouter.SendMode.ASKING_ONE_KEY && keys.length == 2 ? 1 : keys.length;
           byte[][] all = new byte[2 + keys.length + args.length][];
           all[0] = script;
           all[1] = Integer.toString(declared).getBytes(US_ASCII);
@@ -132,30 +136,31 @@ final class JedisTransport implements RedisTransport, KeyScanner {
           System.arraycopy(keys, declared, all, 2 + declared + args.length, keys.length - declared);
           return all;
         };
-    return router.send(keys[0], newRouterCommand(keys[0], type, words, Replies::flatten));
+    return router.send(keys[0], newRouterCommand(keys[0], type, words, JedisReplies::flatten));
   }
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
     return router.sendKeyless(
         key,
-        newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, Replies::value),
-        newRouterCommand(key, Command.SCAN, mode -> args, Replies::flatten));
+        newRouterCommand(key, Command.GET, mode -> new byte[][] {key}, JedisReplies::asBytes),
+        newRouterCommand(key, Command.SCAN, mode -> args, JedisReplies::flatten));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return router.send(
-        key, newRouterCommand(key, Command.TIME, mode -> new byte[0][], Replies::timeMicros));
+        key, newRouterCommand(key, Command.TIME, mode -> new byte[0][], JedisReplies::timeMicros));
   }
 
-  private static <T extends @Nullable Object> Router.Command<Node, T> newRouterCommand(
+  private static <T extends @Nullable Object> CommandRouter.Command<Node, T> newRouterCommand(
       byte[] key,
       Command type,
-      Function<Router.SendMode, byte[][]> args,
+      Function<CommandRouter.SendMode, byte[][]> args,
       Function<@Nullable Object, T> decoder) {
     return (node, slot, mode) ->
-        node.pipeline(key).send(type, args.apply(mode), mode != Router.SendMode.PLAIN, decoder);
+        node.pipelineFor(key)
+            .send(type, args.apply(mode), mode != CommandRouter.SendMode.PLAIN, decoder);
   }
 
   @Override
@@ -182,7 +187,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return routes.subscribeToAll(channel, onMessage);
+    return routes.subscribeUnsharded(channel, onMessage);
   }
 
   /** Returns the number of pipelined commands that are queued, in flight or awaiting a retry. */
@@ -200,7 +205,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       workers.close();
       routes.close();
     }
-    if (Workers.isWorker(Thread.currentThread())) {
+    if (JedisExecutor.isWorker(Thread.currentThread())) {
       // A worker must not wait for its own termination.
       return;
     }

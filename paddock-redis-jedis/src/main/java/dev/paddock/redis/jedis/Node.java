@@ -6,9 +6,9 @@ package dev.paddock.redis.jedis;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.internal.Causes;
+import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.spi.Environment;
 import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
@@ -47,11 +47,11 @@ final class Node {
   private static final int PIPELINE_COUNT = 4;
 
   private final Environment environment;
-  private final Secrets secrets;
-  private final Workers workers;
-  private final Connections connections;
+  private final Redactor secrets;
+  private final JedisExecutor workers;
+  private final NodePool connections;
   private final Routes routes;
-  private final ConnectionPolicy policy;
+  private final ConnectionPolicy reconnectPolicy;
   private final Duration commandTimeout;
   private final List<Pipeline> pipelines = new ArrayList<>();
 
@@ -63,13 +63,13 @@ final class Node {
   private volatile Object serverIdentity = new Object();
   private volatile boolean mustResubscribe;
 
-  Node(StoreContext context, Connections connections, Routes routes) {
+  Node(StoreContext context, NodePool connections, Routes routes) {
     this.environment = context.environment();
     this.secrets = context.secrets();
     this.workers = context.workers();
     this.connections = connections;
     this.routes = routes;
-    this.policy = new ConnectionPolicy(environment);
+    this.reconnectPolicy = new ConnectionPolicy(environment);
     this.commandTimeout = context.options().commandTimeout();
     for (int i = 0; i < PIPELINE_COUNT; i++) {
       pipelines.add(new Pipeline(context, this, connections.pendingCommands));
@@ -84,7 +84,7 @@ final class Node {
     return connections.serverName();
   }
 
-  Connections connections() {
+  NodePool connections() {
     return connections;
   }
 
@@ -100,7 +100,7 @@ final class Node {
     return connections.pendingCommands.get();
   }
 
-  Pipeline pipeline(byte[] key) {
+  Pipeline pipelineFor(byte[] key) {
     return pipelines.get(Math.floorMod(Arrays.hashCode(key), PIPELINE_COUNT));
   }
 
@@ -112,7 +112,7 @@ final class Node {
     if (failingSinceNanos.get() != NOT_FAILING) {
       return null;
     }
-    Pool<Connection> pool = connections.pool();
+    Pool<Connection> pool = connections.jedisPool();
     if (pool.getNumIdle() == 0) {
       int active = pool.getNumActive();
       if (active > 0 && active != pool.getMaxTotal() && growingPool.compareAndSet(false, true)) {
@@ -130,7 +130,7 @@ final class Node {
 
   private void growPool() {
     try {
-      connections.pool().addObject();
+      connections.jedisPool().addObject();
       growingPool.set(false);
     } catch (Exception e) {
       // Stop growing the pool for one command timeout, as the server may be at its client limit.
@@ -146,7 +146,7 @@ final class Node {
   Connection borrow() {
     long since = failingSinceNanos.get();
     boolean probe =
-        since != NOT_FAILING && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
+        since != NOT_FAILING && !isInGracePeriod() && connections.jedisPool().getNumIdle() == 0;
     if (probe
         && (environment.nanoTime() - nextProbeNanos < 0
             || !connectProbeRunning.compareAndSet(false, true))) {
@@ -172,7 +172,7 @@ final class Node {
       long now = environment.nanoTime();
       nextProbeNanos =
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
-      String why = OpenFailures.describeConnectFailure(e, secrets);
+      String why = ConnectErrors.describeConnectFailure(e, secrets);
       lastConnectError = why;
       // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
       // would hide the cause behind a timeout.
@@ -188,7 +188,7 @@ final class Node {
   }
 
   /** Returns whether the server has been unreachable or silent for less than a command timeout. */
-  boolean shouldKeepWaiting() {
+  boolean isInGracePeriod() {
     long since = failingSinceNanos.get();
     return (since == NOT_FAILING ? connections.silentNanos() : environment.nanoTime() - since)
         < commandTimeout.toNanos();
@@ -197,7 +197,7 @@ final class Node {
   /** Replaces the connections if that may fix the error. Call it after reading all replies. */
   void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
-        && policy.tryAcquireReconnectPermit()) {
+        && reconnectPolicy.tryAcquireReconnectPermit()) {
       connection.setBroken();
       mustResubscribe = true;
       serverIdentity = new Object();

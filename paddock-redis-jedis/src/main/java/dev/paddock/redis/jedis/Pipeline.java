@@ -40,7 +40,7 @@ final class Pipeline {
   private static final long RECONNECT_DELAY_NANOS = 25_000_000;
 
   private final Environment environment;
-  private final Workers workers;
+  private final JedisExecutor workers;
   private final long commandTimeoutNanos;
   private final Node node;
   private final AtomicInteger pendingCommands;
@@ -97,7 +97,7 @@ final class Pipeline {
           RECONNECT_DELAY_NANOS + Math.floorMod(environment.randomLong(), RECONNECT_DELAY_NANOS);
       reconnecting =
           !closed
-              && node.shouldKeepWaiting()
+              && node.isInGracePeriod()
               && workers.trySchedule(environment, this::drainQueue, delay);
       if (!reconnecting) {
         failOlderThan(0, noConnection);

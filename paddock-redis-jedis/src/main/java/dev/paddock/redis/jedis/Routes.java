@@ -4,18 +4,18 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.redis.internal.Router;
+import dev.paddock.redis.internal.CommandRouter;
 import dev.paddock.spi.HintSubscription;
 import java.util.Collection;
 import java.util.function.Consumer;
 
 /** Maps keys and pub/sub channels to servers. Thread-safe. */
-interface Routes extends Router.Servers<Node> {
+interface Routes extends CommandRouter.ServerLookup<Node> {
   Collection<Node> nodes();
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage);
 
-  default HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
+  default HintSubscription subscribeUnsharded(byte[] channel, Consumer<byte[]> onMessage) {
     return subscribe(channel, onMessage);
   }
 

@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.RedisAddress.Host;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.RedisAddress.HostPort;
 import dev.paddock.redis.internal.SentinelWatch;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.HintSubscription;
@@ -47,25 +47,25 @@ final class SentinelRoutes implements Routes {
 
   private final AtomicLong replicaSeenSinceNanos = new AtomicLong(NO_REPLICA_SEEN);
   private final StoreContext context;
-  private final Target target;
+  private final RedisTarget target;
   private final Subscriptions subscriptions;
-  private final SentinelWatch watch;
+  private final SentinelWatch sentinelWatch;
 
   /** Threads for Sentinel polls and failovers, which must not queue behind cache commands. */
-  private final Workers sentinelWorkers;
+  private final JedisExecutor sentinelWorkers;
 
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Node primary; // written under the lock
   private boolean closed; // guarded by lock
 
   /** Looks up the primary and checks it. Blocks. */
-  SentinelRoutes(StoreContext context, Target target, OpenFailures failures) {
+  SentinelRoutes(StoreContext context, RedisTarget target, ConnectErrors failures) {
     this.context = context;
     this.target = target;
-    this.sentinelWorkers = new Workers(target.hosts().size() + 1);
+    this.sentinelWorkers = new JedisExecutor(target.hosts().size() + 1);
     JedisClientConfig config =
         context.withStartupTimeouts(target.sentinelConfig(), CONNECT_TIMEOUT_DIVISOR);
-    this.watch =
+    this.sentinelWatch =
         new SentinelWatch(
             context.environment(),
             requireNonNull(target.primaryName()),
@@ -77,7 +77,7 @@ final class SentinelRoutes implements Routes {
     try {
       this.primary = newNode(findPrimary(failures));
     } catch (RuntimeException | Error e) {
-      watch.close();
+      sentinelWatch.close();
       sentinelWorkers.close();
       throw e;
     }
@@ -87,14 +87,15 @@ final class SentinelRoutes implements Routes {
             target.description(),
             () ->
                 new NonReconnectingConnection(
-                    primary.address(), context.withTimeouts(target.config())));
-    watch.onPrimaryChange(host -> sentinelWorkers.supply(() -> switchPrimary(address(host))));
+                    primary.address(), context.withTimeouts(target.clientConfig())));
+    sentinelWatch.onPrimaryChange(
+        host -> sentinelWorkers.supplyAsync(() -> switchPrimary(address(host))));
   }
 
-  private HostAndPort findPrimary(OpenFailures failures) {
+  private HostAndPort findPrimary(ConnectErrors failures) {
     HostAndPort address;
     try {
-      address = address(watch.start().get());
+      address = address(sentinelWatch.start().get());
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
     } catch (InterruptedException e) {
@@ -103,20 +104,20 @@ final class SentinelRoutes implements Routes {
     }
     try (Connection probe =
         new NonReconnectingConnection(
-            address, context.withStartupTimeouts(target.config(), CONNECT_TIMEOUT_DIVISOR))) {
+            address, context.withStartupTimeouts(target.clientConfig(), CONNECT_TIMEOUT_DIVISOR))) {
       requirePrimary(probe);
       JedisStore.checkServer(probe, failures);
     }
     return address;
   }
 
-  private static HostAndPort address(Host host) {
+  private static HostAndPort address(HostPort host) {
     return new HostAndPort(host.name(), host.port());
   }
 
   private Node newNode(HostAndPort address) {
     return new Node(
-        context, new OwnConnections(context, address, target.config(), this::checkRole), this);
+        context, new OwnedPool(context, address, target.clientConfig(), this::checkRole), this);
   }
 
   /** Rejects connections to a replica until the Sentinels have had time to notice a failover. */
@@ -150,7 +151,7 @@ final class SentinelRoutes implements Routes {
 
   private Node switchPrimary(HostAndPort address) {
     try (Connection probe =
-        new NonReconnectingConnection(address, context.withTimeouts(target.config()))) {
+        new NonReconnectingConnection(address, context.withTimeouts(target.clientConfig()))) {
       requirePrimary(probe);
     }
     replicaSeenSinceNanos.set(NO_REPLICA_SEEN);
@@ -204,7 +205,7 @@ final class SentinelRoutes implements Routes {
     } finally {
       lock.unlock();
     }
-    watch.close();
+    sentinelWatch.close();
     sentinelWorkers.close();
     subscriptions.close();
     last.close();

@@ -14,7 +14,7 @@ final class StandaloneRoutes implements Routes {
   private final Node node;
   private final Subscriptions subscriptions;
 
-  StandaloneRoutes(StoreContext context, Connections connections) {
+  StandaloneRoutes(StoreContext context, NodePool connections) {
     this.node = new Node(context, connections, this);
     this.subscriptions =
         context.newSubscriptions(

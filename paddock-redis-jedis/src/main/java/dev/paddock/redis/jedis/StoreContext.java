@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
@@ -18,9 +18,9 @@ import redis.clients.jedis.exceptions.JedisDataException;
 /** The settings and threads that all connections of a store share. */
 record StoreContext(
     Environment environment,
-    Workers workers,
+    JedisExecutor workers,
     StoreOptions options,
-    Secrets secrets,
+    Redactor secrets,
     int maxConnectionsPerServer) {
   private static final long MIN_CONNECT_TIMEOUT_MILLIS = 1_000;
 

@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerHarness;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +33,7 @@ final class JedisClusterFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         cluster,
         environment ->
-            JedisRedis.connect(cluster.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            JedisRedis.connect(cluster.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

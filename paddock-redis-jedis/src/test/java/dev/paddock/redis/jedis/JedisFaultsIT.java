@@ -4,17 +4,17 @@
  */
 package dev.paddock.redis.jedis;
 
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.StoreException;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.internal.TransportFaultsSuite;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   private void beImpatient() {
-    reopen(Transports.SHORT_TIMEOUT_OPTIONS);
+    reopen(TransportTesting.SHORT_TIMEOUT_OPTIONS);
   }
 
   @Test
@@ -147,7 +147,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Test
   void close_withAServerThatHangs_endsReadsAtOnce() throws Exception {
     // The command time-out is far beyond the limit of the test.
-    reopen(new StoreOptions(Transports.TEST_TIMEOUT, Duration.ofMinutes(10)));
+    reopen(new StoreOptions(TransportTesting.TEST_TIMEOUT, Duration.ofMinutes(10)));
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     try {

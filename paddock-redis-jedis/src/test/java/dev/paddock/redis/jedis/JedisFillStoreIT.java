@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -31,6 +31,7 @@ final class JedisFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         server,
         environment ->
-            JedisRedis.connect(server.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            JedisRedis.connect(server.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

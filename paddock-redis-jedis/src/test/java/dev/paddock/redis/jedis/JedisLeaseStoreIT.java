@@ -8,7 +8,7 @@ import dev.paddock.testkit.LeaseStoreHarness;
 import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,6 +34,6 @@ final class JedisLeaseStoreIT extends LeaseStoreTck {
         environment ->
             JedisRedis.connect(server.uri())
                 .leases()
-                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.SentinelGroup;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +35,7 @@ final class JedisSentinelFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         group.primary(),
         environment ->
-            JedisRedis.connect(group.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            JedisRedis.connect(group.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

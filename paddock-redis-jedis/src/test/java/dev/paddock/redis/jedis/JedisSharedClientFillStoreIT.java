@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +42,7 @@ final class JedisSharedClientFillStoreIT extends FillStoreTck {
   protected FillStoreHarness newHarness() {
     return new RedisServerHarness(
         server,
-        environment -> JedisRedis.using(client).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+        environment ->
+            JedisRedis.using(client).open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -5,10 +5,10 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
+import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
-import dev.paddock.redis.internal.OpenFailures;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.RedisUriText;
-import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import io.lettuce.core.RedisChannelHandler;
@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster, with its {@link Link} and its connection. Thread-safe. */
+/** One node of a cluster, with its {@link CommandGate} and its connection. Thread-safe. */
 final class ClusterNode {
   /*
    * The gate starts as RECONNECTING, so that commands wait for the first connection. After that,
@@ -47,11 +47,11 @@ final class ClusterNode {
   private final AtomicIntegerArray pendingCommandsBySlot =
       new AtomicIntegerArray(SlotHash.SLOT_COUNT);
   private volatile @Nullable StateListener stateListener;
-  private final Secrets secrets;
+  private final Redactor secrets;
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
   private final Runnable refreshTopology;
-  private final Link link;
-  private final ShortLock startLock = new ShortLock();
+  private final CommandGate gate;
+  private final ShortLock firstConnectLock = new ShortLock();
   private volatile boolean firstConnectStarted;
   private final AtomicBoolean connecting = new AtomicBoolean();
   private final AtomicLong connectionFetchedNanos = new AtomicLong();
@@ -67,7 +67,7 @@ final class ClusterNode {
       Environment environment,
       String host,
       int port,
-      Secrets secrets,
+      Redactor secrets,
       long graceNanos,
       Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect,
       Runnable refreshTopology,
@@ -80,8 +80,8 @@ final class ClusterNode {
     this.secrets = secrets;
     this.connect = connect;
     this.refreshTopology = refreshTopology;
-    this.link =
-        new Link(
+    this.gate =
+        new CommandGate(
             environment,
             name,
             secrets,
@@ -103,25 +103,25 @@ final class ClusterNode {
     return port;
   }
 
-  Link link() {
-    return link;
+  CommandGate gate() {
+    return gate;
   }
 
-  <T> CompletionStage<T> send(int slot, Call<T> call) {
+  <T> CompletionStage<T> send(int slot, RedisCall<T> call) {
     if (!firstConnectStarted) {
-      startLock.lock();
+      firstConnectLock.lock();
       try {
         if (!firstConnectStarted) {
-          link.onDisconnected();
+          gate.onDisconnected();
           fetchConnection();
           firstConnectStarted = true;
         }
       } finally {
-        startLock.unlock();
+        firstConnectLock.unlock();
       }
     }
     pendingCommandsBySlot.incrementAndGet(slot);
-    CompletionStage<T> reply = link.send(call);
+    CompletionStage<T> reply = gate.send(call);
     reply.whenComplete(
         (value, error) -> {
           pendingCommandsBySlot.decrementAndGet(slot);
@@ -143,7 +143,7 @@ final class ClusterNode {
 
   private void refetchConnectionIfDue() {
     long last = connectionFetchedNanos.get();
-    if (!link.isClosed() && environment.nanoTime() - last >= CONNECTION_REFETCH_INTERVAL_NANOS) {
+    if (!gate.isClosed() && environment.nanoTime() - last >= CONNECTION_REFETCH_INTERVAL_NANOS) {
       fetchConnection();
     }
   }
@@ -153,15 +153,15 @@ final class ClusterNode {
       return;
     }
     connectionFetchedNanos.set(environment.nanoTime());
-    Connections.connectInBackground(environment, connect, this::onConnectResult);
+    ConnectionUtils.connectInBackground(environment, connect, this::onConnectResult);
   }
 
   private void onConnectResult(
       @Nullable StatefulRedisConnection<byte[], byte[]> fetched, @Nullable Throwable failed) {
     if (fetched == null) {
       connecting.set(false);
-      link.markUnreachable(
-          failed == null ? "no connection" : OpenFailures.describeConnectFailure(failed, secrets));
+      gate.markUnreachable(
+          failed == null ? "no connection" : ConnectErrors.describeConnectFailure(failed, secrets));
       return;
     }
     boolean isNew = !fetched.equals(connection);
@@ -174,11 +174,11 @@ final class ClusterNode {
     connecting.set(false);
     // Report a new connection only if it is open. Otherwise, StateListener reports it later.
     if (isNew && fetched.isOpen()) {
-      link.onConnected();
+      gate.onConnected();
     }
   }
 
-  private void dispatch(Call<?> call) {
+  private void dispatch(RedisCall<?> call) {
     StatefulRedisConnection<byte[], byte[]> current = connection;
     if (current == null) {
       throw new IllegalStateException("a link is up without a connection");
@@ -197,7 +197,7 @@ final class ClusterNode {
 
   /** Fails the queued commands. Lettuce closes the connection. */
   void close() {
-    link.close();
+    gate.close();
     StateListener listener = stateListener;
     if (listener != null) {
       listener.observedConnection.removeListener(listener);
@@ -214,14 +214,14 @@ final class ClusterNode {
     @Override
     public void onRedisConnected(RedisChannelHandler<?, ?> source, SocketAddress socketAddress) {
       if (observedConnection.equals(connection)) {
-        link.onConnected();
+        gate.onConnected();
       }
     }
 
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
       if (observedConnection.equals(connection)) {
-        link.onDisconnected();
+        gate.onDisconnected();
         refreshTopology.run();
       }
     }

@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
 import dev.paddock.spi.Environment;
@@ -93,12 +93,12 @@ final class ClusterStoreFactory implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
-    PubSubClasses.preload(environment, true);
+    PubSubPreloader.preload(environment, true);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
-    Secrets secrets = seeds.isEmpty() ? Secrets.unknown() : RedisUris.secrets(seeds.get(0));
+    Redactor secrets = seeds.isEmpty() ? Redactor.noOp() : RedisUris.secrets(seeds.get(0));
     int database = seeds.isEmpty() ? 0 : seeds.get(0).getDatabase();
-    OpenFailures failures =
-        new OpenFailures(
+    ConnectErrors failures =
+        new ConnectErrors(
             describeCluster(),
             database,
             !seeds.isEmpty() && seeds.get(0).isSsl(),
@@ -117,14 +117,14 @@ final class ClusterStoreFactory implements StoreFactory {
               describeCluster(),
               database,
               secrets,
-              Connections.retryIfClosedEarly(() -> connect(client, environment, deadline)),
+              ConnectionUtils.retryIfClosedEarly(() -> connect(client, environment, deadline)),
               environment,
               options);
     } catch (Exception e) {
       if (owned != null) {
         owned.shutdown();
       }
-      throw failures.explain(e);
+      throw failures.translate(e);
     }
     try {
       ServerCheck server =
@@ -138,7 +138,7 @@ final class ClusterStoreFactory implements StoreFactory {
       return transport;
     } catch (Exception e) {
       transport.close();
-      throw failures.explain(e);
+      throw failures.translate(e);
     }
   }
 

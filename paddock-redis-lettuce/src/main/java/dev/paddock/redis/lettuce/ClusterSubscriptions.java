@@ -4,9 +4,9 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.redis.internal.CommandRouter;
 import dev.paddock.redis.internal.PubSubConnection;
-import dev.paddock.redis.internal.Router;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SlotSubscriptions;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
@@ -38,11 +38,11 @@ final class ClusterSubscriptions {
    */
 
   private final Environment environment;
-  private final Secrets secrets;
+  private final Redactor secrets;
   private final long confirmTimeoutNanos;
   private final RedisClusterClient client;
   private final StatefulConnection<?, ?> commandConnection;
-  private final Topology topology;
+  private final ClusterTopology topology;
   private final Subscriptions unshardedSubscriptions;
   private final ConcurrentHashMap<String, Subscriptions> subscriptionsByNode =
       new ConcurrentHashMap<>();
@@ -52,12 +52,12 @@ final class ClusterSubscriptions {
 
   ClusterSubscriptions(
       Environment environment,
-      Secrets secrets,
+      Redactor secrets,
       long confirmTimeoutNanos,
       RedisClusterClient client,
       StatefulConnection<?, ?> commandConnection,
-      Topology topology,
-      Router.Servers<ClusterNode> servers) {
+      ClusterTopology topology,
+      CommandRouter.ServerLookup<ClusterNode> servers) {
     this.slotSubscriptions =
         new SlotSubscriptions<>(
             environment,
@@ -89,7 +89,7 @@ final class ClusterSubscriptions {
     return slotSubscriptions.subscribe(channel, onMessage);
   }
 
-  HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
+  HintSubscription subscribeUnsharded(byte[] channel, Consumer<byte[]> onMessage) {
     return unshardedSubscriptions.subscribe(channel, onMessage::accept);
   }
 
@@ -102,7 +102,7 @@ final class ClusterSubscriptions {
             channels.close();
           }
         });
-    slotSubscriptions.topologyChanged();
+    slotSubscriptions.resubscribeMovedSlots();
   }
 
   /** Returns the number of sharded subscriptions plus the number of unsharded channels in use. */
@@ -132,12 +132,12 @@ final class ClusterSubscriptions {
         confirmTimeoutNanos,
         new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
         events -> {
-          Connections.requireClientRunning(commandConnection);
+          ConnectionUtils.requireClientRunning(commandConnection);
           connector.connect(events);
         });
   }
 
-  private void connectToAnyNode(PubSubConnection.Events events) {
+  private void connectToAnyNode(PubSubConnection.Listener events) {
     LettucePubSub.open(
         environment,
         false,
@@ -151,7 +151,7 @@ final class ClusterSubscriptions {
    * and options. The cluster client caches its node connections, so it would not replace a lost
    * one.
    */
-  private void connect(ClusterNode primary, PubSubConnection.Events events) {
+  private void connect(ClusterNode primary, PubSubConnection.Listener events) {
     RedisClusterNode node = client.getPartitions().getPartition(primary.host(), primary.port());
     if (node == null) {
       throw new IllegalStateException("the node has left the cluster");

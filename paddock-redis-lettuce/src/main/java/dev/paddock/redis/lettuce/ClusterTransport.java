@@ -8,11 +8,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.AnyShardReader;
+import dev.paddock.redis.internal.CommandRouter;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.KeyScanner;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.RedisUriText;
-import dev.paddock.redis.internal.Router;
-import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreOptions;
@@ -37,9 +37,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The transport for a Redis Cluster. Each primary in use has its own connections. */
-final class ClusterTransport implements RedisTransport, KeyScanner, Router.Servers<ClusterNode> {
+final class ClusterTransport
+    implements RedisTransport, KeyScanner, CommandRouter.ServerLookup<ClusterNode> {
   /*
-   * Lettuce connects to the nodes and reads the topology, but Router routes and retries commands.
+   * Lettuce connects to the nodes and reads the topology, but CommandRouter routes and retries commands.
    * Lettuce's own routing does not handle TRYAGAIN, and does not reveal which server's clock a
    * reply came from. It also lacks CommandGate's rules: to distinguish "not sent" from "outcome
    * unknown", and to drop unsent commands after a grace period.
@@ -51,14 +52,14 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final Environment environment;
   private final StatefulRedisClusterConnection<byte[], byte[]> connection;
   private final @Nullable OwnedClient ownedClient;
-  private final String address;
-  private final Secrets secrets;
+  private final String description;
+  private final Redactor secrets;
   private final long commandTimeoutNanos;
-  private final Topology topology;
+  private final ClusterTopology topology;
   private final ConcurrentHashMap<String, ClusterNode> nodes = new ConcurrentHashMap<>();
-  private final Router<ClusterNode> router;
+  private final CommandRouter<ClusterNode> router;
   private final AnyShardReader anyShardReader;
-  private final ConnectionPolicy policy;
+  private final ConnectionPolicy reconnectPolicy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
@@ -68,30 +69,30 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
    * Creates a transport that owns the connection, which {@code client} must have opened.
    *
    * @param ownedClient the same client, if it is to be shut down with the transport
-   * @param address names the cluster in messages
+   * @param description names the cluster in messages
    */
   ClusterTransport(
       RedisClusterClient client,
       @Nullable OwnedClient ownedClient,
-      String address,
+      String description,
       int database,
-      Secrets secrets,
+      Redactor secrets,
       StatefulRedisClusterConnection<byte[], byte[]> connection,
       Environment environment,
       StoreOptions options) {
     this.environment = environment;
     this.connection = connection;
     this.ownedClient = ownedClient;
-    this.address = address;
+    this.description = description;
     this.secrets = secrets;
     this.commandTimeoutNanos = options.commandTimeout().toNanos();
-    this.topology = new Topology(environment, client, secrets, this::onTopologyRefreshed);
+    this.topology = new ClusterTopology(environment, client, secrets, this::onTopologyRefreshed);
     this.subscriptions =
         new ClusterSubscriptions(
             environment, secrets, commandTimeoutNanos, client, connection, topology, this);
-    this.router = new Router<>(environment, this, commandTimeoutNanos);
+    this.router = new CommandRouter<>(environment, this, commandTimeoutNanos);
     this.anyShardReader = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
-    this.policy = new ConnectionPolicy(environment);
+    this.reconnectPolicy = new ConnectionPolicy(environment);
     this.database = database;
   }
 
@@ -111,12 +112,12 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVALSHA, () -> Call.newArgs().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, () -> RedisCall.newArgs().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVAL, () -> Call.newArgs().add(script), keys, args);
+    return sendScript(CommandType.EVAL, () -> RedisCall.newArgs().add(script), keys, args);
   }
 
   private CompletionStage<List<byte[]>> sendScript(
@@ -133,7 +134,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
           } else {
             words.add(keys.length).addKeys(keys).addValues(args);
           }
-          return new Call<>(owner, type, new BulkListOutput(), words);
+          return new RedisCall<>(owner, type, new FlatListOutput(), words);
         });
   }
 
@@ -150,7 +151,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return send(
         key,
         (owner, firstKeyOnly) ->
-            new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.newArgs()));
+            new RedisCall<>(owner, CommandType.TIME, new ServerTimeOutput(), RedisCall.newArgs()));
   }
 
   /**
@@ -168,24 +169,28 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                               ? new String(key, US_ASCII)
                               : word)
                   .toArray(String[]::new);
-          return send(key, (owner, firstKeyOnly) -> Call.of(owner, own));
+          return send(key, (owner, firstKeyOnly) -> RedisCall.of(owner, own));
         });
   }
 
-  /** Creates a new {@link Call} for each attempt to send a command. */
+  /** Creates a new {@link RedisCall} for each attempt to send a command. */
   private interface CallFactory<T> {
-    /** Creates the call. For {@code firstKeyOnly}, see {@link Router.SendMode#ASKING_ONE_KEY}. */
-    Call<T> newCall(Call.Owner owner, boolean firstKeyOnly);
+    /**
+     * Creates the call. For {@code firstKeyOnly}, see {@link
+     * CommandRouter.SendMode#ASKING_ONE_KEY}.
+     */
+    RedisCall<T> newCall(RedisCall.Owner owner, boolean firstKeyOnly);
   }
 
   private <T> CompletionStage<T> send(byte[] key, CallFactory<T> command) {
     return router.send(key, toRouterCommand(command));
   }
 
-  private <T> Router.Command<ClusterNode, T> toRouterCommand(CallFactory<T> command) {
+  private <T> CommandRouter.Command<ClusterNode, T> toRouterCommand(CallFactory<T> command) {
     return (node, slot, mode) -> {
-      Call<T> call = command.newCall(node.link(), mode == Router.SendMode.ASKING_ONE_KEY);
-      if (mode != Router.SendMode.PLAIN) {
+      RedisCall<T> call =
+          command.newCall(node.gate(), mode == CommandRouter.SendMode.ASKING_ONE_KEY);
+      if (mode != CommandRouter.SendMode.PLAIN) {
         call.prependAsking();
       }
       return node.send(slot, call);
@@ -234,9 +239,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     ClusterNode primary = primary(slot);
     return nodes.values().stream()
         .filter(node -> node.hasPendingCommands(slot))
-        .mapToLong(node -> node.link().silentNanos())
+        .mapToLong(node -> node.gate().silentNanos())
         .max()
-        .orElse(primary == null ? Long.MAX_VALUE : primary.link().silentNanos());
+        .orElse(primary == null ? Long.MAX_VALUE : primary.gate().silentNanos());
   }
 
   /**
@@ -250,8 +255,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         : connecting.thenCompose(made -> made.async().select(database).thenApply(ok -> made));
   }
 
-  private void reauthenticate(StatefulRedisConnection<byte[], byte[]> expired) {
-    if (policy.tryAcquireReconnectPermit()) {
+  private void reconnectToAuthenticate(StatefulRedisConnection<byte[], byte[]> expired) {
+    if (reconnectPolicy.tryAcquireReconnectPermit()) {
       if (ownedClient != null) {
         ownedClient.reconnect();
       } else {
@@ -264,11 +269,11 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   public Object nodeOf(byte[] key) {
     RedisClusterNode master = topology.primaryOf(SlotHash.getSlot(key));
     if (master == null) {
-      return address;
+      return description;
     }
     String name = RedisUris.address(master.getUri());
     ClusterNode node = nodes.get(name);
-    return node == null ? name : node.link().connectionId();
+    return node == null ? name : node.gate().connectionId();
   }
 
   @Override
@@ -283,7 +288,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return subscriptions.subscribeToAll(channel, onMessage);
+    return subscriptions.subscribeUnsharded(channel, onMessage);
   }
 
   ClusterSubscriptions subscriptions() {
@@ -317,7 +322,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                     commandTimeoutNanos,
                     () -> connect(host, port),
                     topology::requestRefresh,
-                    this::reauthenticate));
+                    this::reconnectToAuthenticate));
     if (closing.get()) {
       node.close();
     }
@@ -338,8 +343,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         (name, node) -> {
           if (!masters.contains(name)) {
             // Fail commands that await this node's reconnect, so that the router reroutes them.
-            node.link().markUnreachable("the node is no longer a primary");
-          } else if (node.link().isReconnecting()) {
+            node.gate().markUnreachable("the node is no longer a primary");
+          } else if (node.gate().isReconnecting()) {
             // Keep refreshing while a primary is disconnected, because a failover may follow.
             topology.requestRefresh();
           }
@@ -355,7 +360,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
       nodes.values().forEach(ClusterNode::close);
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  Connections.close(connection),
+                  ConnectionUtils.close(connection),
                   subscriptions.close().toCompletableFuture(),
                   read.toCompletableFuture())
               .handle((nothing, failed) -> ownedClient)

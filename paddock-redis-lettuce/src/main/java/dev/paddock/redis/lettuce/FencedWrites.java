@@ -7,7 +7,7 @@ package dev.paddock.redis.lettuce;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.FenceOutcome;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.FencedWrite;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.async.RedisScriptingAsyncCommands;
@@ -46,7 +46,7 @@ public final class FencedWrites {
       FencedWrite write,
       @Nullable List<byte[]> reply,
       @Nullable Throwable error) {
-    Throwable cause = error == null ? null : Completions.unwrap(error);
+    Throwable cause = error == null ? null : FutureErrors.unwrap(error);
     if (cause != null || reply == null) {
       result.completeExceptionally(
           cause != null ? cause : new IllegalStateException("the script returned no reply"));

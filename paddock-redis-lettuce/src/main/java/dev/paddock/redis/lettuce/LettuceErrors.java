@@ -4,12 +4,12 @@
  */
 package dev.paddock.redis.lettuce;
 
-import dev.paddock.redis.internal.OpenFailures;
+import dev.paddock.redis.internal.ConnectErrors;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.netty.channel.ConnectTimeoutException;
 
-enum LettuceErrors implements OpenFailures.ClientErrors {
+enum LettuceErrors implements ConnectErrors.ErrorClassifier {
   INSTANCE;
 
   @Override

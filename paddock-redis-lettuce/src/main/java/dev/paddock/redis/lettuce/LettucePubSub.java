@@ -27,18 +27,18 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
     implements PubSubConnection, RedisConnectionStateListener {
   private final StatefulRedisPubSubConnection<byte[], byte[]> connection;
   private final boolean sharded;
-  private final Events events;
+  private final Listener listener;
   private final Runnable cleanUp;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private LettucePubSub(
       StatefulRedisPubSubConnection<byte[], byte[]> connection,
       boolean sharded,
-      Events events,
+      Listener listener,
       Runnable cleanUp) {
     this.connection = connection;
     this.sharded = sharded;
-    this.events = events;
+    this.listener = listener;
     this.cleanUp = cleanUp;
   }
 
@@ -49,10 +49,10 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   static void open(
       Environment environment,
       boolean sharded,
-      Events events,
+      Listener events,
       Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect,
       Runnable cleanUp) {
-    Connections.connectInBackground(
+    ConnectionUtils.connectInBackground(
         environment,
         connect,
         (connection, failure) -> {
@@ -68,9 +68,9 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   private void startListening() {
     connection.addListener((RedisPubSubAdapter<byte[], byte[]>) this);
     connection.addListener((RedisConnectionStateListener) this);
-    events.onOpened(this);
+    listener.onOpened(this);
     if (!connection.isOpen()) {
-      events.onConnectionFailed(null);
+      listener.onConnectionFailed(null);
     }
   }
 
@@ -92,9 +92,9 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
           Throwable error =
               Causes.firstOfType(Causes.of(failure), RedisCommandExecutionException.class);
           if (error == null) {
-            events.onConnectionFailed(failure);
+            listener.onConnectionFailed(failure);
           } else {
-            events.onCommandRejected(channel, String.valueOf(error.getMessage()));
+            listener.onCommandRejected(channel, String.valueOf(error.getMessage()));
           }
           return null;
         });
@@ -103,42 +103,42 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   @Override
   public CompletionStage<?> close() {
     return closed.compareAndSet(false, true)
-        ? Connections.close(connection).whenComplete((nothing, failure) -> cleanUp.run())
+        ? ConnectionUtils.close(connection).whenComplete((nothing, failure) -> cleanUp.run())
         : CompletableFuture.completedFuture(null);
   }
 
   @Override
   public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
-    events.onConnectionFailed(null);
+    listener.onConnectionFailed(null);
   }
 
   @Override
   public void message(byte[] channel, byte[] message) {
-    events.onMessage(channel, message);
+    listener.onMessage(channel, message);
   }
 
   @Override
   public void smessage(byte[] channel, byte[] message) {
-    events.onMessage(channel, message);
+    listener.onMessage(channel, message);
   }
 
   @Override
   public void subscribed(byte[] channel, long count) {
-    events.onSubscriptionChanged(channel, true);
+    listener.onSubscriptionChanged(channel, true);
   }
 
   @Override
   public void ssubscribed(byte[] channel, long count) {
-    events.onSubscriptionChanged(channel, true);
+    listener.onSubscriptionChanged(channel, true);
   }
 
   @Override
   public void unsubscribed(byte[] channel, long count) {
-    events.onSubscriptionChanged(channel, false);
+    listener.onSubscriptionChanged(channel, false);
   }
 
   @Override
   public void sunsubscribed(byte[] channel, long count) {
-    events.onSubscriptionChanged(channel, false);
+    listener.onSubscriptionChanged(channel, false);
   }
 }

@@ -176,7 +176,7 @@ public final class LettuceRedis {
   @SuppressWarnings("ReferenceEquality") // ReadFrom's constants are singletons.
   public static StoreFactory connect(String uri, ReadFrom readFrom) {
     requireNonNull(readFrom, "readFrom");
-    if (!RedisUriText.isSeedList(uri)) {
+    if (!RedisUriText.listsClusterSeeds(uri)) {
       return new LettuceStoreFactory(null, RedisUris.parse(uri), readFrom);
     }
     if (readFrom != ReadFrom.UPSTREAM) {
@@ -196,7 +196,7 @@ public final class LettuceRedis {
    *     credentials
    */
   public static LeaseStoreFactory leases(String uri) {
-    return RedisUriText.isSeedList(uri)
+    return RedisUriText.listsClusterSeeds(uri)
         ? new ClusterStoreFactory(null, RedisUris.parseSeedList(uri)).leaseStoreFactory(0)
         : leases(RedisUris.parse(uri));
   }
@@ -229,7 +229,7 @@ public final class LettuceRedis {
       throw new IllegalArgumentException(
           "the number of replicas must be at least 1, is " + replicas);
     }
-    if (RedisUriText.isSeedList(uri)) {
+    if (RedisUriText.listsClusterSeeds(uri)) {
       throw new IllegalArgumentException("leases on a Redis Cluster can't wait for replicas");
     }
     return new LettuceStoreFactory(null, RedisUris.parse(uri), ReadFrom.UPSTREAM)

@@ -105,7 +105,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   private List<RedlockNode> connectNodes(Environment environment, StoreOptions options) {
     OwnedClient owned =
         new OwnedClient(ClientTemplate.DEFAULT, environment, options.connectTimeout(), options);
-    RedisClient client = owned.client();
+    RedisClient client = owned.standaloneClient();
     AtomicInteger open = new AtomicInteger(uris.size());
     Runnable onClosed =
         () -> {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The connection to one Sentinel, which is reopened after any failure. It uses Lettuce's ordinary
  * connection type, because the Sentinel type logs a warning for each failure.
  */
-final class LettuceSentinel implements SentinelWatch.Sentinel {
+final class LettuceSentinel implements SentinelWatch.SentinelClient {
   private final Environment environment;
   private final RedisURI uri;
   private final Function<RedisURI, CompletionStage<StatefulRedisConnection<byte[], byte[]>>>
@@ -58,7 +58,8 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
             ? connector.apply(uri).thenApply(this::setCurrentConnection)
             : CompletableFuture.completedFuture(open))
         .thenCompose(
-            ready -> send(ready, new SentinelCommand(Call.newArgs().add(subcommand).add(name))))
+            ready ->
+                send(ready, new SentinelCommand(RedisCall.newArgs().add(subcommand).add(name))))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null || closed) {
@@ -76,7 +77,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
             // Close the connection to stop Lettuce's auto-reconnect. The next poll opens another.
             if (connection.compareAndSet(opened, null)) {
-              var unused = Connections.close(opened);
+              var unused = ConnectionUtils.close(opened);
             }
           }
         });
@@ -96,7 +97,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   private void disconnect() {
     StatefulRedisConnection<byte[], byte[]> open = connection.getAndSet(null);
     if (open != null) {
-      var unused = Connections.close(open);
+      var unused = ConnectionUtils.close(open);
     }
   }
 
@@ -114,7 +115,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
     final CompletableFuture<List<byte[]>> reply = new CompletableFuture<>();
 
     SentinelCommand(CommandArgs<byte[], byte[]> args) {
-      super(CommandType.SENTINEL, new BulkListOutput(), args);
+      super(CommandType.SENTINEL, new FlatListOutput(), args);
     }
 
     @Override

@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.redis.internal.OpenFailures;
+import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.spi.StoreOptions;
 import io.lettuce.core.ClientOptions;
@@ -79,7 +79,7 @@ public final class LettuceServers implements AutoCloseable {
     if (RedisUriText.hasRedlockScheme(requireNonNull(uri, "uri"))) {
       return RedisUris.parseRedlock(uri);
     }
-    return RedisUriText.isSeedList(uri)
+    return RedisUriText.listsClusterSeeds(uri)
         ? RedisUris.parseSeedList(uri)
         : List.of(RedisUris.parse(uri));
   }
@@ -107,7 +107,7 @@ public final class LettuceServers implements AutoCloseable {
     StatefulRedisConnection<byte[], byte[]> connection =
         awaitConnection(
             target,
-            openFailuresFor(target)::explain,
+            openFailuresFor(target)::translate,
             () -> client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture());
     connection.setTimeout(timeout);
     return connection;
@@ -125,7 +125,7 @@ public final class LettuceServers implements AutoCloseable {
     StatefulRedisSentinelConnection<byte[], byte[]> connection =
         awaitConnection(
             target,
-            openFailuresFor(target)::explainSentinel,
+            openFailuresFor(target)::translateSentinelError,
             () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
     connection.setTimeout(timeout);
     return connection;
@@ -136,7 +136,7 @@ public final class LettuceServers implements AutoCloseable {
       Function<Exception, RuntimeException> explain,
       Supplier<CompletableFuture<C>> connect) {
     try {
-      return Connections.retryIfClosedEarly(
+      return ConnectionUtils.retryIfClosedEarly(
           () -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -149,7 +149,7 @@ public final class LettuceServers implements AutoCloseable {
     }
   }
 
-  private OpenFailures openFailuresFor(RedisURI target) {
+  private ConnectErrors openFailuresFor(RedisURI target) {
     return RedisUris.openFailuresFor(
         target, RedisUris.secrets(target), new StoreOptions(timeout, timeout));
   }

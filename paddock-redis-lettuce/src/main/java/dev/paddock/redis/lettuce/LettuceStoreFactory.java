@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
 import dev.paddock.spi.Environment;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Opens a store on the server, Sentinel-managed primary or cluster that one URI leads to. */
 final class LettuceStoreFactory implements StoreFactory {
 
-  private static final int REPLICA_TIMEOUT_DIVISOR = 4;
+  private static final int REPLICA_CONNECT_TIMEOUT_DIVISOR = 4;
 
   private final @Nullable RedisClient applicationClient;
   private final ClientTemplate template;
@@ -98,23 +98,23 @@ final class LettuceStoreFactory implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
-    PubSubClasses.preload(environment, false);
+    PubSubPreloader.preload(environment, false);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
     // With Sentinels, half of the timeout is for asking them and half for reaching the primary.
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
     RedisURI target = RedisUris.copyWithTimeout(uri, step);
-    Secrets secrets = RedisUris.secrets(target);
-    OpenFailures failures = RedisUris.openFailuresFor(target, secrets, options);
+    Redactor secrets = RedisUris.secrets(target);
+    ConnectErrors failures = RedisUris.openFailuresFor(target, secrets, options);
     OwnedClient owned =
         applicationClient == null ? new OwnedClient(template, environment, step, options) : null;
-    RedisClient client = owned == null ? applicationClient : owned.client();
+    RedisClient client = owned == null ? applicationClient : owned.standaloneClient();
     if (client == null) {
       throw new IllegalStateException("no client");
     }
     LettuceTransport transport;
     try {
-      Primary primary =
-          Connections.retryIfClosedEarly(
+      PrimaryConnection primary =
+          ConnectionUtils.retryIfClosedEarly(
               () ->
                   RedisUris.hasSentinels(target)
                       ? awaitOpen(
@@ -127,7 +127,7 @@ final class LettuceStoreFactory implements StoreFactory {
                               secrets),
                           environment,
                           deadline)
-                      : new Primary.FixedPrimary(
+                      : new PrimaryConnection.FixedPrimary(
                           target,
                           awaitConnection(
                               client.connectAsync(ByteArrayCodec.INSTANCE, target),
@@ -139,7 +139,7 @@ final class LettuceStoreFactory implements StoreFactory {
       if (owned != null) {
         owned.shutdown();
       }
-      throw failures.explain(e);
+      throw failures.translate(e);
     }
     ServerCheck server;
     try {
@@ -161,7 +161,7 @@ final class LettuceStoreFactory implements StoreFactory {
       }
     } catch (Exception e) {
       transport.close();
-      throw failures.explain(e);
+      throw failures.translate(e);
     }
     if (server.isCluster()) {
       transport.close();
@@ -170,8 +170,8 @@ final class LettuceStoreFactory implements StoreFactory {
     return transport;
   }
 
-  private static Primary awaitOpen(SentinelPrimary primary, Environment environment, long deadline)
-      throws Exception {
+  private static PrimaryConnection awaitOpen(
+      SentinelPrimary primary, Environment environment, long deadline) throws Exception {
     try {
       await(primary.open(), environment, deadline);
       return primary;
@@ -204,7 +204,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
     // Give Lettuce only part of the connect timeout, because it waits for its whole timeout before
     // it skips a replica that hangs.
-    Duration share = options.connectTimeout().dividedBy(REPLICA_TIMEOUT_DIVISOR);
+    Duration share = options.connectTimeout().dividedBy(REPLICA_CONNECT_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0
             ? RedisUris.copyWithTimeout(target, share)
@@ -226,7 +226,7 @@ final class LettuceStoreFactory implements StoreFactory {
       connecting.whenComplete(
           (late, failed) -> {
             if (late != null) {
-              CompletableFuture<?> unused = Connections.close(late);
+              CompletableFuture<?> unused = ConnectionUtils.close(late);
             }
           });
       throw e;

@@ -8,7 +8,7 @@ import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.ReplicaAcks;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.KeyScanner;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
@@ -43,14 +43,14 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final Environment environment;
-  private final Primary primary;
+  private final PrimaryConnection primary;
   private final @Nullable OwnedClient ownedClient;
-  private final Link link;
+  private final CommandGate gate;
   private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
-  private final ConnectionPolicy policy;
-  private volatile @Nullable ReplicaReads replicas;
+  private final ConnectionPolicy reconnectPolicy;
+  private volatile @Nullable ReplicaReader replicaReader;
 
   /**
    * Creates a transport that owns the primary's connection.
@@ -62,8 +62,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       RedisClient client,
       @Nullable OwnedClient ownedClient,
       RedisURI uri,
-      Secrets secrets,
-      Primary primary,
+      Redactor secrets,
+      PrimaryConnection primary,
       Environment environment,
       StoreOptions options) {
     this.environment = environment;
@@ -71,8 +71,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     this.ownedClient = ownedClient;
     String address = RedisUris.address(uri);
     long commandNanos = options.commandTimeout().toNanos();
-    this.link =
-        new Link(
+    this.gate =
+        new CommandGate(
             environment,
             address,
             secrets,
@@ -92,17 +92,17 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     false,
                     events,
                     () -> {
-                      Connections.requireClientRunning(primary.connection());
+                      ConnectionUtils.requireClientRunning(primary.connection());
                       return client.connectPubSubAsync(ByteArrayCodec.INSTANCE, primary.uri());
                     },
                     () -> {}));
-    this.policy = new ConnectionPolicy(environment);
-    primary.startReportingTo(link, subscriptions::reconnect);
+    this.reconnectPolicy = new ConnectionPolicy(environment);
+    primary.startReportingTo(gate, subscriptions::reconnect);
   }
 
   /** Sends future reads through a master/replica connection, which closes with this transport. */
   void enableReplicaReads(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
-    replicas = new ReplicaReads(environment, source, link, timeoutNanos);
+    replicaReader = new ReplicaReader(environment, source, gate, timeoutNanos);
   }
 
   @Override
@@ -115,80 +115,81 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return RedisTransport.each(read(owner -> newMgetCall(owner, keys)), keys.size());
   }
 
-  private <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
-    ReplicaReads reads = replicas;
-    return reads == null ? link.send(command.apply(link)) : reads.read(command);
+  private <T> CompletionStage<T> read(Function<RedisCall.Owner, RedisCall<T>> command) {
+    ReplicaReader reads = replicaReader;
+    return reads == null ? gate.send(command.apply(gate)) : reads.read(command);
   }
 
-  static Call<byte @Nullable []> newGetCall(Call.Owner owner, byte[] key) {
-    return new Call<>(
+  static RedisCall<byte @Nullable []> newGetCall(RedisCall.Owner owner, byte[] key) {
+    return new RedisCall<>(
         owner,
         CommandType.GET,
         new ValueOutput<>(ByteArrayCodec.INSTANCE),
-        Call.newArgs().addKey(key));
+        RedisCall.newArgs().addKey(key));
   }
 
-  static Call<List<byte @Nullable []>> newMgetCall(Call.Owner owner, List<byte[]> keys) {
-    return new Call<>(
+  static RedisCall<List<byte @Nullable []>> newMgetCall(RedisCall.Owner owner, List<byte[]> keys) {
+    return new RedisCall<>(
         owner,
         CommandType.MGET,
         new ValueListOutput<>(ByteArrayCodec.INSTANCE),
-        Call.newArgs().addKeys(keys));
+        RedisCall.newArgs().addKeys(keys));
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVALSHA, Call.newArgs().add(sha1), keys, args);
+    return sendScript(CommandType.EVALSHA, RedisCall.newArgs().add(sha1), keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return sendScript(CommandType.EVAL, Call.newArgs().add(script), keys, args);
+    return sendScript(CommandType.EVAL, RedisCall.newArgs().add(script), keys, args);
   }
 
   private CompletionStage<List<byte[]>> sendScript(
       ProtocolKeyword type, CommandArgs<byte[], byte[]> command, byte[][] keys, byte[][] args) {
     command.add(keys.length).addKeys(keys).addValues(args);
-    return link.send(new Call<>(link, type, new BulkListOutput(), command));
+    return gate.send(new RedisCall<>(gate, type, new FlatListOutput(), command));
   }
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
-    return link.send(newScanCall(link, args));
+    return gate.send(newScanCall(gate, args));
   }
 
-  static Call<List<byte[]>> newScanCall(Call.Owner owner, byte[][] args) {
-    return new Call<>(
-        owner, CommandType.SCAN, new BulkListOutput(), Call.newArgs().addValues(args));
+  static RedisCall<List<byte[]>> newScanCall(RedisCall.Owner owner, byte[][] args) {
+    return new RedisCall<>(
+        owner, CommandType.SCAN, new FlatListOutput(), RedisCall.newArgs().addValues(args));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return link.send(new Call<>(link, CommandType.TIME, new MicrosOutput(), Call.newArgs()));
+    return gate.send(
+        new RedisCall<>(gate, CommandType.TIME, new ServerTimeOutput(), RedisCall.newArgs()));
   }
 
   @Override
   public CompletionStage<Long> awaitReplicas(int replicas, long millis) {
-    return link.send(
-        new Call<>(
-            link,
+    return gate.send(
+        new RedisCall<>(
+            gate,
             CommandType.WAIT,
             new IntegerOutput<>(ByteArrayCodec.INSTANCE),
-            Call.newArgs().add(replicas).add(millis)));
+            RedisCall.newArgs().add(replicas).add(millis)));
   }
 
   CompletionStage<List<byte[]>> sendCommand(String... words) {
-    return link.send(Call.of(link, words));
+    return gate.send(RedisCall.of(gate, words));
   }
 
   @Override
   public long silentNanos(byte[] key) {
-    return link.silentNanos();
+    return gate.silentNanos();
   }
 
   @Override
   public Object nodeOf(byte[] key) {
-    return link.connectionId();
+    return gate.connectionId();
   }
 
   @Override
@@ -202,7 +203,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private void reconnectIfAllowed() {
-    if (policy.tryAcquireReconnectPermit()) {
+    if (reconnectPolicy.tryAcquireReconnectPermit()) {
       reconnect();
     }
   }
@@ -220,11 +221,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       primary
           .connection()
           .dispatch(
-              new Call<>(
-                  link.untrackedOwner(),
+              new RedisCall<>(
+                  gate.untrackedOwner(),
                   CommandType.QUIT,
                   new StatusOutput<>(ByteArrayCodec.INSTANCE),
-                  Call.newArgs()));
+                  RedisCall.newArgs()));
     } catch (RuntimeException e) {
       // Give up on reconnecting, because the application has shut its client down.
       System.getLogger(LettuceTransport.class.getPackageName())
@@ -232,12 +233,12 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  Link link() {
-    return link;
+  CommandGate gate() {
+    return gate;
   }
 
   int pendingReplicaReads() {
-    ReplicaReads reads = replicas;
+    ReplicaReader reads = replicaReader;
     return reads == null ? 0 : reads.pendingCount();
   }
 
@@ -248,7 +249,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   @Override
   public void close() {
     if (closing.compareAndSet(false, true)) {
-      link.close();
+      gate.close();
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
                   primary.close(), subscriptions.close().toCompletableFuture(), closeReplicas())
@@ -265,7 +266,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private CompletableFuture<Void> closeReplicas() {
-    ReplicaReads reads = replicas;
+    ReplicaReader reads = replicaReader;
     return reads == null ? CompletableFuture.completedFuture(null) : reads.close();
   }
 

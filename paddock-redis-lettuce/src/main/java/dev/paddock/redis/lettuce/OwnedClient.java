@@ -40,15 +40,15 @@ import java.util.concurrent.TimeUnit;
  *
  * <ul>
  *   <li>It reconnects indefinitely, at most a second apart ({@link ReconnectDelay}).
- *   <li>It accepts commands while disconnected and has no queue limit, because {@link Link} holds
- *       them back and bounds them.
+ *   <li>It accepts commands while disconnected and has no queue limit, because {@link CommandGate}
+ *       holds them back and bounds them.
  *   <li>It has no command timeouts, because the engine already times each command.
  *   <li>It detects a dead peer within 30 seconds when idle (keep-alive), and sooner when in use
- *       ({@link ConnectionGuard}).
+ *       ({@link DeadConnectionCloser}).
  *   <li>It combines concurrent commands into one socket write, without delaying a single command.
  *   <li>By default, it uses RESP3 if the server supports it, and otherwise RESP2.
  *   <li>It reads a cluster's topology periodically (by default every 30 seconds), and whenever
- *       {@link Topology} asks.
+ *       {@link ClusterTopology} asks.
  * </ul>
  */
 final class OwnedClient implements NettyCustomizer {
@@ -159,7 +159,7 @@ final class OwnedClient implements NettyCustomizer {
     return socket.build();
   }
 
-  RedisClient client() {
+  RedisClient standaloneClient() {
     return (RedisClient) client;
   }
 
@@ -174,7 +174,7 @@ final class OwnedClient implements NettyCustomizer {
     // pub/sub connection cannot detect a dead server by itself.
     channel
         .pipeline()
-        .addFirst(new ConnectionGuard(environment, silenceLimitNanos, this::disconnectFrom));
+        .addFirst(new DeadConnectionCloser(environment, silenceLimitNanos, this::disconnectFrom));
     channel.pipeline().addFirst(new FlushConsolidationHandler(MAX_COMMANDS_PER_WRITE, true));
     customizer.afterChannelInitialized(channel);
   }

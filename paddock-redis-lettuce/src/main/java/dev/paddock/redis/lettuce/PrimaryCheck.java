@@ -29,7 +29,7 @@ final class PrimaryCheck {
   static final int MAX_RETRIES = 8;
 
   private final Environment environment;
-  private final Link link;
+  private final CommandGate gate;
   private final long roleTimeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
@@ -38,11 +38,11 @@ final class PrimaryCheck {
 
   PrimaryCheck(
       Environment environment,
-      Link link,
+      CommandGate gate,
       long roleTimeoutNanos,
       Supplier<CompletionStage<List<byte[]>>> sendRole) {
     this.environment = environment;
-    this.link = link;
+    this.gate = gate;
     this.roleTimeoutNanos = roleTimeoutNanos;
     this.sendRole = sendRole;
   }
@@ -53,13 +53,13 @@ final class PrimaryCheck {
 
   void onDisconnected() {
     checkGeneration.incrementAndGet();
-    link.onDisconnected();
+    gate.onDisconnected();
   }
 
   /** Lets commands through without sending ROLE, because the caller has checked the role. */
   void markVerified() {
     checkGeneration.incrementAndGet();
-    link.onConnected();
+    gate.onConnected();
   }
 
   private void checkRole(long startGeneration, int retries) {
@@ -88,7 +88,7 @@ final class PrimaryCheck {
     if (replica && retries < MAX_RETRIES) {
       environment.schedule(() -> checkRole(startGeneration + 1, retries + 1), RETRY_DELAY_NANOS);
     } else {
-      link.onConnected();
+      gate.onConnected();
     }
   }
 

@@ -7,10 +7,10 @@ package dev.paddock.redis.lettuce;
 import static dev.paddock.redis.internal.RedisUriText.malformed;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.redis.internal.OpenFailures;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.RedisAddress;
 import dev.paddock.redis.internal.RedisUriText;
-import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.StoreOptions;
 import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
@@ -108,8 +108,8 @@ final class RedisUris {
     return uriPerHost(RedisAddress.parse(text));
   }
 
-  static OpenFailures openFailuresFor(RedisURI uri, Secrets secrets, StoreOptions options) {
-    return new OpenFailures(
+  static ConnectErrors openFailuresFor(RedisURI uri, Redactor secrets, StoreOptions options) {
+    return new ConnectErrors(
         "Redis at " + address(uri),
         uri.getDatabase(),
         uri.isSsl(),
@@ -119,13 +119,13 @@ final class RedisUris {
   }
 
   /** Collects the passwords to hide in messages. It never waits for a credentials provider. */
-  static Secrets secrets(RedisURI uri) {
+  static Redactor secrets(RedisURI uri) {
     List<String> passwords = new ArrayList<>();
     collectPasswords(uri, passwords);
     for (RedisURI sentinel : uri.getSentinels()) {
       collectPasswords(sentinel, passwords);
     }
-    return Secrets.of(passwords);
+    return Redactor.of(passwords);
   }
 
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.

@@ -6,11 +6,11 @@ package dev.paddock.redis.lettuce;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.Serial;
+import dev.paddock.internal.SerialExecutor;
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.RedisAddress.Host;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.Redactor;
+import dev.paddock.redis.internal.RedisAddress.HostPort;
 import dev.paddock.redis.internal.SentinelWatch;
 import dev.paddock.spi.Environment;
 import io.lettuce.core.RedisChannelHandler;
@@ -35,18 +35,19 @@ import org.jspecify.annotations.Nullable;
  * opens a new connection after a failover. Lettuce's Sentinel lookup is not used, because it trusts
  * the first Sentinel that answers, waits for one that hangs, and runs only at a reconnect.
  */
-final class SentinelPrimary implements Primary {
-  private static final System.Logger log = System.getLogger(Primary.class.getPackageName());
+final class SentinelPrimary implements PrimaryConnection {
+  private static final System.Logger log =
+      System.getLogger(PrimaryConnection.class.getPackageName());
 
   private final Environment environment;
   private final RedisClient client;
   private final RedisURI sentinelUri;
   private final long commandTimeoutNanos;
-  private final SentinelWatch watch;
+  private final SentinelWatch sentinelWatch;
 
   /** Serializes failovers and connection events, so that an old connection's events are ignored. */
-  private final Serial eventExecutor =
-      new Serial(
+  private final SerialExecutor eventExecutor =
+      new SerialExecutor(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
 
   /** Connections to the current primary, a new one being checked, and old ones not yet closed. */
@@ -61,8 +62,8 @@ final class SentinelPrimary implements Primary {
       RedisClient client,
       RedisURI sentinelUri,
       long commandTimeoutNanos,
-      OpenFailures failures,
-      Secrets secrets) {
+      ConnectErrors failures,
+      Redactor secrets) {
     this.environment = environment;
     this.client = client;
     this.sentinelUri = sentinelUri;
@@ -71,17 +72,20 @@ final class SentinelPrimary implements Primary {
     for (RedisURI sentinel : sentinelUri.getSentinels()) {
       sentinels.add(new LettuceSentinel(environment, sentinel, this::connect));
     }
-    this.watch =
+    this.sentinelWatch =
         new SentinelWatch(
             environment, sentinelUri.getSentinelMasterId(), sentinels, failures, secrets);
   }
 
   /** Asks the Sentinels, and connects to the primary. If the stage fails, call {@link #close}. */
   CompletionStage<?> open() {
-    return watch.start().thenCompose(this::connectTo).thenAccept(first -> currentPrimary = first);
+    return sentinelWatch
+        .start()
+        .thenCompose(this::connectTo)
+        .thenAccept(first -> currentPrimary = first);
   }
 
-  private CompletionStage<FixedPrimary> connectTo(Host host) {
+  private CompletionStage<FixedPrimary> connectTo(HostPort host) {
     RedisURI uri =
         RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
@@ -102,7 +106,7 @@ final class SentinelPrimary implements Primary {
             target -> {
               FixedPrimary now = currentPrimary;
               if (now != null) {
-                Connections.requireClientRunning(now.connection());
+                ConnectionUtils.requireClientRunning(now.connection());
               }
               return client.connectAsync(ByteArrayCodec.INSTANCE, target);
             },
@@ -120,7 +124,7 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void startReportingTo(Link gate, Runnable onFailover) {
+  public void startReportingTo(CommandGate gate, Runnable onFailover) {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, gate, commandTimeoutNanos, () -> sendRole(gate, connection()));
@@ -130,7 +134,7 @@ final class SentinelPrimary implements Primary {
           check.onDisconnected();
           check.onConnected();
         });
-    watch.onPrimaryChange(
+    sentinelWatch.onPrimaryChange(
         host ->
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)
@@ -139,16 +143,16 @@ final class SentinelPrimary implements Primary {
                 .thenRun(onFailover));
   }
 
-  private static Call<List<byte[]>> sendRole(
-      Link gate, StatefulRedisConnection<byte[], byte[]> to) {
-    Call<List<byte[]>> call = Call.of(gate.untrackedOwner(), "ROLE");
+  private static RedisCall<List<byte[]>> sendRole(
+      CommandGate gate, StatefulRedisConnection<byte[], byte[]> to) {
+    RedisCall<List<byte[]>> call = RedisCall.of(gate.untrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
-  private CompletionStage<FixedPrimary> requirePrimary(Link gate, FixedPrimary next) {
-    Call<List<byte[]>> role = sendRole(gate, next.connection());
-    afterCommandTimeout(
+  private CompletionStage<FixedPrimary> requirePrimary(CommandGate gate, FixedPrimary next) {
+    RedisCall<List<byte[]>> role = sendRole(gate, next.connection());
+    runAfterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
         (reply, failure) -> {
@@ -171,7 +175,7 @@ final class SentinelPrimary implements Primary {
     check.markVerified();
     if (former.isOpen()) {
       // Close the old connection later, so that commands in flight can get their replies.
-      afterCommandTimeout(() -> closeConnection(former));
+      runAfterCommandTimeout(() -> closeConnection(former));
     } else {
       closeConnection(former);
     }
@@ -202,7 +206,7 @@ final class SentinelPrimary implements Primary {
         });
   }
 
-  private void afterCommandTimeout(Runnable task) {
+  private void runAfterCommandTimeout(Runnable task) {
     try {
       environment.schedule(task, commandTimeoutNanos);
     } catch (RejectedExecutionException closing) {
@@ -212,18 +216,18 @@ final class SentinelPrimary implements Primary {
 
   private void closeConnection(StatefulRedisConnection<byte[], byte[]> connection) {
     if (openConnections.remove(connection)) {
-      var unused = Connections.close(connection);
+      var unused = ConnectionUtils.close(connection);
     }
   }
 
   @Override
   public CompletableFuture<?> close() {
     closed = true;
-    watch.close();
+    sentinelWatch.close();
     return CompletableFuture.allOf(
         List.copyOf(openConnections).stream()
             .filter(openConnections::remove)
-            .map(Connections::close)
+            .map(ConnectionUtils::close)
             .toArray(CompletableFuture[]::new));
   }
 }

@@ -4,8 +4,8 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.TEST_TIMEOUT;
-import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.TEST_TIMEOUT;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.BulkLoader;

@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.FakeServer.bulk;
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +18,7 @@ import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RealTimeEnvironment;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.cluster.RedisClusterClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +59,7 @@ final class ClusterRepliesTest {
     other = node("other");
     port = server.port();
     otherPort = other.port();
-    transport = opened(Transports.LONG_TIMEOUT_OPTIONS);
+    transport = opened(TransportTesting.LONG_TIMEOUT_OPTIONS);
   }
 
   private FakeServer node(String name) {
@@ -111,7 +111,7 @@ final class ClusterRepliesTest {
   private void answeringTheImpatient(IntFunction<String> raw) {
     answers = raw;
     transport.close();
-    transport = opened(Transports.SHORT_TIMEOUT_OPTIONS);
+    transport = opened(TransportTesting.SHORT_TIMEOUT_OPTIONS);
   }
 
   private String cluster(String name, String subcommand) {
@@ -195,7 +195,7 @@ final class ClusterRepliesTest {
       transport.close();
       transport =
           ((ClusterStoreFactory) LettuceRedis.using(client))
-              .openTransport(environment, Transports.LONG_TIMEOUT_OPTIONS);
+              .openTransport(environment, TransportTesting.LONG_TIMEOUT_OPTIONS);
       int before = topologies.get();
       assertThat(text(get(eval()).get(0))).isEqualTo("done");
       assertThat(received).containsExactly("owner EVAL", "other EVAL");
@@ -252,13 +252,13 @@ final class ClusterRepliesTest {
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     server.close();
     ClusterNode node = requireNonNull(transport.node("127.0.0.1:" + port));
-    waitUntil(() -> !node.link().isUp());
+    waitUntil(() -> !node.gate().isUp());
     for (int i = 0; i < 3; i++) {
       assertThat(awaitFailure(eval()))
           .isInstanceOfSatisfying(
               StoreException.class, e -> assertThat(e.mayHaveHappened()).isFalse());
     }
-    assertThat(node.link().pendingCount()).isZero();
+    assertThat(node.gate().pendingCount()).isZero();
   }
 
   @Test

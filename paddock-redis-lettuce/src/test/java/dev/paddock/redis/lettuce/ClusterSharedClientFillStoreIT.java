@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerHarness;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.protocol.ProtocolVersion;
@@ -42,6 +42,6 @@ final class ClusterSharedClientFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         cluster,
         environment ->
-            LettuceRedis.using(client).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            LettuceRedis.using(client).open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

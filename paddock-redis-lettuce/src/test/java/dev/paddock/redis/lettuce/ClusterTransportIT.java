@@ -4,13 +4,13 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.LONG_TIMEOUT_OPTIONS;
-import static dev.paddock.testkit.internal.Transports.SHORT_TIMEOUT_OPTIONS;
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.LONG_TIMEOUT_OPTIONS;
+import static dev.paddock.testkit.internal.TransportTesting.SHORT_TIMEOUT_OPTIONS;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +31,7 @@ import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisClusterProcess.SlotMigration;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.util.List;
@@ -124,7 +124,7 @@ final class ClusterTransportIT {
                 "ключ-鍵-🔑",
                 "a\r\nb\n",
                 "k".repeat(64 * 1024))
-            .map(Transports::bytes),
+            .map(TransportTesting::bytes),
         Stream.of(binary));
   }
 
@@ -336,7 +336,7 @@ final class ClusterTransportIT {
 
   private boolean isUp(String name) {
     ClusterNode node = transport.node(name);
-    return node != null && node.link().isUp();
+    return node != null && node.gate().isUp();
   }
 
   private static long shardSubscribers(byte[] channel) {

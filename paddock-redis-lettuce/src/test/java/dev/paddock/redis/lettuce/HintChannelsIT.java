@@ -5,16 +5,16 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -364,7 +364,8 @@ final class HintChannelsIT {
   void ready_withoutAnswer_isFalseInTime() throws Exception {
     transport.close();
     transport =
-        open(LettuceRedis.connect(proxy.uri()), environment, Transports.SHORT_TIMEOUT_OPTIONS);
+        open(
+            LettuceRedis.connect(proxy.uri()), environment, TransportTesting.SHORT_TIMEOUT_OPTIONS);
     HintSubscription first = subscribe(() -> {});
     server.pause();
     HintSubscription second = transport.subscribe(bytes("late"), message -> {});

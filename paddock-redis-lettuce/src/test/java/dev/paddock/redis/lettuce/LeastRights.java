@@ -5,7 +5,7 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,7 +80,7 @@ final class LeastRights {
     for (Object entry : log) {
       StringBuilder text = new StringBuilder();
       for (Object part : (List<?>) entry) {
-        text.append(part instanceof byte[] bytes ? Transports.text(bytes) : part).append(' ');
+        text.append(part instanceof byte[] bytes ? TransportTesting.text(bytes) : part).append(' ');
       }
       all.add(text.toString());
     }

@@ -13,7 +13,7 @@ import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ final class LeastRightsIT {
 
       Runnable untilHintsAreRefused =
           () ->
-              Transports.waitUntil(
+              TransportTesting.waitUntil(
                   () ->
                       LeastRights.refused(server).stream()
                           .anyMatch(entry -> entry.contains("subscribe")));

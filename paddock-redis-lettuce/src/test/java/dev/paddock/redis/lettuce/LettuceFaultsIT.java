@@ -4,15 +4,15 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.internal.TransportFaultsSuite;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,11 +29,11 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
   @Override
   protected int pendingCommandCount() {
-    return transport.link().pendingCount();
+    return transport.gate().pendingCount();
   }
 
   private void beImpatient() {
-    reopen(Transports.SHORT_TIMEOUT_OPTIONS);
+    reopen(TransportTesting.SHORT_TIMEOUT_OPTIONS);
     waitUntil(() -> proxy.connections() == 1);
   }
 
@@ -50,11 +50,11 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
     waitUntil(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
     assertThat(read).isNotDone();
-    assertThat(transport.link().pendingCount()).isEqualTo(1);
+    assertThat(transport.gate().pendingCount()).isEqualTo(1);
     proxy.healByReset();
 
     assertThat(get(read)).isNull();
-    assertThat(transport.link().pendingCount()).isZero();
+    assertThat(transport.gate().pendingCount()).isZero();
   }
 
   @Test
@@ -91,7 +91,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     for (CompletableFuture<byte[]> read : reads) {
       assertThat(get(read)).isNull();
     }
-    assertThat(transport.link().pendingCount()).isZero();
+    assertThat(transport.gate().pendingCount()).isZero();
   }
 
   @Test
@@ -100,19 +100,19 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
-      waitUntil(() -> !transport.link().isUp());
+      waitUntil(() -> !transport.gate().isUp());
       waitUntil(
           () ->
               failsAsNotExecuted(transport.get(TEST_KEY))
                   // At once, not after a wait: the bridge is over.
                   && transport.get(TEST_KEY).toCompletableFuture().isCompletedExceptionally());
-      int before = transport.link().pendingCount();
+      int before = transport.gate().pendingCount();
       for (int i = 0; i < 20_000; i++) {
         CompletableFuture<?> failed =
             transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture();
         assertThat(failed).isCompletedExceptionally();
       }
-      assertThat(transport.link().pendingCount()).isEqualTo(before);
+      assertThat(transport.gate().pendingCount()).isEqualTo(before);
       assertThat(failsAsNotExecuted(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY)))
           .isTrue();
     } finally {
@@ -121,7 +121,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
     waitUntil(() -> works(transport.get(TEST_KEY)));
     assertThat(readCounter()).isEqualTo("0");
-    assertThat(transport.link().pendingCount()).isZero();
+    assertThat(transport.gate().pendingCount()).isZero();
   }
 
   private static boolean works(CompletionStage<?> stage) throws Exception {

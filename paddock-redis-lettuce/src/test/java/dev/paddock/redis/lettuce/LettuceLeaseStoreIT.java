@@ -8,7 +8,7 @@ import dev.paddock.testkit.LeaseStoreHarness;
 import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,6 +32,7 @@ final class LettuceLeaseStoreIT extends LeaseStoreTck {
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
         environment ->
-            LettuceRedis.leases(server.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            LettuceRedis.leases(server.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -11,7 +11,7 @@ import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisConsole;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
@@ -54,7 +54,8 @@ final class LettuceLeastRightsFillStoreIT extends FillStoreTck {
         new RedisServerHarness(
             server,
             environment ->
-                LettuceRedis.connect(uri).open(environment, Transports.LONG_TIMEOUT_OPTIONS)));
+                LettuceRedis.connect(uri)
+                    .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS)));
   }
 
   /** Where the suite takes rights from the user of the stores, that is another one here. */

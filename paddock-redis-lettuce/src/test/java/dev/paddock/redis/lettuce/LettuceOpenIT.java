@@ -6,10 +6,10 @@ package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.FakeServer.bulk;
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
@@ -25,7 +25,7 @@ import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.net.InetAddress;
@@ -120,7 +120,7 @@ final class LettuceOpenIT {
   }
 
   private StoreException refusal(String uri) {
-    return refusal(uri, Transports.LONG_TIMEOUT_OPTIONS.connectTimeout());
+    return refusal(uri, TransportTesting.LONG_TIMEOUT_OPTIONS.connectTimeout());
   }
 
   private static List<String> messages(Throwable thrown) {
@@ -145,7 +145,7 @@ final class LettuceOpenIT {
     FillStore store =
         new LettuceStoreProvider()
             .factory(server.uri())
-            .open(environment, Transports.LONG_TIMEOUT_OPTIONS);
+            .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS);
     assertThat(store.nowMillis(StoreKey.of("k"))).isPositive();
     waitUntil(() -> clients() == 1);
     store.close();
@@ -361,7 +361,7 @@ final class LettuceOpenIT {
     try (FakeServer echo =
         new FakeServer(request -> "-ERR unknown command, with args: " + request + "\r\n")) {
       assertThat(refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + echo.port()))
-          .hasMessageContaining(Secrets.REDACTED_MESSAGE);
+          .hasMessageContaining(Redactor.REDACTED_MESSAGE);
     }
   }
 
@@ -372,10 +372,10 @@ final class LettuceOpenIT {
         open(
             LettuceRedis.connect(as("leaver", PASSWORD)),
             environment,
-            Transports.SHORT_TIMEOUT_OPTIONS);
+            TransportTesting.SHORT_TIMEOUT_OPTIONS);
     assertThat(get(transport.get(KEY[0]))).isNull();
     admin.command("ACL", "DELUSER", "leaver");
-    waitUntil(() -> !transport.link().isUp());
+    waitUntil(() -> !transport.gate().isUp());
     waitUntil(
         () -> {
           Throwable thrown = awaitFailure(transport.get(KEY[0]));

@@ -9,7 +9,7 @@ import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +41,7 @@ final class LettuceRedis62LeaseStoreIT extends LeaseStoreTck {
     return new RealTimeLeaseHarness(
         Duration.ofMillis(300),
         environment ->
-            LettuceRedis.leases(started.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            LettuceRedis.leases(started.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

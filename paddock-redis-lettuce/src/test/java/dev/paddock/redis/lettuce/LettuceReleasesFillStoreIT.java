@@ -9,7 +9,7 @@ import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -48,6 +48,7 @@ final class LettuceReleasesFillStoreIT extends FillStoreTck {
     return new RedisServerHarness(
         started,
         environment ->
-            LettuceRedis.connect(started.uri()).open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+            LettuceRedis.connect(started.uri())
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

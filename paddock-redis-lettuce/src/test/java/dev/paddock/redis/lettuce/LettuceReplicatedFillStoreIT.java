@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisServerHarness;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +34,6 @@ final class LettuceReplicatedFillStoreIT extends FillStoreTck {
         group.primary(),
         environment ->
             LettuceRedis.connect(group.primary().uri())
-                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

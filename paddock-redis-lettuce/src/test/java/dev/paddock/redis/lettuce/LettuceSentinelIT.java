@@ -5,10 +5,10 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -19,7 +19,7 @@ import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.ReadFrom;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -101,7 +101,7 @@ final class LettuceSentinelIT {
   }
 
   private StoreException refusal(StoreFactory factory) {
-    return refusal(factory, Transports.LONG_TIMEOUT_OPTIONS.connectTimeout());
+    return refusal(factory, TransportTesting.LONG_TIMEOUT_OPTIONS.connectTimeout());
   }
 
   @Test

@@ -8,7 +8,7 @@ import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -43,6 +43,6 @@ final class LettuceSharedClientFillStoreIT extends FillStoreTck {
         server,
         environment ->
             LettuceRedis.using(client, RedisURI.create(server.uri()))
-                .open(environment, Transports.LONG_TIMEOUT_OPTIONS));
+                .open(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 }

@@ -5,8 +5,8 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.abort;

@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.LettuceTransports.open;
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -18,7 +18,7 @@ import dev.paddock.redis.RedisReplyException;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.VirtualEnvironment;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -123,7 +123,7 @@ final class LettuceTransportIT {
     assertThat(awaitFailure(transport.eval(bytes("this is no Lua"), key, NONE)))
         .isInstanceOf(RedisReplyException.class);
     assertThat(get(transport.get(bytes("missing")))).isNull();
-    assertThat(transport.link().pendingCount()).isZero();
+    assertThat(transport.gate().pendingCount()).isZero();
     transport.close();
   }
 
@@ -233,7 +233,7 @@ final class LettuceTransportIT {
     server.pause();
     try {
       CompletableFuture<?> under = transport.get(bytes("k")).toCompletableFuture();
-      waitUntil(() -> transport.link().pendingCount() == 1);
+      waitUntil(() -> transport.gate().pendingCount() == 1);
       transport.close();
 
       // It was on its way, and the stopped server may yet read it.
@@ -281,7 +281,8 @@ final class LettuceTransportIT {
         (LettuceStoreFactory) LettuceRedis.using(client, RedisURI.create(server.uri()));
 
     org.assertj.core.api.Assertions.assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(() -> factory.openTransport(environment, Transports.LONG_TIMEOUT_OPTIONS));
+        .isThrownBy(
+            () -> factory.openTransport(environment, TransportTesting.LONG_TIMEOUT_OPTIONS));
   }
 
   @Test

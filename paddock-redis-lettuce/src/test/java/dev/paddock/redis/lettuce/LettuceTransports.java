@@ -7,7 +7,7 @@ package dev.paddock.redis.lettuce;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
-import dev.paddock.testkit.internal.Transports;
+import dev.paddock.testkit.internal.TransportTesting;
 
 /** Opens the transport below a store. */
 final class LettuceTransports {
@@ -19,7 +19,7 @@ final class LettuceTransports {
   }
 
   static LettuceTransport open(StoreFactory factory, Environment environment) {
-    return open(factory, environment, Transports.LONG_TIMEOUT_OPTIONS);
+    return open(factory, environment, TransportTesting.LONG_TIMEOUT_OPTIONS);
   }
 
   static LettuceTransport open(String uri, Environment environment) {

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.redis.internal.ConnectionPolicy;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,48 +19,50 @@ final class LinkBacklogTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
-  private final List<Call<?>> wired = new ArrayList<>();
-  private final Link link =
-      new Link(
+  private final List<RedisCall<?>> wired = new ArrayList<>();
+  private final CommandGate link =
+      new CommandGate(
           environment,
           "h:1",
-          Secrets.unknown(),
+          Redactor.noOp(),
           TIMEOUT.toNanos(),
           ConnectionPolicy.MAX_PENDING_COMMANDS,
           wired::add,
           () -> {});
-  private final List<Call<?>> sent = new ArrayList<>();
+  private final List<RedisCall<?>> sent = new ArrayList<>();
 
   private void send(int count) {
     for (int i = 0; i < count; i++) {
-      sent.add(link.send(Call.of(link, "PING")));
+      sent.add(link.send(RedisCall.of(link, "PING")));
     }
   }
 
   @Test
   void slowServer_getsEveryCommandInOrder_withinTheWindow() {
-    send(2 * Link.MAX_IN_FLIGHT);
+    send(2 * CommandGate.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
-      assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
+      assertThat(wired.size() - answered).isBetween(1, CommandGate.MAX_IN_FLIGHT);
       link.onReplyBytesReceived();
       wired.get(answered).complete();
-      send(answered < Link.MAX_IN_FLIGHT ? 1 : 0);
+      send(answered < CommandGate.MAX_IN_FLIGHT ? 1 : 0);
       environment.advance(Duration.ofMillis(10));
     }
 
-    assertThat(wired).isEqualTo(sent).noneMatch(Call::isCompletedExceptionally);
+    assertThat(wired).isEqualTo(sent).noneMatch(RedisCall::isCompletedExceptionally);
     assertThat(environment.pendingTimers()).isZero();
   }
 
   @Test
   void silentServer_losesItsBacklogUnsent() {
-    send(Link.MAX_IN_FLIGHT + 10);
+    send(CommandGate.MAX_IN_FLIGHT + 10);
     environment.advance(TIMEOUT);
-    assertThat(sent).noneMatch(Call::isDone);
+    assertThat(sent).noneMatch(RedisCall::isDone);
 
     environment.advance(TIMEOUT);
 
-    assertThat(link.pendingCount()).isEqualTo(wired.size()).isEqualTo(Link.MAX_IN_FLIGHT + 1);
+    assertThat(link.pendingCount())
+        .isEqualTo(wired.size())
+        .isEqualTo(CommandGate.MAX_IN_FLIGHT + 1);
     assertThatThrownBy(sent.get(sent.size() - 1)::join).hasMessageContaining("not sent");
   }
 }

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.Paddock;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.protocol.RedisHandshakeHandler;
@@ -37,10 +37,10 @@ final class LostHandshakeIT {
   @EnumSource
   void closedConnection_isTriedOnceMore(Client client) throws IOException {
     try (RedisServerProcess redis = RedisServerProcess.start("--requirepass", "right");
-        ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
+        CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       AtomicInteger hangUps = new AtomicInteger(1);
       proxy.commandRewriter =
-          words -> hangUps.getAndDecrement() > 0 ? ManagedEndpoint.HANG_UP : words;
+          words -> hangUps.getAndDecrement() > 0 ? CloudRedisProxy.HANG_UP : words;
       String uri = "redis://:wrong@127.0.0.1:" + proxy.port();
 
       assertThatThrownBy(() -> connect(uri, client))

@@ -17,7 +17,7 @@ final class OutputsTest {
 
   @Test
   void list_ofBulkStrings_isDecodedByteForByte() {
-    BulkListOutput output = new BulkListOutput();
+    FlatListOutput output = new FlatListOutput();
     output.multi(3);
     output.set(ByteBuffer.wrap(new byte[] {0, -1, 13, 10}));
     output.set(bytes(""));
@@ -30,7 +30,7 @@ final class OutputsTest {
 
   @Test
   void list_ofOtherTypes_doesNotThrow() {
-    BulkListOutput output = new BulkListOutput();
+    FlatListOutput output = new FlatListOutput();
     output.multi(5);
     output.set(Long.MIN_VALUE);
     output.set((ByteBuffer) null);
@@ -46,17 +46,17 @@ final class OutputsTest {
 
   @Test
   void list_empty_isEmpty() {
-    BulkListOutput output = new BulkListOutput();
+    FlatListOutput output = new FlatListOutput();
     output.multi(0);
     assertThat(output.get()).isEmpty();
-    BulkListOutput nil = new BulkListOutput();
+    FlatListOutput nil = new FlatListOutput();
     nil.multi(-1);
     assertThat(nil.get()).isEmpty();
   }
 
   @Test
   void time_isMicroseconds() {
-    MicrosOutput output = new MicrosOutput();
+    ServerTimeOutput output = new ServerTimeOutput();
     output.multi(2);
     output.set(bytes("1764423456"));
     output.set(bytes("000123"));
@@ -66,7 +66,7 @@ final class OutputsTest {
 
   @Test
   void time_thatIsNoNumber_isAnError() {
-    MicrosOutput output = new MicrosOutput();
+    ServerTimeOutput output = new ServerTimeOutput();
     output.multi(2);
     output.set(bytes("12a"));
 

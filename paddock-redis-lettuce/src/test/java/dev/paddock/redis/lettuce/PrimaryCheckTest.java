@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.testkit.VirtualEnvironment;
@@ -24,11 +24,11 @@ final class PrimaryCheckTest {
   private static final List<byte[]> REPLICA = List.of(bytes("slave"), bytes("h"), bytes("1"));
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
-  private final List<Call<?>> wired = new ArrayList<>();
+  private final List<RedisCall<?>> wired = new ArrayList<>();
   private final List<CompletableFuture<List<byte[]>>> asked = new ArrayList<>();
   private boolean closed;
-  private final Link link =
-      new Link(
+  private final CommandGate link =
+      new CommandGate(
           environment,
           "m",
           RedisUris.secrets(RedisUris.parse("redis://h:1")),
@@ -48,17 +48,17 @@ final class PrimaryCheckTest {
     return answer;
   }
 
-  private Call<byte[]> send() {
+  private RedisCall<byte[]> send() {
     return link.send(
-        new Call<>(
+        new RedisCall<>(
             link,
             CommandType.GET,
             new ValueOutput<>(ByteArrayCodec.INSTANCE),
-            Call.newArgs().add("k")));
+            RedisCall.newArgs().add("k")));
   }
 
   private void sendAndForget() {
-    Call<?> unused = send();
+    RedisCall<?> unused = send();
   }
 
   private static void begin(PrimaryCheck check) {
@@ -73,7 +73,7 @@ final class PrimaryCheckTest {
   @Test
   void commands_untilThePrimaryHasSaidSo_wait() {
     begin(check);
-    Call<byte[]> early = send();
+    RedisCall<byte[]> early = send();
     assertThat(wired).isEmpty();
     answer(PRIMARY);
 
@@ -115,7 +115,7 @@ final class PrimaryCheckTest {
     // Shorter than the bridge, which would otherwise fail the waiting command first.
     Duration patience = BRIDGE.dividedBy(2);
     begin(new PrimaryCheck(environment, link, patience.toNanos(), this::role));
-    Call<byte[]> waiting = send();
+    RedisCall<byte[]> waiting = send();
 
     environment.advance(patience.minusMillis(1));
     assertThat(wired).isEmpty();
@@ -128,10 +128,10 @@ final class PrimaryCheckTest {
   @Test
   void noAnswerUntilTheBridgeIsOver_failsTheWaitingCommand_andLetsLaterOnesThrough() {
     begin(check);
-    Call<byte[]> waiting = send();
+    RedisCall<byte[]> waiting = send();
 
     environment.advance(BRIDGE);
-    Call<byte[]> later = send();
+    RedisCall<byte[]> later = send();
 
     assertThat(waiting).isCompletedExceptionally();
     assertThat(wired).containsExactly(later);
@@ -141,7 +141,7 @@ final class PrimaryCheckTest {
   @Test
   void noPermissionToAsk_letsCommandsThrough() {
     begin(check);
-    Call<byte[]> waiting = send();
+    RedisCall<byte[]> waiting = send();
 
     asked.get(0).completeExceptionally(new IllegalStateException("NOPERM"));
 
@@ -153,7 +153,7 @@ final class PrimaryCheckTest {
   void connectionThatCannotAsk_letsCommandsThrough() {
     closed = true;
     begin(check);
-    Call<byte[]> call = send();
+    RedisCall<byte[]> call = send();
 
     assertThat(wired).containsExactly(call);
     assertThat(call).isNotDone();

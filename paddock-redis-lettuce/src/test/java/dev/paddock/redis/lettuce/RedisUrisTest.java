@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.RedisUriText;
-import dev.paddock.redis.internal.Secrets;
 import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslVerifyMode;
@@ -245,9 +245,9 @@ final class RedisUrisTest {
     assertThat(credentials(copy.getSentinels().get(0)).getPassword())
         .isEqualTo("sesame".toCharArray());
     assertThat(RedisUris.secrets(copy).redact("it says sesame"))
-        .isEqualTo(Secrets.REDACTED_MESSAGE);
+        .isEqualTo(Redactor.REDACTED_MESSAGE);
     assertThat(RedisUris.secrets(copy).redact("it says hunter22"))
-        .isEqualTo(Secrets.REDACTED_MESSAGE);
+        .isEqualTo(Redactor.REDACTED_MESSAGE);
     assertThat(RedisUris.secrets(copy).redact("it says nothing")).isEqualTo("it says nothing");
   }
 
@@ -319,7 +319,7 @@ final class RedisUrisTest {
   @Test
   void list_ofNodes_isOneUriForEach_withTheSameRest() {
     String text = "rediss://al:pa%2Css@one:7000,two,[::1]:7002/0?verifyPeer=NONE&clientName=a,b";
-    assertThat(RedisUriText.isSeedList(text)).isTrue();
+    assertThat(RedisUriText.listsClusterSeeds(text)).isTrue();
     List<RedisURI> nodes = RedisUris.parseSeedList(text);
 
     assertThat(nodes)
@@ -343,7 +343,7 @@ final class RedisUrisTest {
         "http://one,two"
       })
   void uri_ofOneHost_isNoList(String text) {
-    assertThat(RedisUriText.isSeedList(text)).isFalse();
+    assertThat(RedisUriText.listsClusterSeeds(text)).isFalse();
   }
 
   @ParameterizedTest

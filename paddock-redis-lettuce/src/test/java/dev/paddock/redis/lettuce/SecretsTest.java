@@ -6,7 +6,7 @@ package dev.paddock.redis.lettuce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import io.lettuce.core.RedisURI;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
 final class SecretsTest {
-  private final Secrets secrets =
+  private final Redactor secrets =
       RedisUris.secrets(RedisUris.parse("redis://user:hun%2Fter22@localhost"));
 
   @Test
@@ -30,11 +30,10 @@ final class SecretsTest {
   void refusedConnection_insideOfWrappers_isSaidInPlainWords() {
     Exception refused = new ConnectException("Connection refused: /127.0.0.1:6379");
 
-    assertThat(Secrets.unknown().redactedSummary(new CompletionException(refused)))
+    assertThat(Redactor.noOp().redactedSummary(new CompletionException(refused)))
         .isEqualTo("the connection was refused");
     assertThat(
-            Secrets.unknown()
-                .redactedSummary(new ExecutionException(new IOException("broken pipe"))))
+            Redactor.noOp().redactedSummary(new ExecutionException(new IOException("broken pipe"))))
         .isEqualTo("IOException: broken pipe");
   }
 
@@ -43,7 +42,7 @@ final class SecretsTest {
     Exception leak = new IllegalStateException("args beginning with: `hun/ter22`");
 
     assertThat(secrets.nullIfContainsPassword(leak)).isNull();
-    assertThat(secrets.redactedSummary(leak)).isEqualTo(Secrets.REDACTED_MESSAGE);
+    assertThat(secrets.redactedSummary(leak)).isEqualTo(Redactor.REDACTED_MESSAGE);
   }
 
   @Test

@@ -6,7 +6,7 @@ package dev.paddock.redis.internal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.RedisReplyException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ public final class AnyShardReader {
 
   private final List<String> routingKeys;
   private final ObjLongConsumer<Runnable> scheduler;
-  private volatile int preferredShard;
+  private volatile int lastAnsweringShard;
 
   /** Takes one key for each shard to try, and a timer whose delays are in nanoseconds. */
   public AnyShardReader(List<String> routingKeys, ObjLongConsumer<Runnable> scheduler) {
@@ -44,24 +44,24 @@ public final class AnyShardReader {
    * routing. If every shard fails for another reason, it reports the last failure.
    */
   public <T> CompletionStage<T> send(Function<byte[], CompletionStage<T>> command) {
-    Request<T> request = new Request<>(command);
+    HedgedRead<T> request = new HedgedRead<>(command);
     request.askNextShard();
     return request.answer;
   }
 
   private static boolean isNonRoutingError(Throwable error) {
     return error instanceof RedisReplyException reply
-        && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
+        && ClusterError.of(reply).kind() == ClusterError.Kind.OTHER;
   }
 
-  private final class Request<T> {
+  private final class HedgedRead<T> {
     final CompletableFuture<T> answer = new CompletableFuture<>();
     private final Function<byte[], CompletionStage<T>> command;
-    private final int firstShard = preferredShard;
+    private final int firstShard = lastAnsweringShard;
     private final AtomicInteger attemptCount = new AtomicInteger();
     private final AtomicInteger failureCount = new AtomicInteger();
 
-    Request(Function<byte[], CompletionStage<T>> command) {
+    HedgedRead(Function<byte[], CompletionStage<T>> command) {
       this.command = command;
     }
 
@@ -77,10 +77,10 @@ public final class AnyShardReader {
             .whenComplete(
                 (reply, error) -> {
                   if (error == null) {
-                    preferredShard = shard;
+                    lastAnsweringShard = shard;
                     answer.complete(reply);
                   } else {
-                    onFailure(Completions.unwrapAll(error));
+                    onFailure(FutureErrors.unwrapAll(error));
                   }
                 });
         if (attempt + 1 < routingKeys.size() && !answer.isDone()) {

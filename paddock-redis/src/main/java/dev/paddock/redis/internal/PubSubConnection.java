@@ -18,11 +18,11 @@ public interface PubSubConnection {
   @FunctionalInterface
   interface Connector {
     /** Starts to connect without blocking, and reports success or failure to {@code events}. */
-    void connect(Events events);
+    void connect(Listener events);
   }
 
   /** Receives the events of one connection. Its methods may be called on any thread. */
-  interface Events {
+  interface Listener {
     void onOpened(PubSubConnection connection);
 
     void onMessage(byte[] channel, byte[] message);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param parameters decoded values by lower-case name
  */
 public record RedisAddress(
-    List<Host> hosts,
+    List<HostPort> hosts,
     boolean tls,
     @Nullable String user,
     @Nullable String password,
@@ -46,7 +46,7 @@ public record RedisAddress(
       Set.of("clientname", "libraryname", "libraryversion", "verifypeer");
 
   /** A host name or IP address (IPv6 in brackets), and a port. */
-  public record Host(String name, int port) {}
+  public record HostPort(String name, int port) {}
 
   public enum TlsVerification {
     FULL,
@@ -99,7 +99,7 @@ public record RedisAddress(
       throw malformed("the name of the primary after '#' is missing or malformed");
     }
     int at = authority.lastIndexOf('@');
-    List<Host> hosts = new ArrayList<>();
+    List<HostPort> hosts = new ArrayList<>();
     for (String host : authority.substring(at + 1).split(",", -1)) {
       hosts.add(parseHost(host, sentinels ? 26379 : 6379));
     }
@@ -135,7 +135,7 @@ public record RedisAddress(
     return Map.copyOf(parameters);
   }
 
-  private static Host parseHost(String text, int defaultPort) {
+  private static HostPort parseHost(String text, int defaultPort) {
     int colon = text.lastIndexOf(':');
     boolean hasPort = colon > text.lastIndexOf(']');
     String name = hasPort ? text.substring(0, colon) : text;
@@ -143,14 +143,14 @@ public record RedisAddress(
       throw malformed("a host is missing or malformed (an IPv6 address goes in brackets)");
     }
     if (!hasPort || colon == text.length() - 1) {
-      return new Host(name, defaultPort);
+      return new HostPort(name, defaultPort);
     }
     String digits = text.substring(colon + 1);
     int port = digits.matches("[0-9]{1,5}") ? Integer.parseInt(digits) : 0;
     if (port < 1 || port > 65535) {
       throw malformed("the port must be a number from 1 to 65535");
     }
-    return new Host(name, port);
+    return new HostPort(name, port);
   }
 
   private static String percentDecode(String text) {

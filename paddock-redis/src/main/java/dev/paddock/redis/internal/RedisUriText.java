@@ -108,7 +108,7 @@ public final class RedisUriText {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  public static boolean isSeedList(String text) {
+  public static boolean listsClusterSeeds(String text) {
     return isRedisUri(text)
         && !hasSentinelScheme(text)
         && hostsAndPorts(normalized(text)).indexOf(',') >= 0;

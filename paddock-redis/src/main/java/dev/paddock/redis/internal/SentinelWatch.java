@@ -6,10 +6,10 @@ package dev.paddock.redis.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.Serial;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.redis.internal.RedisAddress.Host;
+import dev.paddock.redis.internal.RedisAddress.HostPort;
 import dev.paddock.spi.Environment;
 import java.lang.System.Logger.Level;
 import java.util.Comparator;
@@ -45,7 +45,7 @@ public final class SentinelWatch {
   private static final long ANSWER_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** A client's connection to one Sentinel. No method blocks or throws. */
-  public interface Sentinel {
+  public interface SentinelClient {
     String address();
 
     /**
@@ -59,22 +59,22 @@ public final class SentinelWatch {
     void close();
   }
 
-  private record Answer(Host primary, long configEpoch, long changeSequence) {}
+  private record Answer(HostPort primary, long configEpoch, long changeSequence) {}
 
   private final Environment environment;
   private final String primaryName;
-  private final OpenFailures openFailures;
-  private final Secrets secrets;
+  private final ConnectErrors connectErrors;
+  private final Redactor redactor;
   private final List<Poller> pollers;
-  private final Serial serial =
-      new Serial(thrown -> log.log(Level.ERROR, "Watching the Sentinels failed", thrown));
-  private final CompletableFuture<Host> firstPrimary = new CompletableFuture<>();
+  private final SerialExecutor serial =
+      new SerialExecutor(thrown -> log.log(Level.ERROR, "Watching the Sentinels failed", thrown));
+  private final CompletableFuture<HostPort> firstPrimary = new CompletableFuture<>();
   private volatile boolean closed;
 
   // Only tasks that run on `serial` access these fields and those of the pollers.
-  private @Nullable Function<Host, CompletionStage<?>> primaryChangeCallback;
-  private @Nullable Host currentPrimary;
-  private @Nullable Host lastFailedPrimary;
+  private @Nullable Function<HostPort, CompletionStage<?>> primaryChangeCallback;
+  private @Nullable HostPort currentPrimary;
+  private @Nullable HostPort lastFailedPrimary;
   private boolean switchingPrimary;
   private long answerChangeCount;
 
@@ -82,18 +82,18 @@ public final class SentinelWatch {
   public SentinelWatch(
       Environment environment,
       String primaryName,
-      List<? extends Sentinel> sentinels,
-      OpenFailures openFailures,
-      Secrets secrets) {
+      List<? extends SentinelClient> sentinels,
+      ConnectErrors connectErrors,
+      Redactor redactor) {
     this.environment = environment;
     this.primaryName = primaryName;
-    this.openFailures = openFailures;
-    this.secrets = secrets;
+    this.connectErrors = connectErrors;
+    this.redactor = redactor;
     this.pollers = sentinels.stream().map(Poller::new).toList();
   }
 
   /** Starts polling, and returns the primary to connect to. Fails if no Sentinel names one. */
-  public CompletableFuture<Host> start() {
+  public CompletableFuture<HostPort> start() {
     serial.execute(() -> pollers.forEach(Poller::poll));
     return firstPrimary;
   }
@@ -104,7 +104,7 @@ public final class SentinelWatch {
    * @param move must not block or throw. Its stage fails if the server is a replica or is
    *     unreachable, and the switch is then retried
    */
-  public void onPrimaryChange(Function<Host, CompletionStage<?>> move) {
+  public void onPrimaryChange(Function<HostPort, CompletionStage<?>> move) {
     serial.execute(() -> this.primaryChangeCallback = move);
   }
 
@@ -114,7 +114,7 @@ public final class SentinelWatch {
     pollers.forEach(each -> each.sentinel.close());
   }
 
-  private @Nullable Host reportedPrimary() {
+  private @Nullable HostPort reportedPrimary() {
     return pollers.stream()
         .filter(each -> !each.answerExpired)
         .map(each -> each.lastAnswer)
@@ -135,14 +135,14 @@ public final class SentinelWatch {
     if (currentPrimary != null) {
       firstPrimary.complete(currentPrimary);
     } else if (errors.size() < pollers.size()) {
-      firstPrimary.completeExceptionally(openFailures.unknownPrimaryName());
+      firstPrimary.completeExceptionally(connectErrors.unknownPrimaryName());
     } else {
-      firstPrimary.completeExceptionally(openFailures.noSentinelAnswered(errors));
+      firstPrimary.completeExceptionally(connectErrors.noSentinelAnswered(errors));
     }
   }
 
   private void switchPrimaryIfNeeded() {
-    Host next = reportedPrimary();
+    HostPort next = reportedPrimary();
     if (primaryChangeCallback == null
         || switchingPrimary
         || next == null
@@ -155,7 +155,7 @@ public final class SentinelWatch {
         .whenComplete((done, failure) -> runSerially(() -> onSwitchResult(next, failure)));
   }
 
-  private void onSwitchResult(Host next, @Nullable Throwable failure) {
+  private void onSwitchResult(HostPort next, @Nullable Throwable failure) {
     String message =
         "The Sentinels name "
             + RedisUriText.formatAddress(next.name(), next.port())
@@ -172,7 +172,7 @@ public final class SentinelWatch {
         next.equals(lastFailedPrimary) ? Level.DEBUG : Level.WARNING,
         message
             + ", but Paddock can't move there yet: "
-            + OpenFailures.describeConnectFailure(failure, secrets));
+            + ConnectErrors.describeConnectFailure(failure, redactor));
     lastFailedPrimary = next;
     runLater(() -> switchingPrimary = false, POLL_INTERVAL_NANOS);
   }
@@ -194,9 +194,9 @@ public final class SentinelWatch {
     }
   }
 
-  private static @Nullable Host parseAddress(List<byte[]> reply) {
+  private static @Nullable HostPort parseAddress(List<byte[]> reply) {
     return reply.size() == 2
-        ? new Host(decodeUtf8(reply.get(0)), Integer.parseInt(decodeUtf8(reply.get(1))))
+        ? new HostPort(decodeUtf8(reply.get(0)), Integer.parseInt(decodeUtf8(reply.get(1))))
         : null;
   }
 
@@ -215,7 +215,7 @@ public final class SentinelWatch {
 
   /** Polls one Sentinel independently, so that a hung Sentinel does not delay the others. */
   private final class Poller {
-    final Sentinel sentinel;
+    final SentinelClient sentinel;
     boolean polledOnce;
     @Nullable Answer lastAnswer;
     @Nullable Throwable lastPollFailure;
@@ -223,7 +223,7 @@ public final class SentinelWatch {
     long failingSinceNanos;
     boolean answerExpired;
 
-    Poller(Sentinel sentinel) {
+    Poller(SentinelClient sentinel) {
       this.sentinel = sentinel;
     }
 
@@ -243,7 +243,7 @@ public final class SentinelWatch {
      * it is stale during a failover.
      */
     private CompletionStage<@Nullable Answer> withConfigEpoch(
-        @Nullable Host primary, @Nullable Answer known) {
+        @Nullable HostPort primary, @Nullable Answer known) {
       if (primary == null || (known != null && known.primary().equals(primary))) {
         return CompletableFuture.completedFuture(primary == null ? null : known);
       }
@@ -251,7 +251,7 @@ public final class SentinelWatch {
           .sendCommand("MASTER", primaryName)
           .exceptionallyCompose(
               failed ->
-                  Completions.unwrap(failed) instanceof RedisReplyException
+                  FutureErrors.unwrap(failed) instanceof RedisReplyException
                       ? CompletableFuture.completedFuture(List.of())
                       : CompletableFuture.failedFuture(failed))
           .thenApply(fields -> new Answer(primary, parseConfigEpoch(fields), 0));
@@ -259,7 +259,7 @@ public final class SentinelWatch {
 
     private void onPollResult(@Nullable Answer reported, @Nullable Throwable failed) {
       polledOnce = true;
-      lastPollFailure = failed == null ? null : Completions.unwrap(failed);
+      lastPollFailure = failed == null ? null : FutureErrors.unwrap(failed);
       if (reported == null) {
         recordFailure();
       } else {
@@ -307,7 +307,7 @@ public final class SentinelWatch {
                 + ". Paddock follows a failover only while another one does. Cause: "
                 + (lastPollFailure == null
                     ? "it knows no primary of that name"
-                    : OpenFailures.describeConnectFailure(lastPollFailure, secrets)));
+                    : ConnectErrors.describeConnectFailure(lastPollFailure, redactor)));
       }
     }
   }

@@ -42,7 +42,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
 
   /** Checks the server, and throws a {@code StoreException} with the reason if it is unsuitable. */
   public static <E extends Exception> ServerCheck run(
-      CommandRunner<E> runner, OpenFailures failures) throws E {
+      CommandRunner<E> runner, ConnectErrors failures) throws E {
     String info = replyOrErrorText(runner, "INFO", "server");
     ServerVersion version = ServerVersion.parseInfo(info);
     if (version == null) {
@@ -66,7 +66,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
   }
 
   private static <E extends Exception> void probeScripts(
-      CommandRunner<E> runner, OpenFailures failures) throws E {
+      CommandRunner<E> runner, ConnectErrors failures) throws E {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
       reply = replyOrErrorText(runner, "EVAL", PROBE_SCRIPT, "1", key);

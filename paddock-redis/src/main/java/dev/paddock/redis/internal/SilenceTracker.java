@@ -28,7 +28,7 @@ public final class SilenceTracker {
   private final IntSupplier pendingCommands;
   private final AtomicLong expectedMgetBytes = new AtomicLong();
   private volatile long lastProgressNanos;
-  private volatile int lastValueBytes;
+  private volatile int lastValueSize;
 
   public SilenceTracker(Environment environment, long timeoutNanos, IntSupplier pendingCommands) {
     this.environment = environment;
@@ -44,7 +44,7 @@ public final class SilenceTracker {
   /** Records the size of a single-value reply, as an estimate for the replies still pending. */
   public void recordReplySize(@Nullable Object reply) {
     if (reply instanceof byte[] value) {
-      lastValueBytes = value.length;
+      lastValueSize = value.length;
     }
   }
 
@@ -61,7 +61,7 @@ public final class SilenceTracker {
   }
 
   public int extraTimeoutsAllowed() {
-    long bytes = expectedMgetBytes.get() + (long) pendingCommands.getAsInt() * lastValueBytes;
+    long bytes = expectedMgetBytes.get() + (long) pendingCommands.getAsInt() * lastValueSize;
     return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_EXTRA_TIMEOUT);
   }
 

@@ -35,7 +35,7 @@ public final class SlotSubscriptions<N> {
 
   private final Environment environment;
   private final long confirmTimeoutNanos;
-  private final Router.Servers<N> servers;
+  private final CommandRouter.ServerLookup<N> servers;
   private final Subscriber<N> subscriber;
   private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -43,7 +43,7 @@ public final class SlotSubscriptions<N> {
   public SlotSubscriptions(
       Environment environment,
       long confirmTimeoutNanos,
-      Router.Servers<N> servers,
+      CommandRouter.ServerLookup<N> servers,
       Subscriber<N> subscriber) {
     this.environment = environment;
     this.confirmTimeoutNanos = confirmTimeoutNanos;
@@ -62,7 +62,7 @@ public final class SlotSubscriptions<N> {
     return subscription;
   }
 
-  public void topologyChanged() {
+  public void resubscribeMovedSlots() {
     subscriptions.forEach(Subscription::resubscribeIfMoved);
   }
 

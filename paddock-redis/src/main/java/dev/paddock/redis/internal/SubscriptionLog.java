@@ -22,20 +22,20 @@ public final class SubscriptionLog {
 
   private final Environment environment;
   private final String serverDescription;
-  private final Secrets secrets;
-  private final OpenFailures.ClientErrors clientErrors;
+  private final Redactor redactor;
+  private final ConnectErrors.ErrorClassifier classifier;
   private final Map<String, Long> lastWarningNanos = new ConcurrentHashMap<>();
 
   /** Messages name the server by {@code serverDescription}, such as "Redis at host:6379". */
   public SubscriptionLog(
       Environment environment,
       String serverDescription,
-      Secrets secrets,
-      OpenFailures.ClientErrors clientErrors) {
+      Redactor redactor,
+      ConnectErrors.ErrorClassifier classifier) {
     this.environment = environment;
     this.serverDescription = serverDescription;
-    this.secrets = secrets;
-    this.clientErrors = clientErrors;
+    this.redactor = redactor;
+    this.classifier = classifier;
   }
 
   void logRejection(String error) {
@@ -48,7 +48,7 @@ public final class SubscriptionLog {
     if (rateLimitedLevel(advice) != Level.WARNING) {
       log.log(
           Level.DEBUG,
-          () -> serverDescription + " refused a subscription: " + secrets.redact(error));
+          () -> serverDescription + " refused a subscription: " + redactor.redact(error));
       return;
     }
     log.log(
@@ -57,7 +57,7 @@ public final class SubscriptionLog {
             + " refuses subscriptions; waiters poll instead."
             + advice
             + " Redis replied: "
-            + secrets.redact(error));
+            + redactor.redact(error));
   }
 
   /** Logs a failure. {@code inARow} counts the failures since the last confirmed subscription. */
@@ -74,11 +74,11 @@ public final class SubscriptionLog {
                 + " SUBSCRIBE. Cause: "
                 + (cause == null
                     ? "the server closed the connection"
-                    : OpenFailures.describeConnectFailure(cause, secrets)));
+                    : ConnectErrors.describeConnectFailure(cause, redactor)));
   }
 
   private boolean isOutage(Throwable cause) {
-    return clientErrors.isTimeout(cause)
+    return classifier.isTimeout(cause)
         || cause instanceof UnknownHostException
         // A subclass such as ConnectException means that the server is unreachable. A plain
         // SocketException, such as a connection reset, does not count as an outage.

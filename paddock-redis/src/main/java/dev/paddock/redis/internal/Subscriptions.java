@@ -286,7 +286,7 @@ public final class Subscriptions {
    * Handles the events of one connection. Once it is replaced, its events no longer change any
    * subscription's state.
    */
-  private final class ConnectionSession implements PubSubConnection.Events {
+  private final class ConnectionSession implements PubSubConnection.Listener {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
     long openedNanos;

@@ -3,9 +3,10 @@
  * retries, topology refresh, and when to replace a connection. Socket I/O stays with each client.
  *
  * <ul>
- *   <li>{@code RedisAddress} parses URIs, and {@code ServerCheck} and {@code OpenFailures} explain
+ *   <li>{@code RedisAddress} parses URIs, and {@code ServerCheck} and {@code ConnectErrors} explain
  *       a failed connect.
- *   <li>{@code Router} redirects and retries, and {@code TopologyRefresh} follows the cluster.
+ *   <li>{@code CommandRouter} redirects and retries, and {@code TopologyRefresh} follows the
+ *       cluster.
  *   <li>{@code SentinelWatch} follows the primary that Sentinels name.
  *   <li>{@code ConnectionPolicy} decides when to reconnect, and {@code SilenceTracker} when a
  *       command times out.

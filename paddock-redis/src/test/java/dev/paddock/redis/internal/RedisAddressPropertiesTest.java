@@ -37,12 +37,12 @@ final class RedisAddressPropertiesTest {
   }
 
   private RedisAddress address() {
-    List<RedisAddress.Host> hosts =
+    List<RedisAddress.HostPort> hosts =
         random
             .ints(1 + random.nextInt(3), 1, 65536)
             .mapToObj(
                 port ->
-                    new RedisAddress.Host(
+                    new RedisAddress.HostPort(
                         any(
                             "localhost",
                             "my_redis",
@@ -95,7 +95,7 @@ final class RedisAddressPropertiesTest {
       RedisAddress address = address();
       String uri = typed(address);
       assertThat(RedisAddress.parse(uri)).as(uri).isEqualTo(address);
-      assertThat(RedisUriText.isSeedList(uri))
+      assertThat(RedisUriText.listsClusterSeeds(uri))
           .as(uri)
           .isEqualTo(address.primaryName() == null && address.hosts().size() > 1);
       assertThat(

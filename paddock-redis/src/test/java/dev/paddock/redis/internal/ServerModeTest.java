@@ -20,7 +20,7 @@ final class ServerModeTest {
     StoreOptions options = new StoreOptions(Duration.ofSeconds(1), Duration.ofSeconds(1));
     return ServerCheck.run(
         words -> List.of((words[0].equals("INFO") ? info : probe).getBytes(UTF_8)),
-        new OpenFailures("Redis", 0, false, Secrets.unknown(), options, error -> false));
+        new ConnectErrors("Redis", 0, false, Redactor.noOp(), options, error -> false));
   }
 
   @ParameterizedTest

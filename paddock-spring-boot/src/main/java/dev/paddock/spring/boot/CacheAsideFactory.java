@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.CacheAside;
-import dev.paddock.spring.boot.internal.template.TemplateAsides;
+import dev.paddock.spring.boot.internal.template.TemplateAsideFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 
 /**
@@ -47,6 +47,6 @@ public interface CacheAsideFactory {
    * such as {@code opsForValue().get} and {@code set}, so the template may be a mock.
    */
   static CacheAsideFactory passThrough() {
-    return TemplateAsides.unprotected(new PaddockProperties());
+    return TemplateAsideFactory.unprotected(new PaddockProperties());
   }
 }

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.Lease;
-import dev.paddock.spring.boot.internal.lock.LeasedScopes;
+import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import java.util.Optional;
 
 /**
@@ -19,6 +19,6 @@ public final class CurrentLease {
 
   /** Returns this thread's innermost lease, or empty if the thread holds none. */
   public static Optional<Lease> get() {
-    return LeasedScopes.current();
+    return LeaseStack.current();
   }
 }

@@ -9,10 +9,10 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.GaugeBinder;
 import dev.paddock.spring.boot.internal.ListenerBeans;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.SpringMeters;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.adoption.BootManagers;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
@@ -23,23 +23,23 @@ import dev.paddock.spring.boot.internal.config.MetricsConfiguration;
 import dev.paddock.spring.boot.internal.config.OldBootConfiguration;
 import dev.paddock.spring.boot.internal.config.OutboxConfiguration;
 import dev.paddock.spring.boot.internal.config.OwnManagerConfiguration;
-import dev.paddock.spring.boot.internal.connection.ClientTimeout;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.Interception;
+import dev.paddock.spring.boot.internal.connection.TimeoutAdvice;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.ForeignManagerProcessor;
-import dev.paddock.spring.boot.internal.intercept.Protection;
-import dev.paddock.spring.boot.internal.intercept.ShutdownLog;
-import dev.paddock.spring.boot.internal.intercept.ShutdownReplay;
+import dev.paddock.spring.boot.internal.intercept.GracefulShutdown;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.intercept.ShutdownLogRelay;
 import dev.paddock.spring.boot.internal.manager.CacheInitializer;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
-import dev.paddock.spring.boot.internal.manager.ManagedCaches;
+import dev.paddock.spring.boot.internal.manager.NativeCacheManager;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
-import dev.paddock.spring.boot.internal.template.TemplateAsides;
+import dev.paddock.spring.boot.internal.template.TemplateAsideFactory;
 import java.util.List;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
@@ -145,8 +145,8 @@ public final class PaddockAutoConfiguration {
     return new ProtectionSwitch(properties, environment);
   }
 
-  @Bean(Protection.BEAN_NAME)
-  Protection paddockProtection(
+  @Bean(ProtectionContext.BEAN_NAME)
+  ProtectionContext paddockProtection(
       ProtectionSwitch modes,
       Interception interception,
       ConfigurableListableBeanFactory beans,
@@ -168,20 +168,21 @@ public final class PaddockAutoConfiguration {
                       properties, listeners.listenersOrRelay(relay), customizing.get());
               boolean hasPool = LoadLimits.hasDataSource(beans);
               return route -> {
-                String advice = ClientTimeout.adviceIfDefault(route.factory(), beans, environment);
+                String advice = TimeoutAdvice.forFactory(route.factory(), beans, environment);
                 AdoptedStore store =
                     new AdoptedStore(route, properties, modes, builder, hasPool, advice);
-                listeners.whenStarted(all -> SpringMeters.registerGauges(all, store.paddock()));
+                listeners.whenResolved(all -> GaugeBinder.registerGauges(all, store.paddock()));
                 return store;
               };
             });
-    return new Protection(beans, properties, adoption, listeners, customizing);
+    return new ProtectionContext(beans, properties, adoption, listeners, customizing);
   }
 
   @Bean
   @ConditionalOnMissingBean(CacheAsideFactory.class)
-  TemplateAsides paddockCacheAsideFactory(Protection protection, PaddockProperties properties) {
-    return new TemplateAsides(
+  TemplateAsideFactory paddockCacheAsideFactory(
+      ProtectionContext protection, PaddockProperties properties) {
+    return new TemplateAsideFactory(
         protection.adoption(),
         properties,
         protection::captureTrace,
@@ -190,14 +191,14 @@ public final class PaddockAutoConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static ShutdownReplay paddockShutdownReplay(ConfigurableListableBeanFactory beans) {
-    return new ShutdownReplay(beans);
+  static GracefulShutdown paddockShutdownReplay(ConfigurableListableBeanFactory beans) {
+    return new GracefulShutdown(beans);
   }
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static ShutdownLog paddockShutdownLog() {
-    return new ShutdownLog();
+  static ShutdownLogRelay paddockShutdownLog() {
+    return new ShutdownLogRelay();
   }
 
   @Bean(destroyMethod = "close")
@@ -223,8 +224,8 @@ public final class PaddockAutoConfiguration {
         "max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
     CacheOptions.applyIfSet(
         "max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
-    Paddock paddock = new PropertyWording.OfEngine().buildWithWording(builder::build);
-    SpringMeters.registerGauges(listeners.orderedStream().toList(), paddock);
+    Paddock paddock = new PropertyWording.OfEngine().applyWhileBuilding(builder::build);
+    GaugeBinder.registerGauges(listeners.orderedStream().toList(), paddock);
     return paddock;
   }
 
@@ -268,7 +269,7 @@ public final class PaddockAutoConfiguration {
         ConfigurableBeanFactory beans) {
       ClassLoader loader = beans.getBeanClassLoader();
       return new PaddockCacheManager(
-          new ManagedCaches(
+          new NativeCacheManager(
               paddock,
               interception::areOwnCachesDisabled,
               properties,
@@ -295,7 +296,7 @@ public final class PaddockAutoConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockOutboxCheck(Environment environment) {
     return () -> {
-      if (!Capabilities.HAS_TRANSACTION_LISTENERS
+      if (!SpringFeatures.HAS_TRANSACTION_LISTENERS
           && OutboxConfiguration.isEnabledByProperty(environment)) {
         Logs.of(PaddockAutoConfiguration.class)
             .warn(

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
-import dev.paddock.spring.boot.internal.manager.ManagedCaches;
+import dev.paddock.spring.boot.internal.manager.NativeCacheManager;
 import java.util.Collection;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -70,9 +70,9 @@ import org.springframework.context.ApplicationContextAware;
  * down, reads run the cached method and writes throw, unless {@code return-when-queued} is set.
  */
 public final class PaddockCacheManager implements CacheManager, ApplicationContextAware {
-  private final ManagedCaches caches;
+  private final NativeCacheManager caches;
 
-  PaddockCacheManager(ManagedCaches caches) {
+  PaddockCacheManager(NativeCacheManager caches) {
     this.caches = caches;
   }
 

@@ -10,8 +10,8 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockException;
 import dev.paddock.spring.boot.internal.lock.ExtensibleShedLock;
+import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
-import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import dev.paddock.spring.boot.internal.lock.LockNames;
 import dev.paddock.spring.boot.internal.lock.NestedShedLock;
 import dev.paddock.spring.boot.internal.lock.SharedLease;
@@ -109,7 +109,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
             lease ->
                 new HeldLock(
                     TimedLease.start(lease, timeUntil(period.latestEnd())),
-                    LeasedScopes.enter(lease)::exit,
+                    LeaseStack.enter(lease)::exit,
                     configuration,
                     period));
   }

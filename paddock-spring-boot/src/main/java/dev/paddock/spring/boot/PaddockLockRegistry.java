@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.internal.lock.DistributedRegistryLock;
-import dev.paddock.spring.boot.internal.lock.LeasedKey;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
+import dev.paddock.spring.boot.internal.lock.LockKeyExpression;
 import dev.paddock.spring.boot.internal.lock.LockNames;
 import dev.paddock.spring.boot.internal.lock.RegistryLock;
 import dev.paddock.spring.boot.internal.lock.RegistrySettings;
@@ -105,7 +105,7 @@ public final class PaddockLockRegistry
   private RegistryLock getOrCreateLock(Object lockKey) {
     String name =
         LockNames.leaseName(
-            lockNamePrefix + LeasedKey.formatKey(requireNonNull(lockKey, "lockKey")));
+            lockNamePrefix + LockKeyExpression.formatKey(requireNonNull(lockKey, "lockKey")));
     synchronized (locks) {
       WeakReference<RegistryLock> known = locks.get(name);
       RegistryLock lock = known == null ? null : known.get();

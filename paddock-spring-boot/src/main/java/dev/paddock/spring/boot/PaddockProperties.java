@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.ConfirmLoads;
-import dev.paddock.spring.boot.internal.settings.NamedSettings;
+import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -82,7 +82,7 @@ public final class PaddockProperties {
   private final CacheSettings defaults = new CacheSettings();
 
   /** Settings of individual caches, by name. */
-  private final Map<String, NamedCacheSettings> caches = new NamedSettings();
+  private final Map<String, NamedCacheSettings> caches = new CacheSettingsMap();
 
   /** Settings of the LeaseLock bean and of methods annotated with Leased. */
   private final LeaseSettings leases = new LeaseSettings();

@@ -18,7 +18,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Coordinator;
-import dev.paddock.internal.claim.Refreshes;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.client.ClaimLoop;
 import java.lang.reflect.Field;
 import java.util.List;
@@ -147,7 +147,7 @@ final class LayersTest {
                 .filter(
                     call ->
                         call.getTargetOwner().isAssignableTo(Coordinator.class)
-                            || call.getTargetOwner().isAssignableTo(Refreshes.class))
+                            || call.getTargetOwner().isAssignableTo(EarlyRefresher.class))
                 .filter(call -> call.getTarget().getRawReturnType().isEquivalentTo(Claim.class))
                 .filter(call -> !call.getOriginOwner().equals(call.getTargetOwner()))
                 .map(call -> call.getOriginOwner().getName()))

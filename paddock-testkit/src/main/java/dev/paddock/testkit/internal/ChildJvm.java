@@ -36,19 +36,19 @@ public final class ChildJvm {
     void onReadFailure(String message);
 
     /** Called when no more lines will follow, unless the process was told to exit. */
-    void onUnexpectedEnd();
+    void onUnexpectedEof();
   }
 
   private final String name;
   private final Process process;
-  private final BufferedWriter input;
+  private final BufferedWriter stdin;
   private final AtomicBoolean exitRequested = new AtomicBoolean();
   private @Nullable Process pausingShell;
 
   private ChildJvm(String name, Process process) {
     this.name = name;
     this.process = process;
-    this.input = process.outputWriter(UTF_8);
+    this.stdin = process.outputWriter(UTF_8);
   }
 
   public static ProcessBuilder builder(
@@ -62,7 +62,7 @@ public final class ChildJvm {
   }
 
   /**
-   * Starts a process. The caller must redirect its standard error or call {@link #forwardErrors}.
+   * Starts a process. The caller must redirect its standard error or call {@link #forwardStderr}.
    *
    * @param name its name in messages, such as {@code "process 3"}
    */
@@ -77,8 +77,8 @@ public final class ChildJvm {
    * Copies the child's standard error to {@code target} in the background, until {@code stop}
    * returns true. That condition is checked before each burst of lines.
    */
-  public void forwardErrors(PrintStream target, BooleanSupplier stop) {
-    startDaemon(name + " errors", () -> copyErrors(target, stop));
+  public void forwardStderr(PrintStream target, BooleanSupplier stop) {
+    startDaemon(name + " errors", () -> copyStderr(target, stop));
   }
 
   private static void startDaemon(String name, Runnable task) {
@@ -98,11 +98,11 @@ public final class ChildJvm {
       }
     }
     if (!exitRequested.get()) {
-      listener.onUnexpectedEnd();
+      listener.onUnexpectedEof();
     }
   }
 
-  private void copyErrors(PrintStream target, BooleanSupplier stop) {
+  private void copyStderr(PrintStream target, BooleanSupplier stop) {
     try (BufferedReader reader = process.errorReader(UTF_8)) {
       boolean inBurst = false;
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
@@ -128,9 +128,9 @@ public final class ChildJvm {
   }
 
   public void sendLine(String line) throws IOException {
-    input.write(line);
-    input.newLine();
-    input.flush();
+    stdin.write(line);
+    stdin.newLine();
+    stdin.flush();
   }
 
   /** Kills the process (SIGKILL) and waits for it to exit. */
@@ -174,7 +174,7 @@ public final class ChildJvm {
       resume();
       if (process.isAlive()) {
         sendLine(lastLine);
-        input.close();
+        stdin.close();
       }
     } catch (IOException e) {
       process.destroyForcibly();

@@ -4,11 +4,11 @@
  */
 package dev.paddock.testkit.internal;
 
-import static dev.paddock.testkit.internal.Transports.awaitFailure;
-import static dev.paddock.testkit.internal.Transports.bytes;
-import static dev.paddock.testkit.internal.Transports.get;
-import static dev.paddock.testkit.internal.Transports.text;
-import static dev.paddock.testkit.internal.Transports.waitUntil;
+import static dev.paddock.testkit.internal.TransportTesting.awaitFailure;
+import static dev.paddock.testkit.internal.TransportTesting.bytes;
+import static dev.paddock.testkit.internal.TransportTesting.get;
+import static dev.paddock.testkit.internal.TransportTesting.text;
+import static dev.paddock.testkit.internal.TransportTesting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.StoreException;
@@ -74,7 +74,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     server.console().command("FLUSHALL");
     server.console().command("CONFIG", "RESETSTAT");
     proxy = FaultProxy.to(server.port());
-    transport = open(Transports.LONG_TIMEOUT_OPTIONS);
+    transport = open(TransportTesting.LONG_TIMEOUT_OPTIONS);
   }
 
   @AfterEach

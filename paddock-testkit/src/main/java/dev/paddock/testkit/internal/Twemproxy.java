@@ -53,7 +53,7 @@ public final class Twemproxy implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
             .start();
-    Transports.waitUntil(() -> !process.isAlive() || isListening());
+    TransportTesting.waitUntil(() -> !process.isAlive() || isListening());
     if (!process.isAlive()) {
       throw new IOException(program + " failed: " + Files.readString(log));
     }

@@ -25,7 +25,7 @@ import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -607,7 +607,7 @@ final class CacheAsideIT extends ClientSuite {
   @Test
   @Tag("ci")
   void deleteMatching_whereScriptsSeeAnotherShard_findsAllKeys() throws IOException {
-    ManagedEndpoint endpoint = closing(new ManagedEndpoint(server.port()));
+    CloudRedisProxy endpoint = closing(new CloudRedisProxy(server.port()));
     endpoint.hideKeysFromScripts();
     IntStream.range(0, 2_500)
         .forEach(i -> redis.command("SET", (i % 50 == 0 ? "user:" : "team:") + i, "old"));

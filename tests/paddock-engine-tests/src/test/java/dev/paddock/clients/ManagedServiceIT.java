@@ -4,8 +4,8 @@
  */
 package dev.paddock.clients;
 
-import static dev.paddock.testkit.internal.ManagedEndpoint.commandFailingWith;
-import static dev.paddock.testkit.internal.ManagedEndpoint.rewriteScript;
+import static dev.paddock.testkit.internal.CloudRedisProxy.commandFailingWith;
+import static dev.paddock.testkit.internal.CloudRedisProxy.rewriteScript;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,7 +18,7 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 /** Caches and leases behind an endpoint that behaves as managed services do. */
 final class ManagedServiceIT extends ClientSuite {
   private static RedisServerProcess server;
-  private ManagedEndpoint endpoint;
+  private CloudRedisProxy endpoint;
 
   @BeforeAll
   static void start() {
@@ -52,7 +52,7 @@ final class ManagedServiceIT extends ClientSuite {
   @BeforeEach
   void reset() throws IOException {
     server.console().command("FLUSHALL");
-    endpoint = closing(new ManagedEndpoint(server.port()));
+    endpoint = closing(new CloudRedisProxy(server.port()));
   }
 
   private void assertWorks(String uri) {
@@ -78,7 +78,7 @@ final class ManagedServiceIT extends ClientSuite {
     endpoint.commandRewriter =
         words ->
             words.get(0).startsWith("EVAL") && words.get(2).equals("0")
-                ? ManagedEndpoint.HANG_UP
+                ? CloudRedisProxy.HANG_UP
                 : words;
 
     assertWorks(endpoint.uri());

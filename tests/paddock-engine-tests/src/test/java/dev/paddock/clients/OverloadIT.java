@@ -12,7 +12,7 @@ import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A busy client is not an outage of the server. */
 final class OverloadIT extends ClientSuite {
   private static RedisServerProcess server;
-  private ManagedEndpoint endpoint;
+  private CloudRedisProxy endpoint;
 
   @BeforeAll
   static void start() {
@@ -44,7 +44,7 @@ final class OverloadIT extends ClientSuite {
   @BeforeEach
   void reset() throws IOException {
     server.console().command("FLUSHALL");
-    endpoint = closing(new ManagedEndpoint(server.port()));
+    endpoint = closing(new CloudRedisProxy(server.port()));
   }
 
   @Test

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.redis.internal.OpenFailures;
-import dev.paddock.redis.internal.RedisAddress.Host;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.ConnectErrors;
+import dev.paddock.redis.internal.Redactor;
+import dev.paddock.redis.internal.RedisAddress.HostPort;
 import dev.paddock.redis.internal.SentinelWatch;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.VirtualEnvironment;
@@ -37,15 +37,15 @@ final class SentinelWatchTest {
   private final Scripted two = new Scripted();
   private final Scripted three = new Scripted();
   private final List<Scripted> all = List.of(one, two, three);
-  private final Secrets secrets = Secrets.of(List.of(PASSWORD));
-  private final OpenFailures failures =
-      new OpenFailures("Redis", 0, false, secrets, new StoreOptions(MINUTE, SECOND), any -> false);
+  private final Redactor secrets = Redactor.of(List.of(PASSWORD));
+  private final ConnectErrors failures =
+      new ConnectErrors("Redis", 0, false, secrets, new StoreOptions(MINUTE, SECOND), any -> false);
   private final SentinelWatch watch =
       new SentinelWatch(environment, "main", all, failures, secrets);
   private final List<String> moves = new ArrayList<>();
   private boolean refusing;
 
-  private static final class Scripted implements SentinelWatch.Sentinel {
+  private static final class Scripted implements SentinelWatch.SentinelClient {
     String primary = "a";
     long epoch;
     boolean hidesEpoch;
@@ -92,7 +92,7 @@ final class SentinelWatchTest {
   }
 
   private String open() {
-    Host first = environment.await(watch.start(), SECOND);
+    HostPort first = environment.await(watch.start(), SECOND);
     watch.onPrimaryChange(
         host -> {
           if (refusing) {
@@ -218,7 +218,7 @@ final class SentinelWatchTest {
   void opening_whenNoSentinelLetsTheUserIn_saysSo() {
     all.forEach(each -> each.failure = new RedisReplyException("NOAUTH Authentication required"));
 
-    assertThat(failures.explain((Exception) catchThrowable(watch.start()::join)))
+    assertThat(failures.translate((Exception) catchThrowable(watch.start()::join)))
         .hasMessageContainingAll("authentication with a Sentinel failed", "NOAUTH");
   }
 
@@ -227,7 +227,7 @@ final class SentinelWatchTest {
     all.forEach(each -> each.failure = new IOException("refused"));
     one.failure = new RedisReplyException("NOAUTH Authentication required");
 
-    assertThat(failures.explain((Exception) catchThrowable(watch.start()::join)))
+    assertThat(failures.translate((Exception) catchThrowable(watch.start()::join)))
         .hasMessageContainingAll("authentication with a Sentinel failed", "NOAUTH");
   }
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,13 +25,13 @@ final class SubscriptionFaultsIT extends ClientSuite {
   private static final String OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
   private RedisServerProcess server;
-  private ManagedEndpoint endpoint;
+  private CloudRedisProxy endpoint;
   private Warnings warnings;
 
   @BeforeEach
   void start() throws IOException {
     server = closing(RedisServerProcess.start());
-    endpoint = closing(new ManagedEndpoint(server.port()));
+    endpoint = closing(new CloudRedisProxy(server.port()));
     warnings = closing(new Warnings());
   }
 
@@ -56,7 +56,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
     onSubscribe(
         () -> {
           attempts.add(System.nanoTime());
-          return ManagedEndpoint.HANG_UP;
+          return CloudRedisProxy.HANG_UP;
         });
     nearCache();
     until(() -> attempts.size() >= 8);
@@ -74,7 +74,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
     onSubscribe(
         () -> {
           refusals.incrementAndGet();
-          return ManagedEndpoint.commandFailingWith(OOM);
+          return CloudRedisProxy.commandFailingWith(OOM);
         });
     nearCache();
     until(() -> refusals.get() >= 2);
@@ -94,7 +94,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
     onSubscribe(
         () -> {
           refusals.incrementAndGet();
-          return ManagedEndpoint.commandFailingWith(OOM);
+          return CloudRedisProxy.commandFailingWith(OOM);
         });
     endpoint.closeConnections();
     until(() -> refusals.get() >= 1 && !isSubscribed());

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.redis.internal.ChannelListener;
 import dev.paddock.redis.internal.PubSubConnection;
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.HintSubscription;
@@ -28,14 +28,14 @@ final class SubscriptionsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
-  private final List<PubSubConnection.Events> attempts = new ArrayList<>();
+  private final List<PubSubConnection.Listener> attempts = new ArrayList<>();
   private final List<String> sent = new ArrayList<>();
   private final List<String> heard = new ArrayList<>();
   private final Subscriptions subscriptions =
       new Subscriptions(
           environment,
           Duration.ofMinutes(1).toNanos(),
-          new SubscriptionLog(environment, "Redis", Secrets.unknown(), error -> false),
+          new SubscriptionLog(environment, "Redis", Redactor.noOp(), error -> false),
           attempts::add);
 
   private HintSubscription subscribe() {
@@ -54,7 +54,7 @@ final class SubscriptionsTest {
         });
   }
 
-  private PubSubConnection.Events server() {
+  private PubSubConnection.Listener server() {
     return attempts.get(attempts.size() - 1);
   }
 
@@ -154,7 +154,7 @@ final class SubscriptionsTest {
   @Test
   void replacedConnection_changesNothing() {
     established();
-    PubSubConnection.Events old = server();
+    PubSubConnection.Listener old = server();
     dropAndRestore();
     old.onSubscriptionChanged(CHANNEL, false);
     old.onConnectionFailed(null);

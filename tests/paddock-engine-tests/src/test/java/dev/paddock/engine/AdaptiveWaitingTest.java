@@ -39,7 +39,7 @@ final class AdaptiveWaitingTest {
   /** Who has loaded, in order. */
   private final List<String> loaders = new ArrayList<>();
 
-  private final class Described implements AsyncLoader<String, String>, Claimant.Source {
+  private final class Described implements AsyncLoader<String, String>, Claimant.Provider {
     private final String name;
     private final Claimant claimant;
 

@@ -15,7 +15,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.redis.AdoptedForm;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -26,7 +26,7 @@ final class AdoptedNode {
   final Fleet.Node node;
   final Cache<Object, Object> cache;
   final Coordinator coordinator;
-  final Writes writes;
+  final WriteSequencer writes;
   private final Fleet fleet;
 
   AdoptedNode(Fleet fleet, String name, UnaryOperator<CacheBuilder<Object, Object>> settings) {

@@ -11,10 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheProblem;
-import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
 import dev.paddock.testkit.RequestFate;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class AdoptedOutageTest {
   private final Fleet fleet = new Fleet();
   private final AdoptedNode a =
       new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true).maxWait(ofSeconds(30)));
-  private final Circuit circuit = a.coordinator.circuit(bytes("k"), 0);
+  private final ReadCircuitBreaker circuit = a.coordinator.circuit(bytes("k"), 0);
   private final List<CompletableFuture<Boolean>> probes = new ArrayList<>();
 
   private Claim claimInProcess() {

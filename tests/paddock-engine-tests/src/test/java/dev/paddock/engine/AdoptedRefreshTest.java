@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.CacheBuilder;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
-import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ final class AdoptedRefreshTest {
 
   /** One hit. Returns the grant if the caller refreshes. */
   private Grant hit(AdoptedNode node, String key) {
-    Refreshes refreshes = node.coordinator.refreshes();
+    EarlyRefresher refreshes = node.coordinator.earlyRefresher();
     if (!refreshes.isDue(bytes(key), null, false)) {
       return null;
     }
@@ -287,7 +287,7 @@ final class AdoptedRefreshTest {
     AdoptedNode a = at(0.5, "a");
     age(a, "k", 3_000);
 
-    assertThat(a.coordinator.refreshes().isDue(bytes("k"), null, true)).isFalse();
+    assertThat(a.coordinator.earlyRefresher().isDue(bytes("k"), null, true)).isFalse();
 
     assertThat(hit(a, "k")).isNotNull();
   }
@@ -398,7 +398,7 @@ final class AdoptedRefreshTest {
     fillAfter(a, a.grant("k"), LOAD, "old");
     Grant refresh = refresh(a, "k");
 
-    assertThat(a.coordinator.refreshes().isDue(bytes("k"), "another method", false)).isFalse();
+    assertThat(a.coordinator.earlyRefresher().isDue(bytes("k"), "another method", false)).isFalse();
 
     assertThat(fillAfter(a, refresh, LOAD.dividedBy(3), "old")).isEqualTo(Fill.STORED);
   }

@@ -14,7 +14,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.RedisDeleter;
@@ -96,7 +96,7 @@ final class AdoptedWritesTest {
     }
 
     @Override
-    protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+    protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
       return run(
           () -> {
             List<?> found = (List<?>) fleet.redis.command("KEYS", pattern);
@@ -127,12 +127,12 @@ final class AdoptedWritesTest {
     return new KeyRange(text, text.contains("*"));
   }
 
-  private Writes.Change eviction(String range, Grant... own) {
-    return new Writes.Change(range(range), null, redis, List.of(own));
+  private WriteSequencer.Change eviction(String range, Grant... own) {
+    return new WriteSequencer.Change(range(range), null, redis, List.of(own));
   }
 
-  private Writes.Change put(String key, String value, Grant... own) {
-    return new Writes.Change(range(key), bytes(value), redis, List.of(own));
+  private WriteSequencer.Change put(String key, String value, Grant... own) {
+    return new WriteSequencer.Change(range(key), bytes(value), redis, List.of(own));
   }
 
   private void set(String key, String value) {
@@ -140,13 +140,14 @@ final class AdoptedWritesTest {
   }
 
   private void putNow(String key, String value) {
-    a.writes.put(put(key, value), () -> completedFuture(fleet.redis.command("SET", key, value)));
+    a.writes.putInBackground(
+        put(key, value), () -> completedFuture(fleet.redis.command("SET", key, value)));
   }
 
   private void evictDuringAnOutage(String... ranges) {
     redis.down = true;
     for (String range : ranges) {
-      a.writes.evict(eviction(range));
+      a.writes.evictInBackground(eviction(range));
     }
     redis.down = false;
   }
@@ -157,8 +158,8 @@ final class AdoptedWritesTest {
 
   /** What the application's next read takes from the cache. */
   private String read(String key) {
-    Writes.Pending pending = a.writes.pending(bytes(key));
-    return pending == null || a.await(pending.settled()) ? stored(key) : "nil";
+    WriteSequencer.Pending pending = a.writes.pending(bytes(key));
+    return pending == null || a.await(pending.whenSettled()) ? stored(key) : "nil";
   }
 
   // Order and replay
@@ -183,7 +184,7 @@ final class AdoptedWritesTest {
   void readerThatOutwaitsAPut_distrustsWhatWasEvictedBefore(String range) {
     set(K, "old");
     evictDuringAnOutage(range);
-    a.writes.put(put(K, "new"), CompletableFuture::new);
+    a.writes.putInBackground(put(K, "new"), CompletableFuture::new);
     redis.down = true;
 
     assertThat(read(K)).isEqualTo("nil");
@@ -192,7 +193,7 @@ final class AdoptedWritesTest {
   @Test
   void readerThatOutwaitsAPut_otherwiseTakesWhatIsStored() {
     set(K, "old");
-    a.writes.put(put(K, "new"), CompletableFuture::new);
+    a.writes.putInBackground(put(K, "new"), CompletableFuture::new);
 
     assertThat(read(K)).isEqualTo("old");
   }
@@ -201,7 +202,7 @@ final class AdoptedWritesTest {
   @ValueSource(strings = {K, ALL})
   void evictionThatFailsWhileALaterPutRuns_stillGuardsReads(String range) {
     set(K, "old");
-    Writes.Write eviction = a.writes.begin(eviction(range));
+    WriteSequencer.Write eviction = a.writes.begin(eviction(range));
     a.writes.begin(put(K, "new"));
 
     eviction.failed(new TimeoutException());
@@ -213,7 +214,7 @@ final class AdoptedWritesTest {
   void failedClearOfALoad_stillRemovesThatLoadsKey() {
     Grant load = a.grant(K);
     set(K, "old");
-    Writes.Write clear = a.writes.begin(eviction(ALL, load));
+    WriteSequencer.Write clear = a.writes.begin(eviction(ALL, load));
     a.await(clear.revoke());
 
     clear.failed(new TimeoutException());
@@ -261,9 +262,9 @@ final class AdoptedWritesTest {
   @Test
   void putDuringTheClose_waitsForAnEarlierEviction_untilTheCloseHasEnded() {
     redis.holding = true;
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
     CompletableFuture<?> closing = a.node.paddock.closeAsync();
-    Writes.Write put = a.writes.begin(put(K, "new"));
+    WriteSequencer.Write put = a.writes.begin(put(K, "new"));
 
     assertThat(put.whenReadyToSend()).isNotDone();
 
@@ -279,12 +280,12 @@ final class AdoptedWritesTest {
     Grant load = a.grant(K);
     // Enough other keys to share the load's stamp.
     for (int i = 0; i < 5_000; i++) {
-      a.writes.evict(eviction("other" + i));
+      a.writes.evictInBackground(eviction("other" + i));
     }
 
-    a.writes.evict(eviction(range, load));
+    a.writes.evictInBackground(eviction(range, load));
     a.await(a.writes.begin(eviction(range, load)).revoke());
-    a.await(a.writes.revokeLeases(eviction(range, load)).settled());
+    a.await(a.writes.revokeLeases(eviction(range, load)).whenSettled());
 
     assertThat(load.isStorable()).isTrue();
     assertThat(a.fill(load, "v")).isEqualTo(Fill.STORED);
@@ -308,7 +309,7 @@ final class AdoptedWritesTest {
     Grant load = a.grant(K);
     evictDuringAnOutage(K);
 
-    a.writes.evict(eviction(K, load));
+    a.writes.evictInBackground(eviction(K, load));
 
     assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
   }
@@ -322,7 +323,7 @@ final class AdoptedWritesTest {
     Grant second = b.granted(next);
     assertThat((List<?>) fleet.redis.command("KEYS", "pdk:adopted:*")).hasSize(1);
 
-    b.writes.evict(eviction(K, second));
+    b.writes.evictInBackground(eviction(K, second));
 
     assertThat((List<?>) fleet.redis.command("KEYS", "pdk:adopted:*")).isEmpty();
   }
@@ -331,10 +332,10 @@ final class AdoptedWritesTest {
   void evictionByALoadWithoutALease_fencesTheOtherLoadsOfItsProcess() {
     fleet.redis.setOutOfMemory(true);
     Grant first = a.grant(K);
-    first.defer(Duration.ofMillis(1));
+    first.deferFill(Duration.ofMillis(1));
     Grant second = a.grant(K);
 
-    a.writes.evict(eviction(K, second));
+    a.writes.evictInBackground(eviction(K, second));
 
     assertThat(a.fill(first, "old")).isEqualTo(Fill.REFUSED);
     assertThat(a.fill(second, "new")).isEqualTo(Fill.UNPROTECTED);
@@ -345,10 +346,10 @@ final class AdoptedWritesTest {
   void clear_fencesADeferredLoadWithoutALease(int secondsLater) {
     fleet.redis.setOutOfMemory(true);
     Grant load = a.grant(K);
-    load.defer(Duration.ofMillis(1));
+    load.deferFill(Duration.ofMillis(1));
     fleet.advance(Duration.ofSeconds(secondsLater));
 
-    a.writes.evict(eviction(ALL));
+    a.writes.evictInBackground(eviction(ALL));
 
     assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
   }
@@ -360,7 +361,7 @@ final class AdoptedWritesTest {
     Grant load = b.grant(K);
     redis.holding = true;
     if (background) {
-      a.writes.evict(eviction(ALL));
+      a.writes.evictInBackground(eviction(ALL));
     } else {
       a.writes.begin(eviction(ALL)).revoke();
     }
@@ -392,10 +393,10 @@ final class AdoptedWritesTest {
       Grant load = loader.grant(loaded);
 
       switch (write) {
-        case "put" -> a.writes.put(put(route + K, "new"), () -> completedFuture(true));
-        case "evict" -> a.writes.evict(eviction(route + K));
+        case "put" -> a.writes.putInBackground(put(route + K, "new"), () -> completedFuture(true));
+        case "evict" -> a.writes.evictInBackground(eviction(route + K));
         case "run" -> a.writes.run(eviction(route + K), Supplier::get, null, false);
-        case "clear" -> a.writes.evict(eviction(route + ALL));
+        case "clear" -> a.writes.evictInBackground(eviction(route + ALL));
         default -> a.writes.revokeLeases(eviction(route + K));
       }
 
@@ -411,7 +412,7 @@ final class AdoptedWritesTest {
   void evictionByALoadOfTheOtherRoute_doesNotFenceIt(String range) {
     Grant load = a.grant(SIGNALLED);
 
-    a.writes.evict(eviction(range, load));
+    a.writes.evictInBackground(eviction(range, load));
 
     assertThat(a.fill(load, "signal")).isEqualTo(Fill.STORED);
   }
@@ -420,7 +421,7 @@ final class AdoptedWritesTest {
   void clear_leavesTheLeasesOfACacheWhoseNameEndsAlike() {
     Grant load = a.grant("abc::k");
 
-    a.writes.evict(eviction(ALL));
+    a.writes.evictInBackground(eviction(ALL));
 
     assertThat(a.fill(load, "v")).isEqualTo(Fill.STORED);
   }
@@ -453,8 +454,8 @@ final class AdoptedWritesTest {
     Grant load = b.grant(K);
     boolean revokes = a.writes.putMustRevokeLeases(ttl, redis, List.of());
 
-    a.writes.put(
-        new Writes.Change(range(K), bytes("new"), redis, List.of(), revokes),
+    a.writes.putInBackground(
+        new WriteSequencer.Change(range(K), bytes("new"), redis, List.of(), revokes),
         () -> completedFuture(fleet.redis.command("SET", K, "new")));
 
     assertThat(redis.deletes).hasSize(commands);
@@ -474,8 +475,8 @@ final class AdoptedWritesTest {
     fleet.redis.setOutOfMemory(true);
     Grant load = a.grant(K);
 
-    a.writes.put(
-        new Writes.Change(range(K), bytes("new"), redis, List.of(), false),
+    a.writes.putInBackground(
+        new WriteSequencer.Change(range(K), bytes("new"), redis, List.of(), false),
         () -> completedFuture(true));
 
     assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
@@ -483,7 +484,7 @@ final class AdoptedWritesTest {
 
   @Test
   void eviction_isOneCommand() {
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
     a.writes.run(eviction(K), Supplier::get, null, false);
 
     List<String> all = List.of(lease(SIGNALLED), lease(K), K);
@@ -496,12 +497,12 @@ final class AdoptedWritesTest {
     redis = new Connection(knownCluster);
     redis.refusal = keys -> keys.size() > 2 ? "CROSSSLOT Keys don't hash to the same slot" : "";
     set(K, "old");
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
     assertThat(stored(K)).isEqualTo("nil");
     redis.deletes.clear();
     redis.holding = true;
 
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
 
     assertThat(redis.deletes).containsExactly(List.of(lease(SIGNALLED)), List.of(lease(K), K));
   }
@@ -512,11 +513,11 @@ final class AdoptedWritesTest {
         keys -> keys.contains(lease(SIGNALLED)) ? "NOPERM No permissions to access a key" : "";
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant load = b.grant(K);
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
     assertThat(b.fill(load, "old")).isEqualTo(Fill.REFUSED);
     redis.deletes.clear();
 
-    a.writes.evict(eviction(K));
+    a.writes.evictInBackground(eviction(K));
 
     assertThat(redis.deletes).containsExactly(List.of(lease(K), K));
   }
@@ -525,10 +526,10 @@ final class AdoptedWritesTest {
   @ValueSource(booleans = {true, false})
   void deferredLoadThatEvictsItsKey_isStored_wheneverItsLeaseIsFreed(boolean freedFirst) {
     Grant load = a.grant(K);
-    load.defer(Duration.ofSeconds(2));
+    load.deferFill(Duration.ofSeconds(2));
     fleet.advance(Duration.ofSeconds(freedFirst ? 3 : 1));
 
-    a.writes.evict(eviction(K, load));
+    a.writes.evictInBackground(eviction(K, load));
     fleet.advance(Duration.ofSeconds(2));
 
     assertThat(a.fill(load, "new")).isEqualTo(Fill.STORED);
@@ -541,7 +542,7 @@ final class AdoptedWritesTest {
     fleet.redis.command("DEL", K);
     a.fill(a.grant(K), "unconfirmed");
     Grant confirming = a.grant(K);
-    assertThat(confirming.isConfirming()).isTrue();
+    assertThat(confirming.isConfirmingLoad()).isTrue();
 
     a.writes.begin(put(K, "put", confirming)).revoke();
     set(K, "put");
@@ -565,7 +566,8 @@ final class AdoptedWritesTest {
     List<KeyRange> keys = IntStream.range(0, 5_000).mapToObj(i -> range("c::" + i)).toList();
     redis.holding = true;
 
-    CompletableFuture<Boolean> settled = a.writes.revokeLeases(keys, redis, List.of()).settled();
+    CompletableFuture<Boolean> settled =
+        a.writes.revokeLeases(keys, redis, List.of()).whenSettled();
 
     assertThat(redis.held).hasSize(20);
     while (redis.held.size() > 1) {
@@ -600,7 +602,7 @@ final class AdoptedWritesTest {
     set(K, "old");
     evictDuringAnOutage("c::1", "c::2", "c::3");
     redis.holding = true;
-    a.writes.evict(eviction(ALL));
+    a.writes.evictInBackground(eviction(ALL));
     evictDuringAnOutage(K);
 
     redis.release();
@@ -615,8 +617,8 @@ final class AdoptedWritesTest {
     set(K, "old");
     evictDuringAnOutage("c::1", "c::2");
     redis.holding = true;
-    a.writes.evict(eviction(K));
-    CompletableFuture<Boolean> trusted = a.writes.pending(bytes(K)).settled();
+    a.writes.evictInBackground(eviction(K));
+    CompletableFuture<Boolean> trusted = a.writes.pending(bytes(K)).whenSettled();
     evictDuringAnOutage(K);
 
     redis.release();
@@ -662,9 +664,10 @@ final class AdoptedWritesTest {
         b.granted(b.coordinator.claim(bytes(K), true, null, Claimant.UNKNOWN.withoutWaiting()));
 
     if (holder.equals("puts")) {
-      a.writes.put(put(K, "put", own), () -> completedFuture(fleet.redis.command("SET", K, "put")));
+      a.writes.putInBackground(
+          put(K, "put", own), () -> completedFuture(fleet.redis.command("SET", K, "put")));
     } else {
-      a.writes.evict(eviction(K, own));
+      a.writes.evictInBackground(eviction(K, own));
     }
     fleet.env.run();
     if (holder.endsWith("succeeded")) {

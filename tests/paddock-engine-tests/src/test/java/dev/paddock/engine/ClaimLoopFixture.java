@@ -12,11 +12,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ abstract class ClaimLoopFixture {
           .getAsync(this::load, new CompletableFuture<>())
           .whenComplete(
               (value, failure) -> {
-                Throwable thrown = failure == null ? null : Completions.unwrap(failure);
+                Throwable thrown = failure == null ? null : FutureErrors.unwrap(failure);
                 answer =
                     thrown instanceof ClaimLoop.SharedFailureException passed
                         ? passed.failure()
@@ -88,7 +88,7 @@ abstract class ClaimLoopFixture {
       return this;
     }
 
-    private CompletableFuture<String> load(OpenLoad load) {
+    private CompletableFuture<String> load(ActiveLoad load) {
       assertThat(own).as("an earlier load of this call").isEqualTo("none");
       loads++;
       own = outcome.apply(this);

@@ -223,7 +223,7 @@ final class ClaimTest {
     a.cache.setEnabled(false);
 
     assertThat(a.coordinator.acquirePermit(true, Claimant.UNKNOWN).answer())
-        .isCompletedWithValue(new Claim.Unstored(null));
+        .isCompletedWithValue(new Claim.NotGranted(null));
   }
 
   @ParameterizedTest
@@ -245,7 +245,7 @@ final class ClaimTest {
     Grant grant = a.grant("k");
     Claim waiter = a.claim("k");
 
-    grant.defer(Duration.ofSeconds(20));
+    grant.deferFill(Duration.ofSeconds(20));
 
     a.grant("other");
     fleet.advance(Duration.ofSeconds(10));
@@ -258,7 +258,7 @@ final class ClaimTest {
     AdoptedNode a = node("a");
     Grant first = a.grant("k");
     Claim waiter = a.claim("k");
-    first.defer(SECOND);
+    first.deferFill(SECOND);
 
     Grant second = a.granted(waiter);
 
@@ -273,7 +273,7 @@ final class ClaimTest {
   void defer_withoutAWaiter_keepsTheRecordForTheLateFill() {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
-    grant.defer(SECOND);
+    grant.deferFill(SECOND);
     fleet.advance(Duration.ofSeconds(5));
 
     assertThat(a.fill(grant, "late")).isEqualTo(Fill.STORED);
@@ -285,7 +285,7 @@ final class ClaimTest {
     AdoptedNode a = node("a");
     AdoptedNode b = node("b");
     Grant first = a.grant("k");
-    first.defer(SECOND);
+    first.deferFill(SECOND);
     b.fill(b.grant("k"), "second");
 
     assertThat(a.fill(first, "first")).isEqualTo(Fill.REFUSED);

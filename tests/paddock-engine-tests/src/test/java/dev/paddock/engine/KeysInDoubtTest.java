@@ -117,7 +117,7 @@ final class KeysInDoubtTest {
 
     fill(own, "uncommitted");
 
-    assertThat(other.granted(waiter).isConfirming()).isTrue();
+    assertThat(other.granted(waiter).isConfirmingLoad()).isTrue();
     fill(other.granted(waiter), "committed");
   }
 
@@ -127,7 +127,7 @@ final class KeysInDoubtTest {
     cacheAndDelete();
     Grant older = besideALoad ? b.grant("k") : null;
 
-    assertThat(transaction(a).answer().getNow(null)).isInstanceOf(Claim.Unstored.class);
+    assertThat(transaction(a).answer().getNow(null)).isInstanceOf(Claim.NotGranted.class);
     Grant own = ownLoad(transaction(a));
 
     assertThat(own.isInDoubt()).isTrue();

@@ -158,7 +158,7 @@ final class LostLoadsTest {
   void rollback_letsOneWaiterRetry() {
     Grant deferred = a.grant("k");
     List<Claim> waiters = List.of(a.claim("k"), a.claim("k"), b.claim("k"), b.claim("k"));
-    deferred.defer(Duration.ofSeconds(2));
+    deferred.deferFill(Duration.ofSeconds(2));
     fleet.advance(Duration.ofMillis(100));
 
     deferred.skip();
@@ -174,7 +174,7 @@ final class LostLoadsTest {
   void waiterForACommitInAnOutage_rejoinsTheFleet() {
     Grant deferred = a.granted(claimInOutage());
     Claim waiter = claimInOutage();
-    deferred.defer(Duration.ofSeconds(2));
+    deferred.deferFill(Duration.ofSeconds(2));
     a.coordinator.onRead(bytes("another key"), false);
     Grant holder = b.grant("k");
 

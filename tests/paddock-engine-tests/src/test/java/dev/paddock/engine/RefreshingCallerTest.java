@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.Cache;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -64,9 +64,9 @@ final class RefreshingCallerTest {
 
   private static CompletableFuture<String> call(
       Key key,
-      OpenLoad parent,
+      ActiveLoad parent,
       AppKey.Hit<String> hit,
-      Function<OpenLoad, CompletableFuture<String>> method) {
+      Function<ActiveLoad, CompletableFuture<String>> method) {
     return new ClaimLoop<>(key, () -> Claimant.UNKNOWN, parent, hit)
         .getAsync(
             load ->
@@ -81,7 +81,8 @@ final class RefreshingCallerTest {
             new CompletableFuture<>());
   }
 
-  private CompletableFuture<String> refresh(Function<OpenLoad, CompletableFuture<String>> method) {
+  private CompletableFuture<String> refresh(
+      Function<ActiveLoad, CompletableFuture<String>> method) {
     var hit = new AppKey.Hit<>("old", bytes("old"), TTL);
     CompletableFuture<String> result = call(new Key(pages.cache, "page"), null, hit, method);
     fleet.advance(Duration.ofMillis(50));
@@ -101,12 +102,12 @@ final class RefreshingCallerTest {
         .isCompletedWithValue(seconds < 4 ? "old" : "down");
   }
 
-  private CompletableFuture<String> part(OpenLoad parent) {
+  private CompletableFuture<String> part(ActiveLoad parent) {
     return call(new Key(parts.cache, "part"), parent, null, this::row);
   }
 
   /** Like many methods, it answers with a fallback if the source is overloaded. */
-  private CompletableFuture<String> row(OpenLoad parent) {
+  private CompletableFuture<String> row(ActiveLoad parent) {
     return call(
             new Key(rows.cache, "row"),
             parent,

@@ -33,7 +33,7 @@ final class ReservedPermitTest {
   private AdoptedNode node(String name, UnaryOperator<CacheBuilder<Object, Object>> limit) {
     AdoptedNode node =
         new AdoptedNode(fleet, name, builder -> limit.apply(builder).maxWait(Duration.ofHours(1)));
-    node.coordinator.reservePermits();
+    node.coordinator.reserveDbConnectionPermits();
     fleet.advance(ofMillis(10));
     return node;
   }

@@ -18,7 +18,7 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
-import dev.paddock.internal.claim.BackgroundStoreFactory;
+import dev.paddock.internal.claim.LazyStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.RequestFate;
@@ -192,8 +192,8 @@ final class StateTest {
   void backgroundStore_isNotAwaitedAtTheStart_andItsFirstCommandsWaitForIt(boolean opens) {
     CompletableFuture<Boolean> reachable = new CompletableFuture<>();
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
-      BackgroundStoreFactory slow =
-          new BackgroundStoreFactory(
+      LazyStoreFactory slow =
+          new LazyStoreFactory(
               (environment, options) -> {
                 if (!reachable.join()) {
                   throw new StoreException("nobody listens", null, false);

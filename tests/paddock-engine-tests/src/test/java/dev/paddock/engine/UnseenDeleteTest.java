@@ -293,7 +293,7 @@ final class UnseenDeleteTest {
     fill(hedge, "new");
     assertThat(stored()).isEqualTo("new");
 
-    assertThat(a.granted(waiter).isConfirming()).isTrue();
+    assertThat(a.granted(waiter).isConfirmingLoad()).isTrue();
     a.await(a.granted(waiter).skip());
   }
 

@@ -134,7 +134,7 @@ final class UserServerBenchmark implements AutoCloseable {
   private static void requireSingleServer(String uri) {
     if (RedisUriText.hasRedlockScheme(uri)
         || RedisUriText.hasSentinelScheme(uri)
-        || RedisUriText.isSeedList(uri)) {
+        || RedisUriText.listsClusterSeeds(uri)) {
       throw new IllegalArgumentException(
           "--redis takes one server, redis://user:password@host:6379/0 or rediss://: no list, no"
               + " redis-sentinel:// and no redlock; name the primary itself");

@@ -35,7 +35,7 @@ final class WorkerProcess implements AutoCloseable {
               }
 
               @Override
-              public void onUnexpectedEnd() {
+              public void onUnexpectedEof() {
                 replies.add(new Reply.Failed("the process has ended"));
               }
             });

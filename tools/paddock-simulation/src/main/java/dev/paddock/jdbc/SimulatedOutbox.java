@@ -42,7 +42,7 @@ public final class SimulatedOutbox {
 
   /** Returns whether writers have stopped waiting for Redis to confirm their invalidations. */
   public boolean isInOutage() {
-    return relay.delivery.outage.isActive();
+    return relay.delivery.outage.isInOutage();
   }
 
   public void close() {

@@ -8,7 +8,7 @@ import static dev.paddock.simulation.RedisText.text;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
@@ -80,7 +80,7 @@ final class AppConnection extends RedisDeleter {
   /** Evicts a key or clears a pattern with the application's own commands. */
   CompletableFuture<?> remove(KeyRange range) {
     return range.isPattern()
-        ? scan(CALLER, range, 0, new Sweep() {})
+        ? scan(CALLER, range, 0, new ClearGuard() {})
         : send(DEL, range.bytes(), bytes(CALLER));
   }
 
@@ -106,13 +106,13 @@ final class AppConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     return inBackground(() -> scan(BACKGROUND, KeyRange.pattern(pattern), 0, sweep));
   }
 
   @Override
   protected boolean isOutage(Throwable failure) {
-    return !(Completions.unwrap(failure) instanceof RedisReplyException);
+    return !(FutureErrors.unwrap(failure) instanceof RedisReplyException);
   }
 
   @Override
@@ -122,7 +122,7 @@ final class AppConnection extends RedisDeleter {
   }
 
   /** Simulates a SCAN in small batches, by checking which of the run's keys exist. */
-  private CompletableFuture<?> scan(String sender, KeyRange pattern, int from, Sweep sweep) {
+  private CompletableFuture<?> scan(String sender, KeyRange pattern, int from, ClearGuard sweep) {
     Predicate<KeyRange> matcher = pattern.matcher();
     List<byte[]> keys =
         ClaimWorld.KEYS.stream()
@@ -151,7 +151,7 @@ final class AppConnection extends RedisDeleter {
     }
   }
 
-  private CompletableFuture<?> deleteBatch(String sender, List<byte[]> found, Sweep sweep) {
+  private CompletableFuture<?> deleteBatch(String sender, List<byte[]> found, ClearGuard sweep) {
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (byte[] key : sweep.beginBatch(found)) {
       replies.add(

@@ -38,7 +38,7 @@ final class BlockingCallers {
             (self, method, args) ->
                 method.getName().equals("coordinator") ? coordinator : method.invoke(cache, args),
             Cache.class,
-            Coordinator.Source.class);
+            Coordinator.Provider.class);
   }
 
   private static Object proxy(InvocationHandler handler, Class<?>... types) {

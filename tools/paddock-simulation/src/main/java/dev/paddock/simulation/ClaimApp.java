@@ -15,17 +15,17 @@ import dev.paddock.Cache;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Refreshes;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.ClaimHistory.Effect;
 import dev.paddock.simulation.ClaimHistory.Value;
 import dev.paddock.simulation.ClaimHistory.Write;
@@ -43,11 +43,11 @@ final class ClaimApp {
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
 
   /** A granted load, and the value that it read from the source. */
-  private record Load(OpenLoad open, Value value) {}
+  private record Load(ActiveLoad open, Value value) {}
 
   final Pod pod;
   final Cache<?, ?> cache;
-  final Writes writes;
+  final WriteSequencer writes;
   private final ClaimWorld world;
   private final ClaimHistory history;
   private final SplittableRandom random;
@@ -67,9 +67,9 @@ final class ClaimApp {
 
   void read(String key) {
     long start = history.tick();
-    Writes.Pending pending = writes.pending(bytes(key));
+    WriteSequencer.Pending pending = writes.pending(bytes(key));
     CompletableFuture<Boolean> trusted =
-        pending == null ? completedFuture(true) : pending.settled();
+        pending == null ? completedFuture(true) : pending.whenSettled();
     pod.call(
         "read " + key,
         trusted.thenCompose(yes -> yes ? get(key, start) : loadWithoutRedis(key, start)));
@@ -93,7 +93,7 @@ final class ClaimApp {
 
   private CompletableFuture<Boolean> onHit(String key, long start, byte[] found) {
     checkFound(key, start, found);
-    Refreshes refreshes = coordinator.refreshes();
+    EarlyRefresher refreshes = coordinator.earlyRefresher();
     return refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)
         ? DONE
         : loadOrWait(
@@ -108,7 +108,10 @@ final class ClaimApp {
 
   private CompletableFuture<Boolean> loadWithoutRedis(String key, long start) {
     return loadOrWait(
-        key, start, random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.OUTAGE, null);
+        key,
+        start,
+        random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.PROCESS_IN_OUTAGE,
+        null);
   }
 
   private CompletableFuture<Boolean> loadOrWait(
@@ -138,7 +141,7 @@ final class ClaimApp {
             cancelled)
         .handleAsync(
             (value, failure) -> {
-              if (failure != null && !isExpected(Completions.unwrap(failure))) {
+              if (failure != null && !isExpected(FutureErrors.unwrap(failure))) {
                 world.reportViolation(Invariant.I13, "a call failed with " + failure);
               }
               return true;
@@ -157,7 +160,7 @@ final class ClaimApp {
   }
 
   private CompletableFuture<Boolean> load(
-      OpenLoad open,
+      ActiveLoad open,
       String key,
       SharingScope reach,
       boolean refresh,
@@ -168,7 +171,7 @@ final class ClaimApp {
     Value value = history.newValue(pod, key, null);
     value.fromEarlyRefresh = refresh;
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
-    if (reach == SharingScope.OUTAGE) {
+    if (reach == SharingScope.PROCESS_IN_OUTAGE) {
       // Exempt the value from other processes' writes, which a load cannot see while Redis is down.
       value.unprotected = true;
       return pauseUpTo(world.loadMillis)
@@ -255,7 +258,7 @@ final class ClaimApp {
     history.changeRows(range);
     Write put = history.beginWrites(pod, Effect.PUT, range, own == null ? null : own.value).get(0);
     String value = history.newValue(pod, key, put).text;
-    Writes.Change change = newChange(range, bytes(value), own);
+    WriteSequencer.Change change = newChange(range, bytes(value), own);
     if (!world.writesInBackground()) {
       put.sent = true;
       return pod.call(
@@ -263,7 +266,7 @@ final class ClaimApp {
           writeInOrder(change, List.of(put), () -> redis.set(CALLER, key, value)));
     }
     pod.trace(() -> "puts " + value + " in " + key + " in the background");
-    writes.put(
+    writes.putInBackground(
         change,
         () -> {
           put.sent = true;
@@ -282,13 +285,13 @@ final class ClaimApp {
   private CompletableFuture<Boolean> remove(KeyRange range, @Nullable Load own) {
     List<Write> begun =
         history.beginWrites(pod, Effect.EVICTION, range, own == null ? null : own.value);
-    Writes.Change change = newChange(range, null, own);
+    WriteSequencer.Change change = newChange(range, null, own);
     String what = "evict " + range.text() + (own == null ? "" : " in " + own.value.text);
     if (!world.writesInBackground()) {
       return pod.call(what, writeInOrder(change, begun, () -> redis.remove(range)));
     }
     pod.trace(() -> what + " in the background");
-    writes.evict(change);
+    writes.evictInBackground(change);
     return afterWrite(begun);
   }
 
@@ -304,22 +307,23 @@ final class ClaimApp {
                   history.changeRows(range);
                   List<Write> begun =
                       history.beginWrites(pod, Effect.FENCE, range, own == null ? null : own.value);
-                  Writes.Pending fence = writes.revokeLeases(newChange(range, null, own));
+                  WriteSequencer.Pending fence = writes.revokeLeases(newChange(range, null, own));
                   return world.writesInBackground()
                       ? afterWrite(begun)
-                      : fence.settled().thenCompose(fenced -> afterWrite(begun));
+                      : fence.whenSettled().thenCompose(fenced -> afterWrite(begun));
                 }));
   }
 
-  private Writes.Change newChange(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
+  private WriteSequencer.Change newChange(
+      KeyRange range, byte @Nullable [] value, @Nullable Load own) {
     List<Grant> grants = own == null ? List.of() : List.of(own.open.grant());
     boolean revokes = value == null || writes.putMustRevokeLeases(world.ttl, redis, grants);
-    return new Writes.Change(range, value, redis, grants, revokes);
+    return new WriteSequencer.Change(range, value, redis, grants, revokes);
   }
 
   private CompletableFuture<Boolean> writeInOrder(
-      Writes.Change change, List<Write> begun, Supplier<CompletableFuture<?>> command) {
-    Writes.Write write = writes.begin(change);
+      WriteSequencer.Change change, List<Write> begun, Supplier<CompletableFuture<?>> command) {
+    WriteSequencer.Write write = writes.begin(change);
     return write
         .revoke()
         .thenCompose(revoked -> write.whenReadyToSend())

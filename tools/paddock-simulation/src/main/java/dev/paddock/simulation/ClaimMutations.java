@@ -15,8 +15,8 @@ import java.util.List;
  */
 final class ClaimMutations {
   private static final String UNCONFIRMED_WRITES_FILE = ENGINE + "adopt/UnconfirmedWrites.java";
-  private static final String ORDERED_WRITES_FILE = ENGINE + "adopt/OrderedWrites.java";
-  private static final String REVOCATIONS_FILE = ENGINE + "adopt/Revocations.java";
+  private static final String ORDERED_WRITES_FILE = ENGINE + "adopt/DefaultWriteSequencer.java";
+  private static final String REVOCATIONS_FILE = ENGINE + "adopt/LoadRevoker.java";
 
   private ClaimMutations() {}
 
@@ -49,7 +49,7 @@ final class ClaimMutations {
             "callers share a load without Redis that began before their own process's write",
             REVOCATIONS_FILE,
             "valueAndSignalKeys(changed)\n"
-                + "          .forEach(key -> flights.inProcessFlightKeys().remove(unconfirmedWrites.toStoreKey(key)));",
+                + "          .forEach(key -> flights.localOnlyFlightKeys().remove(unconfirmedWrites.toStoreKey(key)));",
             ""),
         of(
             "replay-ignores-later-put",
@@ -93,10 +93,10 @@ final class ClaimMutations {
             "delete-before-revoke",
             "an eviction deletes the value first and the lease afterwards",
             ORDERED_WRITES_FILE,
-            "revoked = revocations.revoke(change);",
-            "revoked = change.value() == null ? COMPLETED_FUTURE : revocations.revoke(change);",
+            "revoked = loadRevoker.revoke(change);",
+            "revoked = change.value() == null ? COMPLETED_FUTURE : loadRevoker.revoke(change);",
             "write.deleter.delete(write.key.bytes(), write.failedPutDigest)",
-            "write.deleter.delete(write.key.bytes(), write.failedPutDigest).thenCompose(deleted -> revocations.revoke(new Change(write.key, null, write.deleter, own)))"),
+            "write.deleter.delete(write.key.bytes(), write.failedPutDigest).thenCompose(deleted -> loadRevoker.revoke(new Change(write.key, null, write.deleter, own)))"),
         of(
             "own-eviction-spares-any",
             "a load's own eviction leaves the lease of another load",
@@ -119,7 +119,7 @@ final class ClaimMutations {
             "slow-put-revives-evicted",
             "a reader that outwaits a put trusts the value that was evicted before it",
             ORDERED_WRITES_FILE,
-            "write.readGuard != ReadGuard.MISS_UNLESS_CONFIRMED",
+            "write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED",
             "write.isPut && !write.failed"),
         of(
             "commit-not-fenced",

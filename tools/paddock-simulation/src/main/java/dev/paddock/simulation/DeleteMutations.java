@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Deliberate bugs in how Paddock detects another client's DEL and reloads after it. */
 final class DeleteMutations {
-  private static final String RECEIPTS_FILE = ENGINE + "load/Receipts.java";
+  private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
   private static final String ACQUIRE_SCRIPT = REDIS + "get_or_acquire.lua";
   private static final String FILL_SCRIPT = REDIS + "adopted_fill.lua";
 

@@ -64,7 +64,7 @@ final class FleetMutations {
         Mutation.of(
             "overflow-forgotten",
             "an invalidation that does not fit into the queue is forgotten",
-            ENGINE + "store/DroppedKeys.java",
+            ENGINE + "store/DroppedInvalidations.java",
             WorldType.REPLAY,
             "droppedAt == 0",
             "true"),
@@ -106,21 +106,21 @@ final class FleetMutations {
         Mutation.of(
             "failed-check-passes",
             "a value is stored although Redis could not be asked",
-            ENGINE + "entry/WatchedChangeLog.java",
+            ENGINE + "entry/FailOpenChangeLog.java",
             WorldType.CHANGES,
             "outage -> false",
             "outage -> true"),
         Mutation.of(
             "bypass-on-first-answer",
             "the end of an outage is taken for a failure of the change log alone",
-            ENGINE + "entry/WatchedChangeLog.java",
+            ENGINE + "entry/FailOpenChangeLog.java",
             WorldType.CHANGES,
             "unlessRefused.get(), false",
             "unlessRefused.get(), true"),
         Mutation.of(
             "log-never-bypassed",
             "a change log that is out of reach stops deliveries and fills",
-            ENGINE + "entry/WatchedChangeLog.java",
+            ENGINE + "entry/FailOpenChangeLog.java",
             WorldType.CHANGES,
             "!store.mayBeOnOtherShard(target)",
             "true"),
@@ -164,7 +164,7 @@ final class FleetMutations {
             "without Redis, each process uses the whole limit",
             ENGINE + "limit/PermitLease.java",
             WorldType.LIMIT,
-            "allowedLoads = fallbackShare();",
+            "allowedLoads = unreservedLocalShare();",
             "allowedLoads = limit.permits();"),
         Mutation.of(
             "no-reserved-permit",

@@ -294,7 +294,7 @@ record Mutation(
         of(
             "contender-taken-for-holder",
             "with a server down, any other owner counts as the holder without a second check",
-            "paddock-redis/src/main/java/dev/paddock/redis/RedlockSplit.java",
+            "paddock-redis/src/main/java/dev/paddock/redis/SplitVoteResolver.java",
             WorldType.REDLOCK,
             "error == null && owner.equals(reply.lease().owner())",
             "true"),
@@ -331,14 +331,14 @@ record Mutation(
         of(
             "push-without-poll",
             "waiters rely on the notification, which may be lost",
-            ENGINE + "load/HolderWatch.java",
+            ENGINE + "load/KeyPoller.java",
             WorldType.CACHE,
             "Math.min(delay, takeover));",
             "Long.MAX_VALUE >> 1);"),
         of(
             "waits-without-limit",
             "maxWait is ignored",
-            ENGINE + "load/Callers.java",
+            ENGINE + "load/FlightCallers.java",
             WorldType.CACHE,
             "() -> timeOutWait(call), left);",
             "() -> {}, left);"),
@@ -347,13 +347,12 @@ record Mutation(
             "invalidation timestamps are compared with the end of a load instead of its start",
             ENGINE + "load/LoadAttempt.java",
             WorldType.TAGS,
-            "Origin(startMillis, startNanos,",
-            "Origin(cache.engine().gateway().store().earliestMillis(key),"
-                + " cache.engine().env().nanoTime(),"),
+            "LoadMetadata(\n            startMillis, startNanos,",
+            "LoadMetadata(cache.engine().gateway().store().earliestMillis(key), cache.engine().env().nanoTime(),"),
         of(
             "unknown-barrier-passes",
             "a value is served although its tag's invalidation timestamp is unknown",
-            ENGINE + "entry/Barriers.java",
+            ENGINE + "entry/BarrierCache.java",
             WorldType.TAGS,
             "    if (unknown) {\n",
             "    if (false) {\n"),
@@ -381,7 +380,7 @@ record Mutation(
         of(
             "outage-keeps-invalidated",
             "a load that Redis could not store is kept locally despite an invalidation",
-            ENGINE + "entry/LocalState.java",
+            ENGINE + "entry/LocalCaches.java",
             WorldType.MIXED,
             "if (stamp == invalidationCount(key))",
             "if (true)"),
@@ -402,7 +401,7 @@ record Mutation(
         of(
             "refresh-unchecked",
             "a refresh returns a stale value without checking its tags and schema version",
-            ENGINE + "load/Acquisition.java",
+            ENGINE + "load/AcquireStage.java",
             WorldType.MIXED,
             "toRefresh && call.canUse(cache.policy(), entry)",
             "toRefresh"),

@@ -11,7 +11,7 @@ import java.util.List;
 /** Deliberate bugs in how calls wait for a load limit's permit, and when they give up. */
 final class PermitMutations {
   private static final String WAIT_POLICY_FILE = ENGINE + "load/WaitPolicy.java";
-  private static final String TIMEOUT_BALANCE_FILE = ENGINE + "limit/TimeoutBalance.java";
+  private static final String TIMEOUT_BALANCE_FILE = ENGINE + "limit/TimeoutTracker.java";
 
   private PermitMutations() {}
 
@@ -25,7 +25,7 @@ final class PermitMutations {
             "permit-wait-never-ends",
             "a call waits for a permit although it would have timed out long ago",
             WAIT_POLICY_FILE,
-            "timeoutBalance.hasOutlastedTimeouts(call.firstStartNanos(), 1)",
+            "timeoutTracker.hasOutlastedTimeouts(call.firstStartNanos(), 1)",
             "false"),
         of(
             "queued-callers-stay",
@@ -36,20 +36,20 @@ final class PermitMutations {
         of(
             "remote-callers-stay",
             "callers that wait for another process's queued load never give up",
-            ENGINE + "load/Acquisition.java",
+            ENGINE + "load/AcquireStage.java",
             "responder.refuseFutilePermitWaits();",
             ""),
         of(
             "one-timeout-ends-wait",
             "a single timeout ends the wait for a permit",
             WAIT_POLICY_FILE,
-            "!timeoutBalance.hasRecentTimeouts(2)",
-            "!timeoutBalance.hasRecentTimeouts(1)"),
+            "!timeoutTracker.hasRecentTimeouts(2)",
+            "!timeoutTracker.hasRecentTimeouts(1)"),
         of(
             "caches-count-alone",
             "a cache ignores the timeouts of the other caches on its limit",
             WAIT_POLICY_FILE,
-            "limiter.timeoutBalance.hasRecentTimeouts(2)",
+            "limiter.timeoutTracker.hasRecentTimeouts(2)",
             "false"),
         of(
             "shared-wait-too-short",
@@ -97,7 +97,7 @@ final class PermitMutations {
             "slow-keys-queue",
             "a key that has timed out queues as long as a healthy one",
             WAIT_POLICY_FILE,
-            "timeoutBalance.hasRecentTimeouts(TimeoutBalance.MAX_TIMEOUTS)",
+            "timeoutTracker.hasRecentTimeouts(TimeoutTracker.MAX_NET_TIMEOUTS)",
             "false"),
         of(
             "other-arguments-queue",
@@ -108,7 +108,7 @@ final class PermitMutations {
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
-            ENGINE + "load/Fallbacks.java",
+            ENGINE + "load/FallbackHandler.java",
             "timeout.withExceptionForOthers(refusal)",
             "new Claim.Failure(timeout.thrown(), null, null)"),
         of(

@@ -59,7 +59,7 @@ final class PoolDeadlockCheck {
   }
 
   void check() {
-    world.pods.forEach(pod -> coordinator(pod).reservePermits());
+    world.pods.forEach(pod -> coordinator(pod).reserveDbConnectionPermits());
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (Pod pod : world.pods) {
       Pool pool = new Pool();

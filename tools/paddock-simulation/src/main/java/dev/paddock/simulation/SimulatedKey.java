@@ -8,7 +8,7 @@ import static dev.paddock.simulation.AppConnection.bytes;
 
 import dev.paddock.Cache;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.Placement;
+import dev.paddock.internal.client.ValueAccess;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,13 +19,14 @@ record SimulatedKey(
     SharingScope sharingScope,
     boolean hasMaxWait,
     Function<byte[], @Nullable Found<String>> decoder,
-    @Nullable Signals<String> signals,
+    @Nullable SignalledValue<String> signalledValue,
     @Nullable Transaction transaction,
     Runnable evictionTask)
     implements AppKey<String> {
   @Override
   public byte[] engineKey() {
-    return (signals == null ? Placement.DIRECT : Placement.SIGNALLED).engineKey(bytes(id));
+    return (signalledValue == null ? ValueAccess.DIRECT : ValueAccess.SIGNALLED)
+        .engineKey(bytes(id));
   }
 
   @Override

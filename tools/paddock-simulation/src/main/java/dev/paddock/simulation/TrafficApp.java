@@ -11,17 +11,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.AppKey.Found;
 import dev.paddock.internal.client.AppKey.SharingScope;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.simulation.TrafficCall.Arrival;
 import dev.paddock.simulation.TrafficCall.LoadStatus;
 import dev.paddock.simulation.TrafficCall.PlannedOutcome;
@@ -52,7 +52,7 @@ final class TrafficApp {
   private final Pod pod;
   private final List<Cache<?, ?>> caches;
   private final TrafficConnection redis;
-  private final Writes writes;
+  private final WriteSequencer writes;
 
   /** When Redis last executed a lease request from this process, by key. */
   final Map<String, Long> lastLeaseRequests = new HashMap<>();
@@ -124,7 +124,8 @@ final class TrafficApp {
   }
 
   private void evict(String key) {
-    writes.evict(new Writes.Change(new KeyRange(key, false), null, redis, List.of()));
+    writes.evictInBackground(
+        new WriteSequencer.Change(new KeyRange(key, false), null, redis, List.of()));
   }
 
   private CompletableFuture<?> revokeLeasesIfEvicted(
@@ -134,13 +135,13 @@ final class TrafficApp {
         : writes
             .revokeLeases(
                 List.of(new KeyRange(key, false)), redis, List.copyOf(transaction.deferredGrants))
-            .settled();
+            .whenSettled();
   }
 
   /** Waits for this process's pending writes to a key. Completes with false if one has failed. */
   private CompletableFuture<Boolean> awaitPendingWrites(String key) {
-    Writes.Pending pending = writes.pending(bytes(key));
-    return pending == null ? DONE : pending.settled();
+    WriteSequencer.Pending pending = writes.pending(bytes(key));
+    return pending == null ? DONE : pending.whenSettled();
   }
 
   private CompletableFuture<Boolean> pause(long nanos) {
@@ -153,7 +154,7 @@ final class TrafficApp {
     return world.scheduler.now();
   }
 
-  private final class Invocation implements AppKey.Signals<String> {
+  private final class Invocation implements AppKey.SignalledValue<String> {
     private final Arrival arrival;
     private final Cache<?, ?> cache;
     private final TrafficCall call;
@@ -180,7 +181,7 @@ final class TrafficApp {
       return pod.call(arrival.name() + " for " + redisKey, answer)
           .handleAsync(
               (value, thrown) -> {
-                Throwable failure = thrown == null ? null : Completions.unwrap(thrown);
+                Throwable failure = thrown == null ? null : FutureErrors.unwrap(thrown);
                 failure =
                     failure instanceof ClaimLoop.SharedFailureException passed
                         ? passed.failure()
@@ -260,7 +261,7 @@ final class TrafficApp {
       SharingScope reach =
           hasDeferredPut()
               ? SharingScope.CALLER
-              : readFailed ? SharingScope.OUTAGE : SharingScope.FLEET;
+              : readFailed ? SharingScope.PROCESS_IN_OUTAGE : SharingScope.FLEET;
       return new SimulatedKey(
           cache,
           redisKey,
@@ -283,7 +284,7 @@ final class TrafficApp {
       world.command("DEL", redisKey);
     }
 
-    private CompletableFuture<@Nullable String> load(@Nullable OpenLoad load) {
+    private CompletableFuture<@Nullable String> load(@Nullable ActiveLoad load) {
       if (call.ranLoad()) {
         world.reportViolation(Invariant.I25, call + " ran its method twice");
       }
@@ -348,7 +349,7 @@ final class TrafficApp {
       return value;
     }
 
-    private CompletableFuture<Boolean> put(@Nullable OpenLoad load, String value) {
+    private CompletableFuture<Boolean> put(@Nullable ActiveLoad load, String value) {
       if (hasDeferredPut()) {
         // Skip this put, because the transaction's earlier deferred put will store the same row.
         return DONE;
@@ -385,7 +386,7 @@ final class TrafficApp {
       return DONE;
     }
 
-    private CompletableFuture<Boolean> store(@Nullable OpenLoad load, String value) {
+    private CompletableFuture<Boolean> store(@Nullable ActiveLoad load, String value) {
       world.scheduler.after(
           TrafficHistory.TOLERANCE_NANOS, () -> call.stored = world.valueAt(redisKey) != null);
       if (load == null || !load.isGranted()) {
@@ -402,8 +403,8 @@ final class TrafficApp {
                       : DONE);
     }
 
-    /** Does the same as {@link OpenLoad#writeAndNotify}, without blocking. */
-    private CompletableFuture<Boolean> writeAndNotify(OpenLoad load, String value) {
+    /** Does the same as {@link ActiveLoad#writeAndNotify}, without blocking. */
+    private CompletableFuture<Boolean> writeAndNotify(ActiveLoad load, String value) {
       boolean writes = load.grant().isStorable();
       return (writes ? set(value) : DONE)
           .thenCompose(written -> notifyWaiters(load.grant()))

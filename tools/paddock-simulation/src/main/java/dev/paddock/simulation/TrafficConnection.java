@@ -6,7 +6,7 @@ package dev.paddock.simulation;
 
 import static dev.paddock.simulation.AppConnection.bytes;
 
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
@@ -62,13 +62,13 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     throw new UnsupportedOperationException("these applications evict only single keys");
   }
 
   @Override
   protected boolean isOutage(Throwable failure) {
-    return !(Completions.unwrap(failure) instanceof RedisReplyException);
+    return !(FutureErrors.unwrap(failure) instanceof RedisReplyException);
   }
 
   @Override

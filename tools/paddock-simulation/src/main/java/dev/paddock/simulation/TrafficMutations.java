@@ -79,7 +79,7 @@ final class TrafficMutations {
         of(
             "bypass-not-stored",
             "the value of a load beside the lease holder's is not stored",
-            ENGINE + "load/Acquisition.java",
+            ENGINE + "load/AcquireStage.java",
             "parts.lease().set(requests.borrowLease(held));",
             ""),
         of(
@@ -104,7 +104,7 @@ final class TrafficMutations {
             "overload-ignores-connection",
             "a caller that has a connection gets the timeout of one that had none",
             RECENT_UNSTORED_FILE,
-            "!caller.holdsConnection()",
+            "!caller.holdsDbConnection()",
             "true"),
         of(
             "overload-shares-refusal",
@@ -121,10 +121,10 @@ final class TrafficMutations {
         of(
             "hedge-stays-in-process",
             "a load that began in an outage is hedged without asking Redis",
-            ENGINE + "load/NextAttempt.java",
-            "inProcess = inProcess && !storeRecovered.getAsBoolean();",
+            ENGINE + "load/AttemptFlags.java",
+            "localOnly = localOnly && !storeRecovered.getAsBoolean();",
             "",
-            "storeFailed = inProcess;",
+            "skipStore = localOnly;",
             ""));
   }
 }

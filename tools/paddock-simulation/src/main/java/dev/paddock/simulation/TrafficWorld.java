@@ -10,7 +10,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.client.Placement;
+import dev.paddock.internal.client.ValueAccess;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.simulation.TrafficCall.Arrival;
@@ -312,9 +312,9 @@ final class TrafficWorld extends FleetWorld {
 
   /** Puts a value for all tenants directly on the server. A null value evicts the key. */
   void write(String key, @Nullable String value) {
-    Placement placement = shape.hasTenants ? Placement.SIGNALLED : Placement.DIRECT;
+    ValueAccess placement = shape.hasTenants ? ValueAccess.SIGNALLED : ValueAccess.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);
-    if (value == null || placement == Placement.SIGNALLED) {
+    if (value == null || placement == ValueAccess.SIGNALLED) {
       command("DEL", AdoptedForm.leaseKey(placement.engineKey(bytes(key))));
     }
     for (int tenant = 0; tenant < 2; tenant++) {

@@ -11,7 +11,7 @@ import java.util.List;
 /** Deliberate bugs in how transactions load, and in how keys load after another client's DEL. */
 final class UpdateMutations {
   private static final String KEYS_IN_DOUBT_FILE = ENGINE + "load/KeysInDoubt.java";
-  private static final String RECEIPTS_FILE = ENGINE + "load/Receipts.java";
+  private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
   private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "client/UncommittedLoad.java";
 
   private UpdateMutations() {}
@@ -61,7 +61,7 @@ final class UpdateMutations {
         of(
             "own-load-borrows",
             "a transaction's value for a key in doubt does not replace an older load's",
-            ENGINE + "load/Acquisition.java",
+            ENGINE + "load/AcquireStage.java",
             "hedging.tryScheduleTakeover(reply)",
             "false"),
         of(

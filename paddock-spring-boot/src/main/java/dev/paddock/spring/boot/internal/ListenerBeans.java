@@ -26,7 +26,7 @@ public final class ListenerBeans<L> {
   private final ObjectProvider<L> provider;
   private final boolean hasListenerBeans;
   private final Queue<Consumer<List<L>>> pendingActions = new ArrayDeque<>();
-  private final AtomicInteger eventsBeforeStart = new AtomicInteger();
+  private final AtomicInteger earlyEventCount = new AtomicInteger();
   private final AtomicBoolean failureLogged = new AtomicBoolean();
   private volatile @Nullable List<L> listeners;
 
@@ -53,8 +53,8 @@ public final class ListenerBeans<L> {
     List<L> known = listeners;
     if (known != null) {
       deliver(event, known);
-    } else if (eventsBeforeStart.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
-      whenStarted(all -> deliver(event, all));
+    } else if (earlyEventCount.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
+      whenResolved(all -> deliver(event, all));
     }
   }
 
@@ -73,7 +73,7 @@ public final class ListenerBeans<L> {
   }
 
   /** Runs an action once the listener beans exist, after any events that were buffered earlier. */
-  public void whenStarted(Consumer<List<L>> action) {
+  public void whenResolved(Consumer<List<L>> action) {
     List<L> known;
     synchronized (pendingActions) {
       known = listeners;
@@ -85,7 +85,7 @@ public final class ListenerBeans<L> {
     action.accept(known);
   }
 
-  public void start() {
+  public void resolveListeners() {
     List<L> found = provider.orderedStream().toList();
     while (true) {
       Consumer<List<L>> next;

@@ -19,8 +19,8 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.intercept.Protection;
-import dev.paddock.spring.boot.internal.intercept.ShutdownReplay;
+import dev.paddock.spring.boot.internal.intercept.GracefulShutdown;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -193,7 +193,7 @@ final class AdoptedLifecycleIT {
           app.library.find("1", () -> String.valueOf(redis.console().command("DBSIZE")));
 
       assertThat(keysDuringLoad).isEqualTo("1");
-      assertThat(Protection.problems(app.context.getBeanFactory())).isEmpty();
+      assertThat(ProtectionContext.problems(app.context.getBeanFactory())).isEmpty();
       // A startup that had waited would have given up on its first attempt.
       assertThat(log.lines()).noneMatch(message -> message.contains("started without the store"));
     } finally {
@@ -234,7 +234,7 @@ final class AdoptedLifecycleIT {
       running.awaitRuns(1);
       redis.kill();
       // With this limit, only Redis's silence can end the wait.
-      var stopping = new ShutdownReplay(app.context.getBeanFactory(), Duration.ofHours(1));
+      var stopping = new GracefulShutdown(app.context.getBeanFactory(), Duration.ofHours(1));
 
       eventually(CompletableFuture.runAsync(stopping::stop)::isDone);
     } finally {
@@ -253,7 +253,8 @@ final class AdoptedLifecycleIT {
       IntStream.range(0, 400)
           .forEach(tenant -> app.cache("orders-" + tenant).get(1, () -> "order"));
 
-      assertThat(Protection.engines(app.context.getBeanFactory()).get(0).caches()).hasSize(257);
+      assertThat(ProtectionContext.engines(app.context.getBeanFactory()).get(0).caches())
+          .hasSize(257);
       // The three caches that annotations name come first.
       assertThat(meters.getMeters().stream().map(meter -> meter.getId().getTag("cache")))
           .contains("orders-252", "(other)")
@@ -283,12 +284,12 @@ final class AdoptedLifecycleIT {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       var beans = app.context.getBeanFactory();
       Lifecycle own = (Lifecycle) beans.getBean(RedisConnectionFactory.class);
-      var first = Protection.engines(beans).get(0);
+      var first = ProtectionContext.engines(beans).get(0);
 
       own.stop();
-      beans.getBean(Protection.class).adoption().adopt(RedisCacheManager.create(other));
+      beans.getBean(ProtectionContext.class).adoption().adopt(RedisCacheManager.create(other));
       assertThat(first.state().open()).isFalse();
-      assertThat(Protection.engines(beans)).hasSize(1);
+      assertThat(ProtectionContext.engines(beans)).hasSize(1);
 
       own.start();
       assertHerdLoadsOnce(Shape.PLAIN, app);

@@ -33,12 +33,12 @@ import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
 import dev.paddock.testkit.VirtualEnvironment;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -373,7 +373,8 @@ final class AdoptionIT {
                 beans -> beans.registerBean("feeds", Feeds.class, bean -> bean.setLazyInit(true)),
                 ADOPTED)
             .context;
-    assertThat(context.getBean(Protection.class).summary().describe().get("protectedMethods"))
+    assertThat(
+            context.getBean(ProtectionContext.class).summary().describe().get("protectedMethods"))
         .asString()
         .contains("Feeds.mono(String)");
     assertThat(context.getBeanFactory().containsSingleton("feeds")).isFalse();
@@ -581,7 +582,7 @@ final class AdoptionIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   void deleteMatching_throughTheFactory_scansOutsideScripts(String client) throws IOException {
-    try (ManagedEndpoint endpoint = new ManagedEndpoint(redis.port());
+    try (CloudRedisProxy endpoint = new CloudRedisProxy(redis.port());
         Instance app =
             new Instance(endpoint.port(), ADOPTED, "spring.data.redis.client-type=" + client);
         Paddock paddock =

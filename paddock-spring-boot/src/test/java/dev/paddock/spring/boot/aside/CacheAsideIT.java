@@ -23,7 +23,7 @@ import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.template.PlainAsideAutoConfiguration;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisCommands;
@@ -244,7 +244,7 @@ final class CacheAsideIT {
           .hasMessageContaining("key k holds another type");
       assertThat(redis.command("LLEN", "k")).isEqualTo(1L);
     }
-    assertThat(Protection.problems(app(client).context.getBeanFactory())).isEmpty();
+    assertThat(ProtectionContext.problems(app(client).context.getBeanFactory())).isEmpty();
   }
 
   @Test
@@ -476,7 +476,7 @@ final class CacheAsideIT {
     eventually(
         () ->
             aside.get("k", TTL, () -> "new") != null
-                && Protection.problems(lettuce.context.getBeanFactory()).isEmpty());
+                && ProtectionContext.problems(lettuce.context.getBeanFactory()).isEmpty());
   }
 
   @ParameterizedTest
@@ -750,13 +750,14 @@ final class CacheAsideIT {
                 "spring.data.redis.database=2",
                 "paddock.command-timeout=1m",
                 "paddock.defaults.adopt=false");
-    runner.run(context -> assertThat(Protection.engines(context.getBeanFactory())).isEmpty());
+    runner.run(
+        context -> assertThat(ProtectionContext.engines(context.getBeanFactory())).isEmpty());
     runner
         .withPropertyValues("paddock.caches.tokens.max-wait=7s")
         .withUserConfiguration(Tokens.class)
         .run(
             context -> {
-              assertThat(Protection.engines(context.getBeanFactory()))
+              assertThat(ProtectionContext.engines(context.getBeanFactory()))
                   .singleElement()
                   .extracting(engine -> engine.caches().get(0).configuration().maxWait())
                   .isEqualTo(Duration.ofSeconds(7));
@@ -816,7 +817,7 @@ final class CacheAsideIT {
     eventually(
         () ->
             aside.get("k", TTL, () -> "new") != null
-                && Protection.problems(lettuce.context.getBeanFactory()).isEmpty());
+                && ProtectionContext.problems(lettuce.context.getBeanFactory()).isEmpty());
   }
 
   @Test
@@ -910,10 +911,14 @@ final class CacheAsideIT {
         query.release();
         assertThat(calls).extracting(CompletableFuture::join).containsOnly("loaded");
         assertThat(query.runs()).isEqualTo(1);
-        assertThat(Protection.problems(app.context.getBeanFactory())).isNotEmpty();
+        assertThat(ProtectionContext.problems(app.context.getBeanFactory())).isNotEmpty();
         assertThatThrownBy(() -> aside.delete("x")).isInstanceOf(DataAccessException.class);
         if (own.isRunning()) {
-          assertThat(Protection.engines(app.context.getBeanFactory()).get(0).state().silentShards())
+          assertThat(
+                  ProtectionContext.engines(app.context.getBeanFactory())
+                      .get(0)
+                      .state()
+                      .silentShards())
               .isPositive();
           own.resume();
         }

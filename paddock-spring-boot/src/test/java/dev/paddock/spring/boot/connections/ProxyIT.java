@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import dev.paddock.testkit.internal.Twemproxy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,12 +52,12 @@ final class ProxyIT {
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final Queue<String> sent = new ConcurrentLinkedQueue<>();
   private RedisServerProcess redis;
-  private ManagedEndpoint recorder;
+  private CloudRedisProxy recorder;
 
   @BeforeEach
   void startProxy(@TempDir Path folder) throws IOException {
     redis = closing(RedisServerProcess.start());
-    recorder = closing(new ManagedEndpoint(closing(new Twemproxy(redis.port(), folder)).port()));
+    recorder = closing(new CloudRedisProxy(closing(new Twemproxy(redis.port(), folder)).port()));
     // The recorder has a thread for each connection.
     Set<Thread> subscribers = ConcurrentHashMap.newKeySet();
     recorder.commandRewriter =

@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -98,12 +98,12 @@ final class RepointedFactoryIT {
       Instance.assertHerdLoadsOnce(Shape.PLAIN, app);
 
       // The second change within a minute opens no engine.
-      List<Paddock> engines = Protection.engines(app.context.getBeanFactory());
+      List<Paddock> engines = ProtectionContext.engines(app.context.getBeanFactory());
       repoint(app, 2);
       for (var read : reads) {
         assertThat(read.apply(() -> "third")).isEqualTo("third");
       }
-      assertThat(Protection.engines(app.context.getBeanFactory())).isEqualTo(engines);
+      assertThat(ProtectionContext.engines(app.context.getBeanFactory())).isEqualTo(engines);
     }
   }
 

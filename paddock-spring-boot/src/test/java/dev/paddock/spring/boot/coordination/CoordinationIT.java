@@ -21,7 +21,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,7 +108,7 @@ final class CoordinationIT {
   }
 
   private static Map<String, Object> summary(Instance instance) {
-    return instance.context.getBean(Protection.class).summary().describe();
+    return instance.context.getBean(ProtectionContext.class).summary().describe();
   }
 
   @Test
@@ -118,7 +118,7 @@ final class CoordinationIT {
     assertThat(instance.library.find(id, () -> "Tides")).isEqualTo("Tides");
 
     assertThat(AopUtils.isAopProxy(instance.context.getBean(CacheManager.class))).isFalse();
-    assertThat(Protection.engines(instance.context.getBeanFactory())).isEmpty();
+    assertThat(ProtectionContext.engines(instance.context.getBeanFactory())).isEmpty();
     assertThat(log.getAll()).contains("If it is shared, set paddock.caches.books.coordinate=true");
   }
 
@@ -237,7 +237,7 @@ final class CoordinationIT {
     assertThat(fleet[1].library.find(id, () -> "own")).isEqualTo("own");
     held.release();
     load.join();
-    assertThat(Protection.problems(fleet[1].context.getBeanFactory())).isEmpty();
+    assertThat(ProtectionContext.problems(fleet[1].context.getBeanFactory())).isEmpty();
   }
 
   @Test
@@ -259,7 +259,7 @@ final class CoordinationIT {
       values.clear();
     }
     assertThat(log.getAll()).doesNotContain("does not return the values");
-    assertThat(Protection.problems(there.context.getBeanFactory())).isEmpty();
+    assertThat(ProtectionContext.problems(there.context.getBeanFactory())).isEmpty();
   }
 
   /** A two-level cache whose local level is a manager bean, and which reports each put. */

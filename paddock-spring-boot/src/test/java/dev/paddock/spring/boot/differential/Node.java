@@ -14,7 +14,7 @@ import dev.paddock.spring.boot.differential.Application.Shape;
 import dev.paddock.spring.boot.differential.Catalog.Request;
 import dev.paddock.spring.boot.differential.Setup.Feature;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -205,7 +205,7 @@ final class Node implements AutoCloseable {
       Waits.within(
           Waits.GRACE,
           () ->
-              Protection.adoptedStores(context.getBeanFactory())
+              ProtectionContext.adoptedStores(context.getBeanFactory())
                   .flatMap(AdoptedStore::caches)
                   .allMatch(cache -> cache.writes().isIdle()));
     }

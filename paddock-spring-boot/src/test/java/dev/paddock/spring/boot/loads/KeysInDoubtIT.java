@@ -13,7 +13,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Library.Query;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.loads.Fleets.Access;
 import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
@@ -78,7 +78,7 @@ final class KeysInDoubtIT {
 
   /** The fronts on which plain Spring lets callers share a load. */
   static Stream<Front> sharedBySpring() {
-    return Capabilities.WRITER_ACCEPTS_LOADER
+    return SpringFeatures.WRITER_ACCEPTS_LOADER
         ? Stream.of(Front.LOCKING)
         : Stream.of(Front.LOCKING, Front.SYNC);
   }

@@ -8,7 +8,7 @@ import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.spring.boot.fixture.CacheKind;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -328,8 +328,8 @@ final class UncommittedLoadsIT {
           key.read(
               () -> {
                 // Both hold the serialized value.
-                kept.add(new WeakReference<>(OpenLoad.current()));
-                kept.add(new WeakReference<>(OpenLoad.current().grant()));
+                kept.add(new WeakReference<>(ActiveLoad.current()));
+                kept.add(new WeakReference<>(ActiveLoad.current().grant()));
                 return "row";
               });
           Instance.eventually(

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
@@ -101,7 +101,7 @@ final class ExistingApplicationIT {
               Mono.just(
                   context.getOrDefault("tenant", "none")
                       + " "
-                      + Context.of(context).delete(OpenLoad.class).size()));
+                      + Context.of(context).delete(ActiveLoad.class).size()));
     }
 
     @Cacheable("tenants")

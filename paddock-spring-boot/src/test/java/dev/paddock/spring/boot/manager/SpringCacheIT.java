@@ -11,7 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.fixture.Contexts;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -558,7 +558,7 @@ final class SpringCacheIT {
           posts.findUnless(1);
           posts.findUnless(1);
           assertThat(posts.loads()).hasValue(3);
-          assertThat(context.getBean(Protection.class).summary().describe())
+          assertThat(context.getBean(ProtectionContext.class).summary().describe())
               .containsEntry("unprotectedMethods", Map.of());
         });
   }

@@ -26,7 +26,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
@@ -91,7 +91,7 @@ final class MessagesIT {
   }
 
   private static String outageLine(Instance app) {
-    return Protection.problems(app.context.getBeanFactory()).stream()
+    return ProtectionContext.problems(app.context.getBeanFactory()).stream()
         .filter(problem -> problem.kind() == CacheProblem.Kind.STORE_UNAVAILABLE)
         .map(CacheProblem::message)
         .findAny()
@@ -279,7 +279,7 @@ final class MessagesIT {
 
   /** Reports a failed read by hand, because a real one would take a minute. */
   private static String afterAFailedRead(ConfigurableApplicationContext context) {
-    var store = Protection.adoptedStores(context.getBeanFactory()).findAny().orElseThrow();
+    var store = ProtectionContext.adoptedStores(context.getBeanFactory()).findAny().orElseThrow();
     var cache = requireNonNull(store.getOrOpenAdopted("books"));
     cache.coordinator().circuit(new byte[0], 0).recordFailure(new IllegalStateException());
     return store.paddock().problems().stream()

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ final class SummaryIT {
   }
 
   private static Map<String, Object> summary(Instance instance) {
-    return instance.context.getBean(Protection.class).summary().describe();
+    return instance.context.getBean(ProtectionContext.class).summary().describe();
   }
 
   static class Notes {

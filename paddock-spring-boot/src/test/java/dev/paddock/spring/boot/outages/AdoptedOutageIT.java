@@ -13,7 +13,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.BYTE_ARRAY;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.springframework.data.redis.cache.RedisCacheWriter.nonLockingRedisCacheWriter;
 
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -81,7 +81,7 @@ final class AdoptedOutageIT {
         new SimpleCacheErrorHandler() {
           @Override
           public void handleCacheGetError(RuntimeException error, Cache cache, Object key) {
-            readErrors.add(Completions.unwrap(error));
+            readErrors.add(FutureErrors.unwrap(error));
           }
 
           @Override

@@ -15,7 +15,7 @@ import dev.paddock.jdbc.OutboxState;
 import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.spring.boot.outbox.OutboxLateValuesIT.Prices;
 import dev.paddock.testkit.RedisClusterProcess;
@@ -325,7 +325,7 @@ final class OutboxDeliveryIT {
   void factoryBuiltAgainAtRuntime_takesOverTheOutbox() {
     RedisServerProcess redis = redis();
     start(redis.port());
-    Protection protection = app.context.getBean(Protection.class);
+    ProtectionContext protection = app.context.getBean(ProtectionContext.class);
     var transaction =
         new TransactionTemplate(app.context.getBean(DataSourceTransactionManager.class));
 

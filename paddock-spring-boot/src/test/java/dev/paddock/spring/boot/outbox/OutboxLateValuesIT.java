@@ -17,7 +17,7 @@ import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.ManagedEndpoint;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Delay;
 import java.sql.SQLException;
@@ -370,7 +370,7 @@ final class OutboxLateValuesIT {
 
   @Test
   void putThatIsDelayedPastADelivery_isUndone() throws Exception {
-    try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
+    try (CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       Instance slow = start(proxy.port(), "adopted", "paddock.outbox.poll-interval=1m");
       Instance other = start("adopted");
       proxy.commandRewriter =
@@ -393,7 +393,7 @@ final class OutboxLateValuesIT {
   @ValueSource(strings = {"off", "observe"})
   void unprotectedLoadThatIsStoredAfterItsRollback_isEvicted(String mode) throws Exception {
     Instance.assumeBackgroundPuts();
-    try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
+    try (CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       Instance app =
           start(
               proxy.port(),

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.spring.boot.LoadLimitSettings;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
@@ -99,7 +99,8 @@ final class NamedPropertiesTest {
         find("\\.(?:reword|remedy)\\(([^;]*?\")\\s*\\)", code("paddock-core")).stream()
             .flatMap(argument -> find(LITERAL, argument).stream())
             .toList();
-    String all = String.join("\n", texts) + "\nconnectTimeout readFrom " + Wording.PERMITS_TERM;
+    String all =
+        String.join("\n", texts) + "\nconnectTimeout readFrom " + OptionWording.PERMITS_TERM;
 
     String forCache = new PropertyWording(() -> "posts", properties).reword(all);
     String reworded =

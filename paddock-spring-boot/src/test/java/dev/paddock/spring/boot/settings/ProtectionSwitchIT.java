@@ -12,7 +12,7 @@ import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
-import dev.paddock.internal.claim.Observation;
+import dev.paddock.internal.claim.ObserveModeStats;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
@@ -22,7 +22,7 @@ import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.template.PlainAsideAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
@@ -86,8 +86,8 @@ final class ProtectionSwitchIT {
     return app.context.getBean(PaddockSwitch.class);
   }
 
-  private static Observation.Counts counts(Instance app, String cache) {
-    return Protection.adoptedStores(app.context.getBeanFactory())
+  private static ObserveModeStats.Counts counts(Instance app, String cache) {
+    return ProtectionContext.adoptedStores(app.context.getBeanFactory())
         .findAny()
         .orElseThrow()
         .getOrOpenAdopted(cache)
@@ -127,14 +127,14 @@ final class ProtectionSwitchIT {
     for (Shape shape : Shape.values()) {
       if (shape.isBlocking() || client.equals("lettuce")) {
         String cache = shape == Shape.LIST || shape == Shape.FLUX ? "lists" : "books";
-        Observation.Counts before = counts(app, cache);
+        ObserveModeStats.Counts before = counts(app, cache);
         overlap(
             3,
             query -> shape.read(app.library, shape.name(), query),
             () -> !keys(cache + "::" + shape).isEmpty());
         eventually(() -> counts(app, cache).checkedLoads() == before.checkedLoads() + 3);
 
-        Observation.Counts after = counts(app, cache);
+        ObserveModeStats.Counts after = counts(app, cache);
         assertThat(after.loads() - before.loads()).as("%s", shape).isEqualTo(3);
         assertThat(after.avoidableLoads() - before.avoidableLoads()).as("%s", shape).isEqualTo(2);
         assertThat(after.reads() - before.reads()).as("%s", shape).isEqualTo(3);
@@ -214,7 +214,10 @@ final class ProtectionSwitchIT {
     assertThat(app.library.sync("1", () -> "Tides")).isEqualTo("Tides");
     assertThat(app.library.sync("1", () -> "loaded")).isEqualTo("Tides");
     assertThat(counts(app, "books"))
-        .extracting(Observation.Counts::reads, Observation.Counts::hits, Observation.Counts::loads)
+        .extracting(
+            ObserveModeStats.Counts::reads,
+            ObserveModeStats.Counts::hits,
+            ObserveModeStats.Counts::loads)
         .containsExactly(2L, 1L, 1L);
   }
 
@@ -351,10 +354,10 @@ final class ProtectionSwitchIT {
 
     assertThat(counts(app, "books"))
         .extracting(
-            Observation.Counts::reads,
-            Observation.Counts::hits,
-            Observation.Counts::loads,
-            Observation.Counts::avoidableLoads)
+            ObserveModeStats.Counts::reads,
+            ObserveModeStats.Counts::hits,
+            ObserveModeStats.Counts::loads,
+            ObserveModeStats.Counts::avoidableLoads)
         .containsExactly(5L, 1L, 4L, 2L);
     switchOf(app).setAll(ON);
     Instance.assertHerdLoadsOnce(Shape.PLAIN, app);
@@ -369,9 +372,9 @@ final class ProtectionSwitchIT {
 
     assertThat(counts(app, "books"))
         .extracting(
-            Observation.Counts::reads,
-            Observation.Counts::loads,
-            Observation.Counts::avoidableLoads)
+            ObserveModeStats.Counts::reads,
+            ObserveModeStats.Counts::loads,
+            ObserveModeStats.Counts::avoidableLoads)
         .containsExactly(3L, 3L, 2L);
     assertThat((Long) redis.console().command("TTL", "book:1")).isBetween(400L, 600L);
 

@@ -13,7 +13,7 @@ import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.settings.InactiveAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
@@ -90,7 +90,7 @@ final class TypedPropertiesIT {
   }
 
   private static AdoptedCache cache(ConfigurableApplicationContext context, String name) {
-    return Protection.adoptedStores(context.getBeanFactory())
+    return ProtectionContext.adoptedStores(context.getBeanFactory())
         .findAny()
         .orElseThrow()
         .getOrOpenAdopted(name);
@@ -291,7 +291,7 @@ final class TypedPropertiesIT {
               PaddockSwitch modes = context.getBean(PaddockSwitch.class);
               assertThat(modes.get("userRoles")).isEqualTo(ProtectionMode.OBSERVE);
               modes.setAll(ProtectionMode.ON);
-              assertThat(context.getBean(Protection.class).summary().describe())
+              assertThat(context.getBean(ProtectionContext.class).summary().describe())
                   .containsEntry("unprotectedMethods", Map.of());
             });
 

@@ -15,6 +15,6 @@ final class Boot3ManagerConfiguration {
 
   @Bean
   RedisCacheManagerBuilderCustomizer paddockAdoptableWriter(PaddockProperties properties) {
-    return builder -> BootManagers.customize(builder, properties);
+    return builder -> BootManagers.wrapDefaultWriter(builder, properties);
   }
 }

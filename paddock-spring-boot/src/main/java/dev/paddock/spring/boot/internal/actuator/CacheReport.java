@@ -8,7 +8,7 @@ import dev.paddock.Cache;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.ProtectionMode;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -29,7 +29,7 @@ record CacheReport(
     ProtectionMode protection,
     Map<String, Object> settings,
     ReportStats stats,
-    @Nullable Advice advice) {
+    @Nullable TuningAdvice advice) {
 
   record CacheInstance(Paddock paddock, Cache<?, ?> engine) {}
 
@@ -58,12 +58,12 @@ record CacheReport(
 
   private static String unprotectedLoadsNote() {
     return "misses of code that calls get and then put are not protected; replace both calls with "
-        + (Capabilities.WRITER_ACCEPTS_LOADER
+        + (SpringFeatures.WRITER_ACCEPTS_LOADER
             ? "cache.get(key, () -> load(key))"
             : "@Cacheable on the method that loads");
   }
 
-  Map<String, Object> describe() {
+  Map<String, Object> toJsonMap() {
     Map<String, Object> all = new LinkedHashMap<>(stats.describe());
     long unprotected = unprotectedLoads();
     all.put("loads", stats.loads() + unprotected);

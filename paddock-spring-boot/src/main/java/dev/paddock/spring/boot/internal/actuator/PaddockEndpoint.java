@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ public final class PaddockEndpoint {
 
   @ReadOperation
   public Map<String, Object> all() {
-    PaddockState state = PaddockHealth.combinedState(Protection.engines(beans));
+    PaddockState state = PaddockHealth.combinedState(ProtectionContext.engines(beans));
     Map<String, Object> store = new LinkedHashMap<>();
     store.put("connected", state.connected());
     store.put("silentShards", state.silentShards());
@@ -108,7 +108,7 @@ public final class PaddockEndpoint {
       held.add(one);
     }
     Map<String, Object> caches = new LinkedHashMap<>();
-    Reports.of(beans).forEach((name, cache) -> caches.put(name, describe(cache)));
+    ReportBuilder.of(beans).forEach((name, cache) -> caches.put(name, describe(cache)));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("store", store);
     all.put("leases", held);
@@ -116,11 +116,11 @@ public final class PaddockEndpoint {
     all.put("outbox", PaddockHealth.describeOutboxes(Outboxes.states(beans)));
     all.put(
         "loadLimits",
-        Protection.engines(beans).stream()
+        ProtectionContext.engines(beans).stream()
             .flatMap(engine -> engine.loadLimits().stream())
             .map(PaddockEndpoint::describe)
             .toList());
-    Beans.existingSingletons(beans, Protection.class)
+    Beans.existingSingletons(beans, ProtectionContext.class)
         .forEach(protection -> all.put("protection", protection.summary().describe()));
     return all;
   }
@@ -128,7 +128,7 @@ public final class PaddockEndpoint {
   /** Describes one cache. Returns null for an unknown name, which Spring turns into a 404. */
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
-    CacheReport found = Reports.of(beans, cache);
+    CacheReport found = ReportBuilder.of(beans, cache);
     return found == null ? null : describe(found);
   }
 
@@ -149,9 +149,9 @@ public final class PaddockEndpoint {
       return forbidden();
     }
     ProtectionMode mode = parseMode(protection);
-    CacheReport known = Reports.of(beans, cache);
+    CacheReport known = ReportBuilder.of(beans, cache);
     if (known == null) {
-      known = Reports.of(beans, CacheOptions.engineName(cache));
+      known = ReportBuilder.of(beans, CacheOptions.engineCacheName(cache));
     }
     Object declared = cacheKind(cache);
     if (known == null ? "native".equals(declared) : !known.adopted()) {
@@ -169,7 +169,7 @@ public final class PaddockEndpoint {
 
   /** Returns the kind of a used or annotated cache, such as "adopted", or null if it is unknown. */
   private @Nullable Object cacheKind(String cache) {
-    return beans.getBean(Protection.class).summary().describe().get("caches")
+    return beans.getBean(ProtectionContext.class).summary().describe().get("caches")
             instanceof Map<?, ?> modes
         ? modes.get(cache)
         : null;
@@ -200,13 +200,13 @@ public final class PaddockEndpoint {
           "missing or conflicting parameters",
           "specify exactly one of key=..., tag=... and all=true");
     }
-    CacheReport known = Reports.of(beans, cache);
+    CacheReport known = ReportBuilder.of(beans, cache);
     if (known == null) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
     if (known.adopted()) {
       if (key != null) {
-        return new AdoptedEviction(beans, cache).evict(key);
+        return new AdoptedKeyEvictor(beans, cache).evict(key);
       }
       throw new InvalidEndpointRequestException(
           "the cache is adopted",
@@ -279,12 +279,12 @@ public final class PaddockEndpoint {
     all.put("enabled", engines.values().stream().anyMatch(Cache::isEnabled));
     all.put("mode", known.adopted() ? "adopted" : "native");
     all.put("protection", known.protectionName());
-    all.put("report", known.describe());
+    all.put("report", known.toJsonMap());
     all.put("settings", known.settings());
     all.put("now", now);
     all.put(
         "problems",
-        Protection.problems(beans).stream()
+        ProtectionContext.problems(beans).stream()
             .filter(problem -> engines.containsKey(problem.cache()))
             .map(CacheProblem::message)
             .distinct()

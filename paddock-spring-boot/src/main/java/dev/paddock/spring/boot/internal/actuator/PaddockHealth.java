@@ -8,7 +8,7 @@ import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockState;
 import dev.paddock.jdbc.OutboxState;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
   private static final Duration MAX_OUTBOX_LAG = Duration.ofSeconds(30);
 
   public static PaddockHealth of(ConfigurableListableBeanFactory beans) {
-    return of(Protection.engines(beans), Protection.problems(beans))
+    return of(ProtectionContext.engines(beans), ProtectionContext.problems(beans))
         .withOutboxes(Outboxes.states(beans));
   }
 

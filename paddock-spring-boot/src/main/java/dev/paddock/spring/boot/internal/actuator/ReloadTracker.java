@@ -28,7 +28,7 @@ final class ReloadTracker {
 
   /** A key's recent reloads, newest first. */
   private record ReloadHistory(String cache, long lastLoadEndNanos, List<Reload> reloads) {
-    ReloadHistory afterLoad(long startNanos, long endNanos, boolean waited) {
+    ReloadHistory withLoad(long startNanos, long endNanos, boolean waited) {
       if (startNanos - lastLoadEndNanos > 0) {
         return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
@@ -49,7 +49,7 @@ final class ReloadTracker {
     }
   }
 
-  private final LongSupplier clock;
+  private final LongSupplier nanoClock;
 
   /**
    * The history of each key that has had a waiter. Updates are not atomic, which is harmless
@@ -57,8 +57,8 @@ final class ReloadTracker {
    */
   private final LruMap<KeyId, ReloadHistory> historyByKey = new LruMap<>(MAX_TRACKED_KEYS);
 
-  ReloadTracker(LongSupplier clock) {
-    this.clock = clock;
+  ReloadTracker(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
   }
 
   void onEvent(CacheEvent event) {
@@ -73,9 +73,9 @@ final class ReloadTracker {
   private void recordLoadEnd(CacheEvent event, Duration took, boolean waited) {
     KeyId id = new KeyId(event.cache(), event.key());
     ReloadHistory known = historyByKey.get(id);
-    long now = clock.getAsLong();
+    long now = nanoClock.getAsLong();
     if (known != null) {
-      historyByKey.put(id, known.afterLoad(now - took.toNanos(), now, waited));
+      historyByKey.put(id, known.withLoad(now - took.toNanos(), now, waited));
     } else if (waited) {
       historyByKey.put(id, new ReloadHistory(event.cache(), now, List.of()));
     }

@@ -20,7 +20,7 @@ public final class ReportListeners {
   }
 
   @Bean
-  CacheCounts paddockCacheCounts() {
-    return new CacheCounts();
+  StatsCollector paddockCacheCounts() {
+    return new StatsCollector();
   }
 }

@@ -89,7 +89,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     reports.forEach(
         (name, report) -> {
           Map<String, Object> cells = new LinkedHashMap<>(report.settings());
-          cells.putAll(report.describe());
+          cells.putAll(report.toJsonMap());
           cells.put("cache", Logs.escaped(name));
           cells.put("protection", report.protectionName());
           rows.add(

@@ -21,6 +21,6 @@ import org.springframework.context.annotation.Import;
 public final class ReportLogAutoConfiguration {
   @Bean
   ReportLog paddockReportLog(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
-    return new ReportLog(() -> Reports.of(beans), properties.getReportInterval());
+    return new ReportLog(() -> ReportBuilder.of(beans), properties.getReportInterval());
   }
 }

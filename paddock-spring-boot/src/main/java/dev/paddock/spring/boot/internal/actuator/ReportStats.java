@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.actuator;
 
-import dev.paddock.internal.claim.Observation;
+import dev.paddock.internal.claim.ObserveModeStats;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
@@ -31,7 +31,7 @@ record ReportStats(
     long confirmingLoads,
     int peakLoads) {
 
-  static ReportStats of(Observation.Counts observed) {
+  static ReportStats of(ObserveModeStats.Counts observed) {
     return new ReportStats(
         observed.reads(),
         observed.hits(),

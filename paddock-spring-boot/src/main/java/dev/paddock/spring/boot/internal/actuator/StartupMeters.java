@@ -9,7 +9,7 @@ import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
 
   private static List<String> protectedApplicationCaches(ConfigurableListableBeanFactory beans) {
     ProtectionSwitch protection = beans.getBean(ProtectionSwitch.class);
-    if (!(beans.getBean(Protection.class).summary().describe().get("caches")
+    if (!(beans.getBean(ProtectionContext.class).summary().describe().get("caches")
         instanceof Map<?, ?> modes)) {
       return List.of();
     }
@@ -57,7 +57,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
         .filter(cache -> !List.of("native", "unprotected").contains(cache.getValue().toString()))
         .map(cache -> cache.getKey().toString())
         .filter(name -> protection.get(name) == ProtectionMode.ON)
-        .map(CacheOptions::engineName)
+        .map(CacheOptions::engineCacheName)
         .toList();
   }
 }

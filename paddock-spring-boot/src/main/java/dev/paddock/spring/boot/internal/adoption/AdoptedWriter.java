@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
-import dev.paddock.spring.boot.internal.writer.WriterCalls;
+import dev.paddock.spring.boot.internal.writer.WriterDispatcher;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.function.Supplier;
@@ -21,13 +21,13 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
  * Intercepts the application's {@link RedisCacheWriter}, and passes its calls to {@link
- * WriterCalls}. It is a proxy because the interface's methods differ between Spring Data Redis 3
- * and 4. Until {@link #attach} is called, it only delegates.
+ * WriterDispatcher}. It is a proxy because the interface's methods differ between Spring Data Redis
+ * 3 and 4. Until {@link #attach} is called, it only delegates.
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;
-  private volatile Supplier<@Nullable WriterCalls> writerCallsFactory = () -> null;
-  private volatile @Nullable WriterCalls writerCalls;
+  private volatile Supplier<@Nullable WriterDispatcher> writerCallsFactory = () -> null;
+  private volatile @Nullable WriterDispatcher writerCalls;
 
   private AdoptedWriter(RedisCacheWriter target) {
     this.target = target;
@@ -73,21 +73,21 @@ public final class AdoptedWriter implements MethodInterceptor {
    */
   public static boolean handlesCache(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterCalls known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.writerCalls;
     return known != null && known.cache(cache) != null;
   }
 
   /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
   public static boolean bypassesProtection(@Nullable Object writer, String cache) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterCalls known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.writerCalls;
     AdoptedCache adopted = known == null ? null : known.cache(cache);
     return adopted != null && adopted.bypass() != null;
   }
 
   public static boolean hasOutbox(RedisCacheWriter writer) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterCalls known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.writerCalls;
     return known != null && known.hasOutbox();
   }
 
@@ -97,7 +97,7 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   static boolean allowsDirectAccess(RedisCacheWriter writer) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterCalls known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.writerCalls;
     return known != null && known.writer().allowsDirectAccess();
   }
 
@@ -106,14 +106,14 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
-  void attach(WriterCalls first, Supplier<@Nullable WriterCalls> again) {
+  void attach(WriterDispatcher first, Supplier<@Nullable WriterDispatcher> again) {
     writerCallsFactory = again;
     writerCalls = first;
   }
 
-  private @Nullable WriterCalls rebindIfClosed() {
-    WriterCalls known = writerCalls;
-    WriterCalls renewed =
+  private @Nullable WriterDispatcher currentWriterCalls() {
+    WriterDispatcher known = writerCalls;
+    WriterDispatcher renewed =
         known != null && known.writer().store().isClosed() ? writerCallsFactory.get() : null;
     if (renewed != null) {
       writerCalls = renewed;
@@ -129,7 +129,7 @@ public final class AdoptedWriter implements MethodInterceptor {
           ? proxyFor((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
-    WriterCalls calls = rebindIfClosed();
-    return calls == null ? WriterCalls.passThrough(call) : calls.serve(call, name, key);
+    WriterDispatcher calls = currentWriterCalls();
+    return calls == null ? WriterDispatcher.passThrough(call) : calls.serve(call, name, key);
   }
 }

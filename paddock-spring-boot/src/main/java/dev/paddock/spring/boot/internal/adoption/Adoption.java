@@ -8,8 +8,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
@@ -19,8 +19,8 @@ import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
-import dev.paddock.spring.boot.internal.writer.StoreWriters;
-import dev.paddock.spring.boot.internal.writer.WriterCalls;
+import dev.paddock.spring.boot.internal.writer.WriterDispatcher;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,7 +61,7 @@ public final class Adoption implements AutoCloseable {
   private final Supplier<Function<FactoryRoute, AdoptedStore>> storeOpener;
 
   private final Interception interception;
-  private final CacheNames names;
+  private final RenameDetector renameDetector;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
   private final Map<RedisCacheWriter, RedisCacheWriter> proxyByWriter = new WeakIdentityMap<>();
@@ -70,7 +70,7 @@ public final class Adoption implements AutoCloseable {
   private final AtomicBoolean signalKeysInUse = new AtomicBoolean();
   private final AtomicLong nextReopenNanos = new AtomicLong(System.nanoTime());
   private volatile boolean closed;
-  private volatile Function<RedisConnectionFactory, Consumer<AdoptedStore>> onStoreOpened =
+  private volatile Function<RedisConnectionFactory, Consumer<AdoptedStore>> storeListener =
       factory -> store -> {};
 
   public Adoption(
@@ -81,15 +81,15 @@ public final class Adoption implements AutoCloseable {
     this.interception = interception;
     this.properties = properties;
     this.storeOpener = storeOpener;
-    this.names = new CacheNames(properties, modes);
+    this.renameDetector = new RenameDetector(properties, modes);
   }
 
   public Interception interception() {
     return interception;
   }
 
-  public CacheNames names() {
-    return names;
+  public RenameDetector renameDetector() {
+    return renameDetector;
   }
 
   /** Adopts a cache that a method is about to use, in case its manager was not found at startup. */
@@ -166,8 +166,8 @@ public final class Adoption implements AutoCloseable {
 
   /** Returns the store for a writer's connection factory, or null after {@link #close}. */
   private @Nullable AdoptedStore storeForWriter(RedisCacheWriter writer) {
-    if (Capabilities.WRITER_UNSUPPORTED_REASON != null) {
-      throw new IllegalStateException(Capabilities.WRITER_UNSUPPORTED_REASON);
+    if (SpringFeatures.WRITER_UNSUPPORTED_REASON != null) {
+      throw new IllegalStateException(SpringFeatures.WRITER_UNSUPPORTED_REASON);
     }
     AdoptedStore store =
         getOrOpenStore(factoryOf(writer), SpringInternals.writesInBackground(writer));
@@ -178,8 +178,9 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
-  private WriterCalls newWriterCalls(RedisCacheWriter writer, Object owner, AdoptedStore store) {
-    return new WriterCalls(writer, store, name -> keyPrefix(owner, name));
+  private WriterDispatcher newWriterCalls(
+      RedisCacheWriter writer, Object owner, AdoptedStore store) {
+    return new WriterDispatcher(writer, store, name -> keyPrefix(owner, name));
   }
 
   /**
@@ -203,7 +204,7 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Binds a writer whose store has closed to a new store. Returns null if none can be opened. */
-  private @Nullable WriterCalls recreateWriterCalls(RedisCacheWriter writer, Object owner) {
+  private @Nullable WriterDispatcher recreateWriterCalls(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
@@ -231,7 +232,7 @@ public final class Adoption implements AutoCloseable {
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
-          && !StoreWriters.of(store).hasOutbox()
+          && !WriterRegistry.of(store).hasOutbox()
           && stores.remove(store.factory(), store)) {
         store.close();
       }
@@ -287,16 +288,16 @@ public final class Adoption implements AutoCloseable {
 
   /**
    * Opens a store. Returns null if another thread has meanwhile opened it, or has called {@link
-   * #close} or {@link #forEveryStore}.
+   * #close} or {@link #setStoreListener}.
    */
   private @Nullable AdoptedStore tryOpenStore(RedisConnectionFactory factory, boolean background) {
-    var observer = onStoreOpened;
+    var observer = storeListener;
     Consumer<AdoptedStore> opened = observer.apply(factory);
     Function<FactoryRoute, AdoptedStore> open = storeOpener.get();
     boolean plain = interception.isPlain(factory, INTERCEPTION_WARNING);
     lock.lock();
     try {
-      if (closed || stores.containsKey(factory) || !observer.equals(onStoreOpened)) {
+      if (closed || stores.containsKey(factory) || !observer.equals(storeListener)) {
         return null;
       }
       FactoryRoute route = new FactoryRoute(factory, plain, signalKeysInUse);
@@ -318,7 +319,7 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Gets or opens the store for a cache-aside or coordinated cache. Returns null if it cannot. */
-  public @Nullable AdoptedStore storeOf(RedisConnectionFactory given) {
+  public @Nullable AdoptedStore findOrOpenStore(RedisConnectionFactory given) {
     RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
     AdoptedStore known = existingStore(factory);
     if (known != null || closed || FactoryStores.isStopped(factory)) {
@@ -342,11 +343,11 @@ public final class Adoption implements AutoCloseable {
    * earlier action. The function may look up beans, but the consumer that it returns must not,
    * because the consumer may run under the lock.
    */
-  public void forEveryStore(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
+  public void setStoreListener(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
     List<AdoptedStore> open;
     lock.lock();
     try {
-      onStoreOpened = action;
+      storeListener = action;
       open = stores();
     } finally {
       lock.unlock();

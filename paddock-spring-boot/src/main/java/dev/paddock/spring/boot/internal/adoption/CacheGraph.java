@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.adoption;
 
-import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class CacheGraph {
   private void visit(@Nullable Object node) {
     if (node == null
         || !nodes.add(node)
-        || node instanceof NativeCaching
+        || node instanceof NativeCacheMarker
         || AdoptedWriter.interceptorOf(node) != null) {
       return;
     }
@@ -80,7 +80,7 @@ public final class CacheGraph {
       Object value = field.get();
       if (value instanceof RedisCacheWriter writer
           && (AdoptedWriter.interceptorOf(writer) != null
-              || (isMutable(node) && !wrapsAnotherWriter(writer)))) {
+              || (hasSettableFields(node) && !wrapsAnotherWriter(writer)))) {
         writerFields.add(new WriterField(field, writer));
       }
       if (isCacheComponent(value)) {
@@ -95,7 +95,7 @@ public final class CacheGraph {
     }
   }
 
-  private static boolean isMutable(Object node) {
+  private static boolean hasSettableFields(Object node) {
     return !node.getClass().isRecord() && !node.getClass().isHidden();
   }
 
@@ -103,7 +103,7 @@ public final class CacheGraph {
     Object plain = SpringInternals.unproxied(writer);
     Object target =
         Proxy.isProxyClass(plain.getClass()) ? Proxy.getInvocationHandler(plain) : plain;
-    return isMutable(target)
+    return hasSettableFields(target)
         && SpringInternals.fieldReferences(target).stream()
             .anyMatch(field -> field.get() instanceof RedisCacheWriter);
   }

@@ -8,7 +8,7 @@
  * <ul>
  *   <li>{@code Adoption}, {@code CacheGraph} and {@code BootManagers} find the writers.
  *   <li>{@code AdoptedWriter} is the proxy. The {@code writer} package serves its calls.
- *   <li>{@code CacheNames} follows renamed caches, and {@code CacheExpiry} finds their TTLs.
+ *   <li>{@code RenameDetector} follows renamed caches, and {@code CacheExpiry} finds their TTLs.
  * </ul>
  */
 @NullMarked

@@ -8,8 +8,8 @@ import dev.paddock.spi.FillStore;
 import dev.paddock.spi.LeaseStoreProvider;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.StoreProvider;
-import dev.paddock.spring.boot.internal.Artifacts;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.ArtifactDetector;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.load.CallTrace;
@@ -106,16 +106,16 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
       RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .resources()
-        .registerPattern(Artifacts.ADOPT_MARKER_FILE)
-        .registerPattern(Artifacts.MANAGER_MARKER_FILE);
+        .registerPattern(ArtifactDetector.ADOPT_MARKER_FILE)
+        .registerPattern(ArtifactDetector.MANAGER_MARKER_FILE);
     for (Class<?> type :
         List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
       hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
     }
     for (String name :
         List.of(
-            Capabilities.TRANSACTION_LISTENER_CLASS,
-            Capabilities.RECENT_LETTUCE_CLASS,
+            SpringFeatures.TRANSACTION_LISTENER_CLASS,
+            SpringFeatures.RECENT_LETTUCE_CLASS,
             CallTrace.TRACER_CLASS_NAME)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }

@@ -5,9 +5,9 @@
 package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.cache.interceptor.CacheInterceptor;
@@ -25,11 +25,12 @@ public final class CacheInterceptorProcessor implements BeanPostProcessor, Prior
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     return bean.getClass() == CacheInterceptor.class
-            && Capabilities.INTERCEPTOR_UNSUPPORTED_REASON == null
+            && SpringFeatures.INTERCEPTOR_UNSUPPORTED_REASON == null
         ? new ProtectingCacheInterceptor(
             (CacheInterceptor) bean,
             beans,
-            Beans.memoize(() -> beans.getBean(Protection.BEAN_NAME, Protection.class)))
+            Beans.memoize(
+                () -> beans.getBean(ProtectionContext.BEAN_NAME, ProtectionContext.class)))
         : bean;
   }
 

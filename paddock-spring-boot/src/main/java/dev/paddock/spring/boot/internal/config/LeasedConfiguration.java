@@ -7,8 +7,8 @@ package dev.paddock.spring.boot.internal.config;
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.internal.lock.DefaultLock;
-import dev.paddock.spring.boot.internal.lock.LeasedMethods;
+import dev.paddock.spring.boot.internal.lock.LazyLeaseLock;
+import dev.paddock.spring.boot.internal.lock.LeasedInterceptor;
 import dev.paddock.spring.boot.internal.lock.LeasedProxyCheck;
 import dev.paddock.spring.boot.internal.lock.LeasedShutdown;
 import org.springframework.aop.config.AopConfigUtils;
@@ -32,15 +32,15 @@ import org.springframework.core.type.AnnotationMetadata;
 public final class LeasedConfiguration {
   LeasedConfiguration() {}
 
-  @Bean(LeasedMethods.ADVISOR_NAME)
+  @Bean(LeasedInterceptor.ADVISOR_NAME)
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static DefaultPointcutAdvisor paddockLeasedAdvisor(
       ObjectProvider<LeaseLock> lock,
-      ObjectProvider<DefaultLock> defaultLock,
+      ObjectProvider<LazyLeaseLock> defaultLock,
       ObjectProvider<PaddockProperties> properties,
       ConfigurableBeanFactory beans) {
-    LeasedMethods methods =
-        new LeasedMethods(
+    LeasedInterceptor methods =
+        new LeasedInterceptor(
             lock::getObject,
             defaultLock::getIfAvailable,
             properties::getObject,
@@ -55,8 +55,8 @@ public final class LeasedConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static SmartInitializingSingleton paddockLeasedStart(
-      @Qualifier(LeasedMethods.ADVISOR_NAME) DefaultPointcutAdvisor advisor) {
-    return ((LeasedMethods) advisor.getAdvice())::connectIfUsed;
+      @Qualifier(LeasedInterceptor.ADVISOR_NAME) DefaultPointcutAdvisor advisor) {
+    return ((LeasedInterceptor) advisor.getAdvice())::finishStartup;
   }
 
   static final class ProxyCreator implements ImportBeanDefinitionRegistrar {

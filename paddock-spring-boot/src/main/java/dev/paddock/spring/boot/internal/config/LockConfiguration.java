@@ -6,12 +6,12 @@ package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.LeaseListener;
 import dev.paddock.LeaseLock;
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.ListenerBeans;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.Interception;
-import dev.paddock.spring.boot.internal.lock.DefaultLock;
+import dev.paddock.spring.boot.internal.lock.LazyLeaseLock;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
@@ -34,7 +34,7 @@ public final class LockConfiguration {
   @ConditionalOnMissingBean(LeaseLock.class)
   @Lazy
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  DefaultLock paddockDefaultLock(
+  LazyLeaseLock paddockDefaultLock(
       ListableBeanFactory beans,
       Interception interception,
       PaddockProperties properties,
@@ -43,7 +43,7 @@ public final class LockConfiguration {
         properties.getLeases().getUri() == null ? factories.getIfUnique() : null;
     // Unwrap a lazy proxy now, because building the lock later must not look up beans.
     RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
-    return new DefaultLock(
+    return new LazyLeaseLock(
         new ListenerBeans<>(beans, LeaseListener.class),
         listeners -> buildLeaseLock(interception, properties, factory, listeners));
   }
@@ -51,7 +51,7 @@ public final class LockConfiguration {
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   @Lazy
-  LeaseLock paddockLeaseLock(DefaultLock lock) {
+  LeaseLock paddockLeaseLock(LazyLeaseLock lock) {
     return lock.startListenersAndGet();
   }
 
@@ -70,7 +70,7 @@ public final class LockConfiguration {
     CacheOptions.applyIfSet(
         "command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.forEach(builder::listener);
-    Wording wording = new PropertyWording.OfEngine();
+    OptionWording wording = new PropertyWording.OfEngine();
     try {
       String uri = properties.getLeases().getUri();
       if (uri == null) {
@@ -78,7 +78,7 @@ public final class LockConfiguration {
       } else {
         setUri(builder, uri, wording);
       }
-      return wording.buildWithWording(builder::build);
+      return wording.applyWhileBuilding(builder::build);
     } catch (LinkageError e) {
       throw new IllegalStateException(
           "The lock store's client library is missing or too old. A Redis URI in"
@@ -88,7 +88,7 @@ public final class LockConfiguration {
     }
   }
 
-  private static void setUri(LeaseLock.Builder builder, String uri, Wording wording) {
+  private static void setUri(LeaseLock.Builder builder, String uri, OptionWording wording) {
     try {
       builder.store(uri);
     } catch (IllegalArgumentException e) {

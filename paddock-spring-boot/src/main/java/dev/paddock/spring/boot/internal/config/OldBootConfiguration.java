@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.config;
 
-import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -33,7 +33,8 @@ public final class OldBootConfiguration implements SmartInitializingSingleton {
   static final class OwnManagerUnsupported implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return OwnManagerConfiguration.wantsOwnManager(context) && !Capabilities.supportsOwnManager();
+      return OwnManagerConfiguration.wantsOwnManager(context)
+          && !SpringFeatures.supportsOwnManager();
     }
   }
 }

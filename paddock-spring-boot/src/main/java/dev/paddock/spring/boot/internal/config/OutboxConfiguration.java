@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.internal.Capabilities;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.SpringFeatures;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.outbox.OutboxHooks;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -29,7 +29,7 @@ public final class OutboxConfiguration {
   static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Capabilities.HAS_TRANSACTION_LISTENERS
+      return SpringFeatures.HAS_TRANSACTION_LISTENERS
           && isEnabledByProperty(context.getEnvironment());
     }
   }
@@ -50,7 +50,7 @@ public final class OutboxConfiguration {
   @DependsOnDatabaseInitialization
   Outboxes paddockOutboxes(
       ConfigurableListableBeanFactory beans,
-      Protection protection,
+      ProtectionContext protection,
       PaddockProperties properties,
       Environment environment) {
     return new Outboxes(

@@ -6,14 +6,14 @@ package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
-import dev.paddock.spring.boot.internal.Artifacts;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.ArtifactDetector;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.manager.JsonCodecs;
+import dev.paddock.spring.boot.internal.manager.ReactorContextInterceptor;
 import dev.paddock.spring.boot.internal.manager.RecordingCacheOperationSource;
 import dev.paddock.spring.boot.internal.manager.ReplacedManager;
-import dev.paddock.spring.boot.internal.manager.SubscriberContexts;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -82,8 +82,8 @@ public final class OwnManagerConfiguration {
   }
 
   static boolean hasOnlyAdoptArtifact(@Nullable ClassLoader loader) {
-    return Artifacts.hasOnlyAdoptArtifact(
-        Objects.requireNonNullElse(loader, Artifacts.class.getClassLoader()));
+    return ArtifactDetector.hasOnlyAdoptArtifact(
+        Objects.requireNonNullElse(loader, ArtifactDetector.class.getClassLoader()));
   }
 
   /** Returns false if the application sets a cache type, or depends only on the adopt artifact. */
@@ -95,7 +95,7 @@ public final class OwnManagerConfiguration {
   public static final class Enabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return wantsOwnManager(context) && Capabilities.supportsOwnManager();
+      return wantsOwnManager(context) && SpringFeatures.supportsOwnManager();
     }
   }
 
@@ -111,7 +111,7 @@ public final class OwnManagerConfiguration {
       if (bean instanceof BeanFactoryCacheOperationSourceAdvisor advisor
           && advisor.getAdvice() instanceof CacheInterceptor caching
           && !(caching instanceof ProtectingCacheInterceptor)) {
-        advisor.setAdvice(new SubscriberContexts(caching));
+        advisor.setAdvice(new ReactorContextInterceptor(caching));
       }
       return bean instanceof CacheOperationSource source
           ? new RecordingCacheOperationSource(source, methods.get())

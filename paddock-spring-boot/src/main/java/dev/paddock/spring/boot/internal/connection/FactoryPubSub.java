@@ -10,7 +10,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.PubSubConnection;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   private static final Duration LAST_CHANNEL_LINGER = Duration.ofSeconds(5);
 
   private final RedisConnectionFactory factory;
-  private final Events events;
+  private final Listener events;
   private final Executor controlExecutor;
   private final Executor readerExecutor;
   private volatile CompletableFuture<Boolean> firstChannelSubscribed = new CompletableFuture<>();
@@ -67,7 +67,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   FactoryPubSub(
       RedisConnectionFactory factory,
-      Events events,
+      Listener events,
       Executor controlExecutor,
       Executor readerExecutor) {
     this.factory = factory;
@@ -153,7 +153,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
         .orTimeout(SUBSCRIPTION_CHANGE_TIMEOUT.toSeconds(), SECONDS)
         .join();
     if (borrowed.getSubscription() == null) {
-      Workers.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
+      ThreadUtils.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
     }
     readerTask.whenComplete(
         (ended, failure) -> {
@@ -199,7 +199,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     channels.clear();
     connection = null;
     lingeringChannel = null;
-    Workers.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
+    ThreadUtils.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
     readerTask.whenComplete((ended, failure) -> borrowed.close());
   }
 

@@ -8,8 +8,8 @@ import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
-import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import java.time.Duration;
 import java.util.Set;
@@ -58,13 +58,13 @@ public final class FactoryStores {
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
     if (target == null) {
-      return PaddockConnections.cacheStoreFactory(null);
+      return OwnLettuceStores.cacheStoreFactory(null);
     }
     StoreFactory borrowing =
         (environment, options) ->
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
     boolean borrows = usesFactoryConnections(target, interception);
-    StoreFactory usual = borrows ? borrowing : PaddockConnections.cacheStoreFactory(target);
+    StoreFactory usual = borrows ? borrowing : OwnLettuceStores.cacheStoreFactory(target);
     if (!forManager || interception.areOwnCachesDisabled()) {
       return usual;
     }
@@ -90,7 +90,7 @@ public final class FactoryStores {
     return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
-        : PaddockConnections.leaseStoreFactory(target);
+        : OwnLettuceStores.leaseStoreFactory(target);
   }
 
   private static @Nullable RedisConnectionFactory unwrapAndCheckInterception(
@@ -115,7 +115,7 @@ public final class FactoryStores {
   private static boolean usesFactoryConnections(
       RedisConnectionFactory factory, Interception interception) {
     return interception.interceptingClassName(factory) == null
-        && !(Capabilities.SUPPORTS_OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
+        && !(SpringFeatures.SUPPORTS_OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
   }
 
   /**
@@ -151,7 +151,7 @@ public final class FactoryStores {
 
   /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryCommand}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
-    return !Capabilities.SUPPORTS_OWN_LETTUCE_CONNECTIONS
+    return !SpringFeatures.SUPPORTS_OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
         && ((LettuceConnectionFactory) SpringInternals.unproxied(factory))
             .getClientConfiguration()

@@ -4,12 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
-import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +23,10 @@ final class FactorySubscriptions {
 
   /** Sends the subscribe and unsubscribe commands. At most one command per channel is queued. */
   private final ThreadPoolExecutor controlExecutor =
-      Workers.newDaemonPool("paddock-subscribe-", 1, 500_000);
+      ThreadUtils.newDaemonPool("paddock-subscribe-", 1, 500_000);
 
   private final ThreadPoolExecutor readerExecutor =
-      Workers.newDaemonPool("paddock-messages-", 2, 1);
+      ThreadUtils.newDaemonPool("paddock-messages-", 2, 1);
   private final Subscriptions subscriptions;
   private volatile boolean paused;
 
@@ -37,7 +37,7 @@ final class FactorySubscriptions {
         new Subscriptions(
             environment,
             SUBSCRIBE_CONFIRM_TIMEOUT.toNanos(),
-            new SubscriptionLog(environment, "Redis", Secrets.unknown(), error -> false),
+            new SubscriptionLog(environment, "Redis", Redactor.noOp(), error -> false),
             events -> {
               if (!usable || paused || FactoryStores.isStopped(factory)) {
                 events.onConnectionFailed(
@@ -59,13 +59,14 @@ final class FactorySubscriptions {
     if (pause && subscriptions.isConnected()) {
       subscriptions.reconnect();
       // Wait for the unsubscribe, which would never complete if the client shut down first.
-      Workers.awaitQuietly(
+      ThreadUtils.awaitQuietly(
           CompletableFuture.runAsync(() -> {}, controlExecutor), CONNECTION_RELEASE_TIMEOUT);
     }
   }
 
   void close() {
-    Workers.awaitQuietly(subscriptions.close().toCompletableFuture(), CONNECTION_RELEASE_TIMEOUT);
+    ThreadUtils.awaitQuietly(
+        subscriptions.close().toCompletableFuture(), CONNECTION_RELEASE_TIMEOUT);
     controlExecutor.shutdown();
     // Interrupt the readers, or one that is still subscribing would wait forever for its reply.
     readerExecutor.shutdownNow();

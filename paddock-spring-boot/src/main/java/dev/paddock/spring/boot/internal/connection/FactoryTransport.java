@@ -60,7 +60,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   private final boolean forcesScriptsToPrimary;
   private final AnyShardReader anyShardReader;
-  private volatile boolean probeKeysDenied;
+  private volatile boolean timeScriptDenied;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
     this(FactoryRoute.followingAddressChanges(factory, true), true);
@@ -88,7 +88,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public CompletionStage<byte @Nullable []> get(byte[] key) {
     return this.<byte @Nullable []>send(
         null,
-        ConnectionKind.USUAL,
+        ConnectionKind.DEFAULT,
         connection -> connection.stringCommands().get(key),
         () ->
             connection ->
@@ -168,7 +168,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return anyShardReader.send(
-        probe -> probeKeysDenied ? readTimeByCommand() : readTimeByScript(probe));
+        probe -> timeScriptDenied ? readTimeByCommand() : readTimeByScript(probe));
   }
 
   private CompletionStage<Long> readTimeByScript(byte[] probe) {
@@ -179,7 +179,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
               if (!KEY_DENIED_ERROR.matcher(String.valueOf(failure.getMessage())).find()) {
                 return CompletableFuture.failedFuture(failure);
               }
-              probeKeysDenied = true;
+              timeScriptDenied = true;
               return readTimeByCommand();
             });
   }
@@ -188,7 +188,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private CompletionStage<Long> readTimeByCommand() {
     return send(
         null,
-        ConnectionKind.USUAL,
+        ConnectionKind.DEFAULT,
         connection -> requireNonNull(connection.serverCommands().time()) * 1_000,
         () -> connection -> connection.serverCommands().time().map(millis -> millis * 1_000));
   }

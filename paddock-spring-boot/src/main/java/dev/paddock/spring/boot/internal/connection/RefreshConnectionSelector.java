@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RefreshConnectionSelector {
   enum ConnectionKind {
-    USUAL,
+    DEFAULT,
     BLOCKING,
     REACTIVE
   }
@@ -54,7 +54,7 @@ final class RefreshConnectionSelector {
 
   ConnectionKind kindForScript(byte[][] args) {
     if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_ID_BYTES) {
-      return ConnectionKind.USUAL;
+      return ConnectionKind.DEFAULT;
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_ID_BYTES);
     ConnectionKind chosen = KIND_FOR_NEW_LEASE.get();
@@ -65,7 +65,7 @@ final class RefreshConnectionSelector {
           && kindByLeaseOwner.size() > MAX_TRACKED_LEASE_OWNERS) {
         kindByLeaseOwner.remove(kindByLeaseOwner.keySet().iterator().next());
       }
-      return kindByLeaseOwner.getOrDefault(owner, ConnectionKind.USUAL);
+      return kindByLeaseOwner.getOrDefault(owner, ConnectionKind.DEFAULT);
     } finally {
       lock.unlock();
     }

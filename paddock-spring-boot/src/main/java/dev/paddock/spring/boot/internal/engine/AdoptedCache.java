@@ -4,9 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.Coordinator;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +24,11 @@ public record AdoptedCache(
   }
 
   /** Returns the cache's state in OFF or OBSERVE mode, or null while protection is on. */
-  public @Nullable Bypass bypass() {
+  public @Nullable BypassMode bypass() {
     return coordinator().bypass();
   }
 
-  public Writes writes() {
+  public WriteSequencer writes() {
     return coordinator().writes();
   }
 }

@@ -98,7 +98,7 @@ public final class AdoptedOptions {
   }
 
   public boolean refreshesEarly() {
-    return hasEarlyRefreshBeta() || hasEarlyRefreshFraction();
+    return hasEarlyRefreshBeta() || hasEarlyRefreshAt();
   }
 
   private boolean hasEarlyRefreshBeta() {
@@ -106,14 +106,14 @@ public final class AdoptedOptions {
     return beta != null && beta > 0;
   }
 
-  private boolean hasEarlyRefreshFraction() {
+  private boolean hasEarlyRefreshAt() {
     Double part = perCacheSetting(CacheSettings::getEarlyRefreshAt);
     return part != null && part < 1;
   }
 
   public List<String> conflictWarnings() {
     List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflictWarnings());
-    if (hasEarlyRefreshBeta() && hasEarlyRefreshFraction()) {
+    if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
       conflicts.add(
           CacheOptions.sourcePropertyName(
                   name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
@@ -166,7 +166,7 @@ public final class AdoptedOptions {
     }
     CacheOptions.applyToBuilder(name, properties, builder, common);
     Set<String> own = new HashSet<>(PER_CACHE_PROPERTIES);
-    if (hasEarlyRefreshBeta() && hasEarlyRefreshFraction()) {
+    if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
       own.remove("early-refresh");
     }
     CacheOptions.applyIgnoringDefaults(name, properties, builder, own);

@@ -5,13 +5,13 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.Paddock;
-import dev.paddock.internal.Wording;
-import dev.paddock.internal.claim.BackgroundStoreFactory;
+import dev.paddock.internal.OptionWording;
+import dev.paddock.internal.claim.LazyStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
@@ -57,8 +57,8 @@ public final class AdoptedStore {
   private final Map<String, Optional<AdoptedCache>> coordinatedCaches = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> cacheAsides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> allCachesByName = new ConcurrentHashMap<>();
-  private final Map<String, Set<CacheUsage>> usages = new ConcurrentHashMap<>();
-  private final BackgroundStoreFactory storeFactory;
+  private final Map<String, Set<CacheUsage>> usagesByCache = new ConcurrentHashMap<>();
+  private final LazyStoreFactory storeFactory;
   private final Paddock paddock;
   private final boolean mayBeCluster;
   private final boolean hasDataSource;
@@ -81,7 +81,7 @@ public final class AdoptedStore {
     this.properties = properties;
     this.protectionSwitch = protectionSwitch;
     this.storeFactory =
-        new BackgroundStoreFactory(
+        new LazyStoreFactory(
             (environment, options) -> {
               route.enableSubscriptions(environment);
               return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
@@ -90,7 +90,7 @@ public final class AdoptedStore {
     var unused = new KeyDeleter(this, route);
     this.paddock =
         new AdoptedWording.StoreWording(timeoutAdvice)
-            .buildWithWording(builder.store(storeFactory)::build);
+            .applyWhileBuilding(builder.store(storeFactory)::build);
     try {
       CacheOptions.cacheNames(properties)
           .forEach(
@@ -110,7 +110,7 @@ public final class AdoptedStore {
 
   /** Waits briefly at startup for the connection that {@link #connectInBackground} is opening. */
   public void awaitConnection() {
-    Workers.awaitQuietly(
+    ThreadUtils.awaitQuietly(
         connectAttempt,
         Objects.requireNonNullElse(properties.getConnectTimeout(), DEFAULT_CONNECT_WAIT));
   }
@@ -120,8 +120,8 @@ public final class AdoptedStore {
   }
 
   /** Returns whether all keys are on one server, and reads never go to a replica. */
-  public boolean readsOnePrimary() {
-    return route.server().isCrossSlotAtomic() && !ReplicaReads.arePossible(factory());
+  public boolean usesSingleServer() {
+    return route.serverState().isCrossSlotAtomic() && !ReplicaReads.arePossible(factory());
   }
 
   public Paddock paddock() {
@@ -155,7 +155,7 @@ public final class AdoptedStore {
   }
 
   private Set<CacheUsage> usagesByName(String name) {
-    return usages.computeIfAbsent(name, absent -> ConcurrentHashMap.newKeySet());
+    return usagesByCache.computeIfAbsent(name, absent -> ConcurrentHashMap.newKeySet());
   }
 
   public Stream<AdoptedCache> caches() {
@@ -167,14 +167,14 @@ public final class AdoptedStore {
     return withName(
         name,
         getOrOpen(
-            protectionSwitch.renames().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
+            protectionSwitch.aliases().configuredName(name), adoptedCaches, CacheUsage.ADOPTED));
   }
 
   public @Nullable AdoptedCache getOrOpenCoordinated(String name) {
     return withName(
         name,
         getOrOpen(
-            protectionSwitch.renames().configuredName(name),
+            protectionSwitch.aliases().configuredName(name),
             coordinatedCaches,
             CacheUsage.COORDINATED));
   }
@@ -183,7 +183,7 @@ public final class AdoptedStore {
   public @Nullable AdoptedCache getOrOpenCacheAside(String name) {
     return route.hasAddressChanged()
         ? null
-        : withName(name, getOrOpen(name, cacheAsides, CacheUsage.ASIDE));
+        : withName(name, getOrOpen(name, cacheAsides, CacheUsage.CACHE_ASIDE));
   }
 
   private static @Nullable AdoptedCache withName(String name, @Nullable AdoptedCache cache) {
@@ -207,7 +207,7 @@ public final class AdoptedStore {
         || protectionSwitch.hasModeOverride(name)) {
       return opened.computeIfAbsent(name, open).orElse(null);
     }
-    String declared = protectionSwitch.renames().reportedName(name);
+    String declared = protectionSwitch.aliases().reportedName(name);
     return opened
         .computeIfAbsent(declared.equals(name) ? OVERFLOW_CACHE_NAME : declared, open)
         .orElse(null);
@@ -215,7 +215,7 @@ public final class AdoptedStore {
 
   private Optional<AdoptedCache> openIfEnabled(String name, CacheUsage usage) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
-    if (!(usage == CacheUsage.ASIDE ? options.isEnabled() : options.isAdopted())) {
+    if (!(usage == CacheUsage.CACHE_ASIDE ? options.isEnabled() : options.isAdopted())) {
       return Optional.empty();
     }
     usagesByName(name).add(usage);
@@ -223,20 +223,20 @@ public final class AdoptedStore {
   }
 
   private Optional<AdoptedCache> tryBuildCache(String name, AdoptedOptions options) {
-    Supplier<String> reported = () -> protectionSwitch.renames().reportedName(name);
-    Wording wording =
+    Supplier<String> reported = () -> protectionSwitch.aliases().reportedName(name);
+    OptionWording wording =
         new AdoptedWording(
             name.equals(OVERFLOW_CACHE_NAME) ? () -> "" : reported,
             properties,
             usagesByName(name),
             timeoutAdvice);
     try {
-      var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
+      var builder = paddock.cache(CacheOptions.engineCacheName(name), RawValues.INSTANCE);
       options.applyTo(builder);
       AdoptedCache cache =
           new AdoptedCache(
               name,
-              wording.buildWithWording(() -> RawValues.build(builder, options.confirmLoads())),
+              wording.applyWhileBuilding(() -> RawValues.build(builder, options.confirmLoads())),
               options);
       cache
           .coordinator()
@@ -248,7 +248,7 @@ public final class AdoptedStore {
           .setUnseenDeleteAdvice(
               () -> CacheOptions.propertyName(reported.get(), "confirm-loads=always"));
       if (hasDataSource) {
-        cache.coordinator().reservePermits();
+        cache.coordinator().reserveDbConnectionPermits();
       }
       protectionSwitch.registerEngine(this, name, cache.coordinator());
       return Optional.of(cache);

@@ -74,7 +74,7 @@ final class AdoptedWording extends PropertyWording {
 
   /** Returns false for a coordinated cache, whose keys are hashed and might not be in Redis. */
   @Override
-  public boolean mayShowKeys() {
+  public boolean hasReadableKeys() {
     return !usages.contains(CacheUsage.COORDINATED);
   }
 
@@ -95,7 +95,7 @@ final class AdoptedWording extends PropertyWording {
       case COORDINATED ->
           "The cache works as it does without Paddock, so it has no stampede protection, and"
               + " calls fail if its own reads do.";
-      case ASIDE ->
+      case CACHE_ASIDE ->
           "After a failed read, a cache-aside runs its loader and does not store the result."
               + textIfWritesThrow(" Its puts and deletes throw.");
     };

@@ -7,5 +7,5 @@ package dev.paddock.spring.boot.internal.engine;
 public enum CacheUsage {
   ADOPTED,
   COORDINATED,
-  ASIDE
+  CACHE_ASIDE
 }

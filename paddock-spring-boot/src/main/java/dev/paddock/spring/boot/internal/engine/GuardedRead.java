@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.engine;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.async.Completions;
-import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -23,22 +23,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GuardedRead {
   private final Coordinator coordinator;
-  private final @Nullable Circuit circuit;
+  private final @Nullable ReadCircuitBreaker circuit;
   private final Runnable onFailure;
-  private final boolean callerSurvivesFailure;
+  private final boolean callerIgnoresErrors;
   private final FactoryRoute route;
   private final byte[] key;
 
   public GuardedRead(
       Coordinator coordinator,
-      @Nullable Circuit circuit,
-      boolean callerSurvivesFailure,
+      @Nullable ReadCircuitBreaker circuit,
+      boolean callerIgnoresErrors,
       FactoryRoute route,
       byte[] key,
       Runnable onFailure) {
     this.coordinator = coordinator;
     this.circuit = circuit;
-    this.callerSurvivesFailure = callerSurvivesFailure;
+    this.callerIgnoresErrors = callerIgnoresErrors;
     this.route = route;
     this.key = key;
     this.onFailure = onFailure;
@@ -76,7 +76,7 @@ public final class GuardedRead {
           if (failure == null) {
             recordReply();
           } else {
-            onFailure(Completions.unwrap(failure), true);
+            onFailure(FutureErrors.unwrap(failure), true);
           }
         });
   }
@@ -84,12 +84,12 @@ public final class GuardedRead {
   private @Nullable RuntimeException rejectIfCircuitOpen() {
     Throwable timeout = circuit == null ? null : circuit.lastTimeoutIfOpen();
     if (timeout == null
-        || !(callerSurvivesFailure || requireNonNull(circuit).callersIgnoreReadErrors())) {
+        || !(callerIgnoresErrors || requireNonNull(circuit).callersIgnoreReadErrors())) {
       return null;
     }
     coordinator.suspectOutage();
     onFailure.run();
-    return ClientFailures.copyTimeout(timeout);
+    return ClientTimeouts.newSimilarTimeout(timeout);
   }
 
   private void recordReply() {
@@ -103,7 +103,7 @@ public final class GuardedRead {
    * the read, blocking or reactive, because only one of them may be stuck.
    */
   private void onFailure(Throwable failure, boolean reactive) {
-    if (ClientFailures.isTimeout(failure)) {
+    if (ClientTimeouts.isTimeout(failure)) {
       coordinator.suspectOutage();
     }
     // Do not count an interrupted read as a failure, because it says nothing about Redis.
@@ -111,13 +111,13 @@ public final class GuardedRead {
       return;
     }
     onFailure.run();
-    if (ClientFailures.isTimeout(failure)) {
+    if (ClientTimeouts.isTimeout(failure)) {
       circuit.recordTimeout(
           failure,
           () ->
               completedFuture(true)
                   .thenCompose(ignored -> route.probe(key, reactive))
-                  .handle((value, error) -> error == null || !ClientFailures.isTimeout(error)));
+                  .handle((value, error) -> error == null || !ClientTimeouts.isTimeout(error)));
     } else {
       circuit.recordFailure(failure);
     }

@@ -21,7 +21,7 @@ public class KeyDeleter extends RedisDeleter {
   private final boolean isForReplay;
 
   public KeyDeleter(AdoptedStore store, FactoryRoute route) {
-    this(store.route().server(), route, false);
+    this(store.route().serverState(), route, false);
   }
 
   private KeyDeleter(ServerState server, FactoryRoute route, boolean isForReplay) {
@@ -32,7 +32,7 @@ public class KeyDeleter extends RedisDeleter {
 
   @Override
   public Deleter forReplay() {
-    return storesUnderEngineKeys() ? new KeyDeleter(route.server(), route, true) : this;
+    return storesUnderEngineKeys() ? new KeyDeleter(route.serverState(), route, true) : this;
   }
 
   @Override
@@ -53,8 +53,8 @@ public class KeyDeleter extends RedisDeleter {
   /** Returns whether a command may go to a shard that the application's own write does not use. */
   protected final boolean isOffShard(byte[] key) {
     return (storesUnderEngineKeys() && !isForReplay)
-        ? route.server().mayBeOnOtherShard(key)
-        : !route.server().isCrossSlotAtomic();
+        ? route.serverState().mayBeOnOtherShard(key)
+        : !route.serverState().isCrossSlotAtomic();
   }
 
   @Override
@@ -86,7 +86,7 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     throw new UnsupportedOperationException("only single keys can be deleted");
   }
 

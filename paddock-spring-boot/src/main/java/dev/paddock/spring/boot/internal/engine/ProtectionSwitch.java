@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.engine;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
@@ -14,7 +14,7 @@ import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
-import dev.paddock.spring.boot.internal.settings.NamedSettings;
+import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -59,8 +59,8 @@ public final class ProtectionSwitch
             .ifPresent(mode -> byName.put(name, mode));
       }
       Map<String, ProtectionMode> byVariable = new HashMap<>();
-      for (NamedSettings.EnvironmentVariable variable :
-          NamedSettings.environmentVariables(properties)) {
+      for (CacheSettingsMap.EnvironmentVariable variable :
+          CacheSettingsMap.environmentVariables(properties)) {
         byVariable.computeIfAbsent(
             variable.normalizedCacheName(), name -> variable.settings().getProtection());
       }
@@ -72,7 +72,7 @@ public final class ProtectionSwitch
 
     @Nullable ProtectionMode explicitMode(String cache) {
       return byName.getOrDefault(
-          cache, fromEnvironmentVariables.get(NamedSettings.normalize(cache)));
+          cache, fromEnvironmentVariables.get(CacheSettingsMap.normalize(cache)));
     }
 
     ProtectionMode modeFor(List<String> names) {
@@ -97,23 +97,23 @@ public final class ProtectionSwitch
 
   private final Environment environment;
   private final ConfiguredModes modesAtStartup;
-  private final Renames renames;
+  private final CacheAliases aliases;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, ModeOverride> overrideByCache = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Coordinator>> enginesByStore = new HashMap<>();
   private ConfiguredModes configuredModes;
   private @Nullable ModeOverride overrideForAllCaches;
-  private long overrideCount;
+  private long overrideSequence;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
     this.modesAtStartup = ConfiguredModes.of(properties);
     this.configuredModes = modesAtStartup;
-    this.renames = new Renames(properties);
+    this.aliases = new CacheAliases(properties);
   }
 
-  public Renames renames() {
-    return renames;
+  public CacheAliases aliases() {
+    return aliases;
   }
 
   /**
@@ -122,7 +122,7 @@ public final class ProtectionSwitch
    * @param needed whether that name has properties or a mode that was set at runtime
    */
   public void onRenamed(String declared, String cache, boolean needed) {
-    if (renames.add(declared, cache, needed)) {
+    if (aliases.add(declared, cache, needed)) {
       lock.lock();
       try {
         enginesByStore.forEach(
@@ -139,7 +139,7 @@ public final class ProtectionSwitch
   }
 
   private List<String> actualAndDeclaredNames(String cache) {
-    return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
+    return Stream.concat(Stream.of(cache), aliases.declaredNames(cache).stream()).toList();
   }
 
   private @Nullable ModeOverride latestOverride(List<String> names) {
@@ -181,7 +181,7 @@ public final class ProtectionSwitch
                 MAX_CACHE_OVERRIDES
                     + " caches have been switched by name. Switch all caches instead.");
           }
-          overrideByCache.put(cache, new ModeOverride(mode, configuredModes, ++overrideCount));
+          overrideByCache.put(cache, new ModeOverride(mode, configuredModes, ++overrideSequence));
           logSwitch("cache \"" + cache + "\"", mode);
         });
   }
@@ -192,7 +192,7 @@ public final class ProtectionSwitch
     updateModes(
         () -> {
           overrideByCache.clear();
-          overrideForAllCaches = new ModeOverride(mode, configuredModes, ++overrideCount);
+          overrideForAllCaches = new ModeOverride(mode, configuredModes, ++overrideSequence);
           logSwitch("all caches", mode);
         });
   }
@@ -307,6 +307,7 @@ public final class ProtectionSwitch
     engine.setBypass(
         mode == ProtectionMode.ON
             ? null
-            : new Bypass(mode == ProtectionMode.OBSERVE ? engine.observation() : null, revokes));
+            : new BypassMode(
+                mode == ProtectionMode.OBSERVE ? engine.observation() : null, revokes));
   }
 }

@@ -11,7 +11,7 @@
  * EXISTS, because repeating a large read could keep a slow connection busy for good.
  *
  * <p>{@code ProtectionSwitch} tells each engine whether its cache is protected, observed or off.
- * {@code Renames} lets properties, the switch and the report follow the name in an annotation.
+ * {@code CacheAliases} lets properties, the switch and the report follow the name in an annotation.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.engine;

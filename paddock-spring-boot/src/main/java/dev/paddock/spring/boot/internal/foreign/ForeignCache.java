@@ -6,15 +6,15 @@ package dev.paddock.spring.boot.internal.foreign;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Observation;
+import dev.paddock.internal.claim.ObserveModeStats;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.claim.Writes;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.internal.client.Placement;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.client.ValueAccess;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
@@ -62,17 +62,17 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   /** Returns the cache's state in OFF or OBSERVE mode, or null while protection is on. */
-  public @Nullable Bypass bypass() {
+  public @Nullable BypassMode bypass() {
     return adopted.bypass();
   }
 
   /** In observe mode, rereads a sample of keys before their put, to count avoidable loads. */
   public void sampleAvoidableLoad(Object key) {
-    Bypass bypass = bypass();
-    Observation observation = bypass == null ? null : bypass.observation();
+    BypassMode bypass = bypass();
+    ObserveModeStats observation = bypass == null ? null : bypass.observation();
     if (observation != null) {
       observation.sampleAvoidableLoad(
-          () -> ForeignCaches.<@Nullable Object>withoutInterception(() -> cache.get(key)));
+          () -> ForeignCaches.<@Nullable Object>bypassingProxies(() -> cache.get(key)));
     }
   }
 
@@ -80,8 +80,8 @@ public final class ForeignCache implements CommitRevocations.Revoker {
     return sharedState.store();
   }
 
-  CacheBehavior behavior() {
-    return sharedState.behavior(adopted);
+  CacheHealth health() {
+    return sharedState.healthOf(adopted);
   }
 
   void suspectOutage() {
@@ -99,17 +99,17 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    * limit, which needs the read to detect a miss.
    */
   public boolean skipsExtraRead() {
-    return behavior().hasRecentReadFailure()
+    return health().hasRecentReadFailure()
         || (!sharedState.revoker().isRedisReachable() && loadLimitOnlyEntry() == null);
   }
 
-  public boolean skipsProtection() {
-    return OpenLoad.skipsProtection(adopted.engine());
+  public boolean isTooDeepToProtect() {
+    return ActiveLoad.skipsProtection(adopted.engine());
   }
 
   /** Returns whether this is the L1 of a two-level cache. Writes to an L1 revoke no leases. */
-  boolean isLocalLevel() {
-    return sharedState.annotatedCaches().isLocalLevel(adopted.engine().name(), cache);
+  boolean isL1Cache() {
+    return sharedState.l1Detector().isL1Cache(adopted.engine().name(), cache);
   }
 
   /** Returns whether a hit of {@code get(key, Callable)} is known to have no side effects. */
@@ -128,11 +128,11 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   Cache.@Nullable ValueWrapper readUncounted(Object key) {
-    sharedState.annotatedCaches().recordCacheClass(adopted.engine().name(), cache);
+    sharedState.l1Detector().recordCacheClass(adopted.engine().name(), cache);
     try {
-      return ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(() -> cache.get(key));
+      return ForeignCaches.<Cache.@Nullable ValueWrapper>bypassingProxies(() -> cache.get(key));
     } catch (RuntimeException e) {
-      behavior().onFailedRead();
+      health().onFailedRead();
       if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
         suspectOutage();
       }
@@ -160,7 +160,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   /** Evicts a key without revoking its lease, which a newer load may hold by now. */
   void evictKeepingLease(Object key) {
     try {
-      ForeignCaches.withoutInterception(
+      ForeignCaches.bypassingProxies(
           () -> {
             if (transactionAware) {
               return cache.evictIfPresent(key);
@@ -184,15 +184,15 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    * write. In that order, an earlier load either finds its lease revoked or has its value replaced.
    */
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
-    Bypass bypass = bypass();
+    BypassMode bypass = bypass();
     KeyRange range = bypass == null || bypass.revokesLeases() ? rangeToRevoke(key) : null;
     if (range != null && bypass != null) {
-      CommitRevocations.revokeInBackground(this, List.of(range));
+      CommitRevocations.revokeNowAndLater(this, List.of(range));
     } else if (range != null) {
-      Writes.Pending fence = revokeLeases(List.of(range));
-      Workers.awaitQuietly(
+      WriteSequencer.Pending fence = revokeLeases(List.of(range));
+      ThreadUtils.awaitQuietly(
           fence
-              .settled()
+              .whenSettled()
               .thenRun(
                   () -> {
                     if (!fence.isDone()) {
@@ -202,7 +202,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
           store().commandTimeout());
       CommitRevocations.revokeAgainLater(this, range);
     }
-    return ForeignCaches.withoutInterception(write);
+    return ForeignCaches.bypassingProxies(write);
   }
 
   private @Nullable KeyRange rangeToRevoke(@Nullable Object key) {
@@ -214,7 +214,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   @Override
-  public Writes.Pending revokeLeases(Collection<KeyRange> ranges) {
+  public WriteSequencer.Pending revokeLeases(Collection<KeyRange> ranges) {
     return adopted
         .writes()
         .revokeLeases(
@@ -227,7 +227,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   private String engineKeyPrefix() {
-    return Placement.SIGNALLED.prefix
+    return ValueAccess.SIGNALLED.prefix
         + "cache:"
         + SPECIAL_CHARACTERS.matcher(adopted.name()).replaceAll("_")
         + "::";
@@ -244,7 +244,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
       // Leave the load uncoordinated instead of failing the call. An entity's toString can recurse
       // forever, yet the key may work in a cache that never calls toString.
-      behavior().warnOfUnformattableKey(key.getClass());
+      health().warnOfUnformattableKey(key.getClass());
       return null;
     }
   }

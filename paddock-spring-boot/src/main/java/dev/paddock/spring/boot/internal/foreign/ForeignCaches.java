@@ -7,12 +7,12 @@ package dev.paddock.spring.boot.internal.foreign;
 import dev.paddock.KeyFormat;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
-import dev.paddock.spring.boot.internal.connection.ClientTimeout;
+import dev.paddock.spring.boot.internal.connection.TimeoutAdvice;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
@@ -53,7 +53,7 @@ public final class ForeignCaches {
           SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheDecorator",
           SPRING_CACHE_PACKAGE + "transaction.TransactionAwareCacheManagerProxy");
 
-  private static final ThreadLocal<@Nullable Boolean> INTERCEPTION_SUSPENDED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Boolean> PROXIES_BYPASSED = new ThreadLocal<>();
 
   private enum Kind {
     NOT_FOREIGN,
@@ -66,11 +66,11 @@ public final class ForeignCaches {
       AdoptedStore store,
       LeaseRevoker revoker,
       KeyFormat<Object> keyFormat,
-      AnnotatedCaches annotatedCaches,
-      Map<Object, CacheBehavior> behaviorByEngine) {
-    CacheBehavior behavior(AdoptedCache cache) {
-      return behaviorByEngine.computeIfAbsent(
-          cache.engine(), engine -> new CacheBehavior(cache.name()));
+      L1CacheDetector l1Detector,
+      Map<Object, CacheHealth> healthByEngine) {
+    CacheHealth healthOf(AdoptedCache cache) {
+      return healthByEngine.computeIfAbsent(
+          cache.engine(), engine -> new CacheHealth(cache.name()));
     }
   }
 
@@ -78,7 +78,7 @@ public final class ForeignCaches {
   private final Adoption adoption;
   private final Supplier<KeyFormat<Object>> keyFormat;
   private final Map<Cache, Kind> kindByCache = new WeakIdentityMap<>();
-  private final AnnotatedCaches annotatedCaches = new AnnotatedCaches();
+  private final L1CacheDetector l1Detector = new L1CacheDetector();
   private final AtomicReference<@Nullable SharedState> sharedState = new AtomicReference<>();
 
   /** The factory for leases. Null before startup, or if no cache is coordinated. */
@@ -117,7 +117,7 @@ public final class ForeignCaches {
           new IllegalStateException(
               "loads are coordinated in Redis, which needs exactly one RedisConnectionFactory"
                   + " bean, or a primary one. Add spring-boot-starter-data-redis and set "
-                  + ClientTimeout.REDIS_PROPERTY_PREFIX
+                  + TimeoutAdvice.REDIS_PROPERTY_PREFIX
                   + ".*, or with Redisson define a RedissonConnectionFactory"));
     }
     factory = found;
@@ -137,7 +137,7 @@ public final class ForeignCaches {
   }
 
   public void recordManager(String name, CacheManager manager) {
-    annotatedCaches.recordManager(name, manager);
+    l1Detector.recordManager(name, manager);
   }
 
   /** Returns the coordinated view of a cache, or null if the cache is not coordinated. */
@@ -147,7 +147,7 @@ public final class ForeignCaches {
     if (redis == null || name == null) {
       return null;
     }
-    String configured = adoption.names().configuredName(name);
+    String configured = adoption.renameDetector().configuredName(name);
     Kind kind = isCoordinationRequested(configured) ? classifyCache(cache) : Kind.NOT_FOREIGN;
     SharedState common = kind == Kind.NOT_FOREIGN ? null : sharedStateFor(redis);
     AdoptedCache adopted = common == null ? null : common.store.getOrOpenCoordinated(name);
@@ -158,7 +158,7 @@ public final class ForeignCaches {
 
   /** Returns the shared state, and recreates it if the factory's store has been replaced. */
   private @Nullable SharedState sharedStateFor(RedisConnectionFactory redis) {
-    AdoptedStore store = adoption.storeOf(redis);
+    AdoptedStore store = adoption.findOrOpenStore(redis);
     return store == null
         ? null
         : sharedState.updateAndGet(
@@ -169,7 +169,7 @@ public final class ForeignCaches {
                         store,
                         new LeaseRevoker(store),
                         keyFormat.get(),
-                        annotatedCaches,
+                        l1Detector,
                         new ConcurrentHashMap<>()));
   }
 
@@ -178,8 +178,8 @@ public final class ForeignCaches {
     if (kind == null) {
       adoption.adoptIfNew(cache);
       CacheGraph graph = new CacheGraph(cache);
-      if (isLocal(graph)
-          || graph.nodesOfType(NativeCaching.class).findAny().isPresent()
+      if (isInProcess(graph)
+          || graph.nodesOfType(NativeCacheMarker.class).findAny().isPresent()
           || graph.writerFields().stream()
               .anyMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
         kind = Kind.NOT_FOREIGN;
@@ -194,9 +194,9 @@ public final class ForeignCaches {
   }
 
   /** Returns whether the graph has only Spring's built-in in-process caches and managers. */
-  public static boolean isLocal(CacheGraph graph) {
+  public static boolean isInProcess(CacheGraph graph) {
     return Stream.concat(graph.nodesOfType(Cache.class), graph.nodesOfType(CacheManager.class))
-        .allMatch(ForeignCaches::isLocalClass);
+        .allMatch(ForeignCaches::isInProcessNode);
   }
 
   public static boolean reachesRedis(Cache cache) {
@@ -210,7 +210,7 @@ public final class ForeignCaches {
     return type.getName().startsWith("org.redisson.");
   }
 
-  private static boolean isLocalClass(Object node) {
+  private static boolean isInProcessNode(Object node) {
     // Check a ConcurrentMapCache's map too, because it may be a distributed one.
     return node.getClass() == ConcurrentMapCache.class
         ? ((Cache) node).getNativeCache() instanceof ConcurrentHashMap
@@ -222,21 +222,21 @@ public final class ForeignCaches {
     SharedState known = sharedState.get();
     return known == null
         ? List.of()
-        : known.behaviorByEngine.values().stream().map(CacheBehavior::name).toList();
+        : known.healthByEngine.values().stream().map(CacheHealth::name).toList();
   }
 
-  /** Runs a task, and keeps {@link ForeignProxies} from intercepting its cache calls. */
-  public static <T extends @Nullable Object> T withoutInterception(Supplier<T> task) {
-    Boolean outer = INTERCEPTION_SUSPENDED.get();
-    INTERCEPTION_SUSPENDED.set(true);
+  /** Runs a task, and keeps {@link RevokingProxyFactory} from intercepting its cache calls. */
+  public static <T extends @Nullable Object> T bypassingProxies(Supplier<T> task) {
+    Boolean outer = PROXIES_BYPASSED.get();
+    PROXIES_BYPASSED.set(true);
     try {
       return task.get();
     } finally {
-      INTERCEPTION_SUSPENDED.set(outer);
+      PROXIES_BYPASSED.set(outer);
     }
   }
 
-  static boolean isIntercepting() {
-    return INTERCEPTION_SUSPENDED.get() == null;
+  static boolean areProxiesActive() {
+    return PROXIES_BYPASSED.get() == null;
   }
 }

@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.foreign;
 
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.load.ClaimedEntry;
+import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the Redis client's longer one.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
-final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {
+final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue<Object> {
   /**
    * The TTL of the <em>signal</em>, a Redis value that tells waiters a load has ended. It must
    * exceed the longest polling interval, or a waiter could miss the signal and load again.
@@ -49,14 +49,14 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   private final long missedAtMillis = System.currentTimeMillis();
   private final long missedAtNanos = System.nanoTime();
   private boolean sawLoadEnd;
-  private boolean loadsUnshared;
+  private boolean mustLoadAlone;
 
   ForeignEntry(ForeignCache foreignCache, Object key, byte[] engineKey, boolean loaderStoresValue) {
     super(
         foreignCache.adopted().engine(),
         idOf(foreignCache.store(), engineKey),
         foreignCache.adopted().options().hasMaxWait(),
-        foreignCache.behavior().seemsLocal() ? SharingScope.PROCESS : SharingScope.FLEET);
+        foreignCache.health().seemsUnshared() ? SharingScope.PROCESS : SharingScope.FLEET);
     this.foreignCache = foreignCache;
     this.key = key;
     this.engineKey = engineKey;
@@ -69,7 +69,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  public Signals<Object> signals() {
+  public SignalledValue<Object> signalledValue() {
     return this;
   }
 
@@ -104,17 +104,17 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     boolean outdated =
         sharingScope == SharingScope.FLEET
             && !sawLoadEnd
-            && CacheBehavior.loadEndMillis(signal) <= missedAtMillis;
+            && CacheHealth.loadEndMillis(signal) <= missedAtMillis;
     sawLoadEnd = true;
-    if (found == null && foreignCache.behavior().shouldAwaitLatePut(outdated)) {
-      found = awaitLatePut(outdated ? missedAtMillis - CacheBehavior.loadEndMillis(signal) : 0);
+    if (found == null && foreignCache.health().shouldAwaitLatePut(outdated)) {
+      found = awaitLatePut(outdated ? missedAtMillis - CacheHealth.loadEndMillis(signal) : 0);
     }
     if (found == null && outdated) {
       return null;
     }
-    boolean remote = foreignCache.behavior().recordIfRemoteLoad(signal, found != null);
-    loadsUnshared = !remote || sharingScope == SharingScope.PROCESS;
-    sharingScope = loadsUnshared ? SharingScope.CALLER : SharingScope.PROCESS;
+    boolean remote = foreignCache.health().recordIfRemoteLoad(signal, found != null);
+    mustLoadAlone = !remote || sharingScope == SharingScope.PROCESS;
+    sharingScope = mustLoadAlone ? SharingScope.CALLER : SharingScope.PROCESS;
     return found;
   }
 
@@ -136,7 +136,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       }
       Found<Object> found = readAgain();
       if (found != null || leftNanos <= pauseNanos) {
-        foreignCache.behavior().recordLatePutPoll(found != null);
+        foreignCache.health().recordLatePutPoll(found != null);
         return found;
       }
     }
@@ -145,7 +145,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public CompletableFuture<Grant.Fill> notifyWaiters(Grant grant) {
-    return grant.fill(foreignCache.behavior().newLoadEndSignal(), LOAD_END_SIGNAL_TTL);
+    return grant.fill(foreignCache.health().newLoadEndSignal(), LOAD_END_SIGNAL_TTL);
   }
 
   @Override
@@ -156,16 +156,16 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   }
 
   @Override
-  public ResultStorer newResultStorer(OpenLoad load) {
+  public ResultStorer newResultStorer(ActiveLoad load) {
     ResultStorer store =
-        loadsUnshared
+        mustLoadAlone
             ? new UnsharedEntry(engine(), true).newResultStorer(load)
             : super.newResultStorer(load);
-    return loadsUnshared || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
+    return mustLoadAlone || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
   }
 
   @Override
-  protected ResultStorer storerForGrantedLoad(OpenLoad load) {
+  protected ResultStorer storerForGrantedLoad(ActiveLoad load) {
     return synchronousStorer(
         put -> {
           if (loaderStoresValue) {

@@ -103,7 +103,7 @@ final class LeaseRevoker extends KeyDeleter {
 
   /** Always lists keys with SCAN, because KEYS would block Redis for the whole application. */
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     return FactoryDeleter.deleteInBatches(
         route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
   }

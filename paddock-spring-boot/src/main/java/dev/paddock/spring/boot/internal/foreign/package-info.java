@@ -7,8 +7,8 @@
  *
  * <ul>
  *   <li>{@code ForeignCaches} selects the caches, and a {@code ForeignEntry} is one of their keys.
- *   <li>{@code ForeignProxies} intercepts direct calls, {@code CacheBehavior} recognizes unshared
- *       caches, and {@code LeaseRevoker} handles outages.
+ *   <li>{@code RevokingProxyFactory} intercepts direct calls, {@code CacheHealth} recognizes
+ *       unshared caches, and {@code LeaseRevoker} handles outages.
  * </ul>
  */
 @NullMarked

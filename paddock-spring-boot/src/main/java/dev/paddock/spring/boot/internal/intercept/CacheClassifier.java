@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.NativeCaching;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
+import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
@@ -37,7 +37,7 @@ record CacheClassifier(
     boolean onlyLocal =
         graph.nodesOfType(CacheManager.class).findAny().isPresent()
             && !graph.hasUnresolvedProxy()
-            && ForeignCaches.isLocal(graph);
+            && ForeignCaches.isInProcess(graph);
     return verdict.equals(Verdict.UNKNOWN)
             && !onlyLocal
             && foreignCaches.isCoordinationRequested(name)
@@ -79,21 +79,22 @@ record CacheClassifier(
   }
 
   Verdict classifyResolved(Cache cache) {
-    return classify(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
+    return classify(
+        cache, new CacheGraph(cache), adoption.renameDetector().configuredName(cache.getName()));
   }
 
   Verdict classifyMethod(Verdict cache, @Nullable Object source, Method method) {
-    ResultKind kind = ResultKind.of(method);
+    ReturnKind kind = ReturnKind.of(method);
     if (cache.equals(Verdict.COORDINATED)) {
-      return kind == ResultKind.BLOCKING ? cache : Verdict.ASYNC_ON_COORDINATED_CACHE;
+      return kind == ReturnKind.BLOCKING ? cache : Verdict.ASYNC_ON_COORDINATED_CACHE;
     }
     if (cache.equals(Verdict.ADOPTED_OR_COORDINATED)) {
-      return kind == ResultKind.BLOCKING ? cache : Verdict.UNKNOWN;
+      return kind == ReturnKind.BLOCKING ? cache : Verdict.UNKNOWN;
     }
     boolean supported =
         !cache.equals(Verdict.ADOPTED)
-            || kind == ResultKind.BLOCKING
-            || kind == ResultKind.UNSUPPORTED
+            || kind == ReturnKind.BLOCKING
+            || kind == ReturnKind.UNSUPPORTED
             || new CacheGraph(source)
                 .writerFields().stream()
                     .anyMatch(field -> AdoptedWriter.protectsAsyncResults(field.writer()));
@@ -116,7 +117,7 @@ record CacheClassifier(
     if (source instanceof NoOpCacheManager || source instanceof NoOpCache) {
       return Verdict.unprotected("caching is switched off", false);
     }
-    boolean mayBeShared = !ForeignCaches.isLocal(graph);
+    boolean mayBeShared = !ForeignCaches.isInProcess(graph);
     if (mayBeShared
         && foreignCaches.isCoordinationRequested(name)
         && graph.writerFields().stream()
@@ -168,6 +169,6 @@ record CacheClassifier(
   }
 
   private static boolean isNative(CacheGraph graph) {
-    return graph.nodesOfType(NativeCaching.class).findAny().isPresent();
+    return graph.nodesOfType(NativeCacheMarker.class).findAny().isPresent();
   }
 }

@@ -9,17 +9,17 @@ import static java.util.Objects.requireNonNullElseGet;
 
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.async.CallerContext;
-import dev.paddock.internal.async.Completions;
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.claim.BypassMode;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.foreign.ForeignCache;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
-import dev.paddock.spring.boot.internal.load.ClaimedEntry;
+import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
@@ -29,7 +29,7 @@ import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
 import dev.paddock.spring.boot.internal.writer.AdoptedEntry;
 import dev.paddock.spring.boot.internal.writer.CustomWriterEntry;
 import dev.paddock.spring.boot.internal.writer.EarlyRefreshHit;
-import dev.paddock.spring.boot.internal.writer.WriterRead;
+import dev.paddock.spring.boot.internal.writer.ReadObserver;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +54,7 @@ import org.springframework.util.ObjectUtils;
  * miss.
  */
 public final class CachedCall implements CacheOperationInvoker, Caller.InterceptedCall {
-  private record CacheRead(Operation operation, Cache cache, Object key, WriterRead writerRead) {}
+  private record CacheRead(Operation operation, Cache cache, Object key, ReadObserver observer) {}
 
   private record PlannedRefresh(CacheRead read, EarlyRefreshHit hit) {}
 
@@ -62,7 +62,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   private final CacheOperationInvoker invoker;
   private final Method method;
   private final @Nullable Object[] args;
-  private final @Nullable OpenLoad enclosingLoad = OpenLoad.current();
+  private final @Nullable ActiveLoad enclosingLoad = ActiveLoad.current();
   private final List<Operation> operations = new ArrayList<>(1);
   private final List<CacheRead> reads = new ArrayList<>(1);
   private final List<MethodLoad.Target> loadTargets = new ArrayList<>();
@@ -75,7 +75,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   private volatile @Nullable CommitRevocations evictionsBeforeInvocation;
   private volatile @Nullable PlannedRefresh plannedRefresh;
   private volatile boolean takenOverFromSpring;
-  private volatile @Nullable Object observerState;
+  private volatile @Nullable Object hookState;
   private volatile @Nullable TooManyLoadsException loadLimitRejection;
 
   CachedCall(
@@ -112,7 +112,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     try {
       return observedLoad.isEmpty()
           ? body.invoke()
-          : observedLoad.runAndCount(body, ResultKind.of(method));
+          : observedLoad.runAndCount(body, ReturnKind.of(method));
     } finally {
       leave.run();
     }
@@ -135,12 +135,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             == SpringInternals.unproxied(invocation.getThis());
   }
 
-  public @Nullable Object observerState() {
-    return observerState;
+  public @Nullable Object hookState() {
+    return hookState;
   }
 
-  public void observerState(Object state) {
-    observerState = state;
+  public void hookState(Object state) {
+    hookState = state;
   }
 
   public Method method() {
@@ -172,7 +172,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     currentOperation = operation;
     if (operation.isSync() && isProtected()) {
       Cache cache = operation.caches().iterator().next();
-      if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
+      if (ProtectionContext.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
         addNativeTarget(cache, engine, operation.key(result));
         return true;
       }
@@ -188,7 +188,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
     return (interceptor.protection().protectsAllMethods()
             || requireNonNull(currentOperation).isSync())
-        && ResultKind.of(method) != ResultKind.UNSUPPORTED;
+        && ReturnKind.of(method) != ReturnKind.UNSUPPORTED;
   }
 
   <T> @Nullable T lookUp(Cache cache, Object key, boolean async, Supplier<@Nullable T> lookup) {
@@ -199,7 +199,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       return null;
     }
     Operation operation = requireNonNull(currentOperation);
-    if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
+    if (ProtectionContext.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
       addNativeTarget(cache, engine, key);
       // Skip the lookup where possible. The load reads the key itself, which also lets it serve and
       // refresh a stale value.
@@ -209,21 +209,21 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
     ForeignCache foreign = interceptor.protection().foreignCaches().find(cache);
     if (foreign != null) {
-      if (async || ResultKind.of(method) != ResultKind.BLOCKING) {
+      if (async || ReturnKind.of(method) != ReturnKind.BLOCKING) {
         return lookup.get();
       }
       @SuppressWarnings("unchecked") // A blocking lookup returns a ValueWrapper.
       T hit = (T) lookUp(foreign, cache, key);
       return hit;
     }
-    WriterRead atWriter = new WriterRead(cache, key);
+    ReadObserver atWriter = new ReadObserver(cache, key);
     CacheRead read = new CacheRead(operation, cache, key, atWriter);
     reads.add(read);
     T found = atWriter.<@Nullable T>observe(lookup);
     if (async && atWriter.reachedWriter()) {
       captureContext();
     }
-    return found != null && atWriter.mayRefreshEarly() && !OpenLoad.isDeeplyNested()
+    return found != null && atWriter.mayRefreshEarly() && !ActiveLoad.isDeeplyNested()
         ? missIfRefreshDue(read, found, async)
         : found;
   }
@@ -231,7 +231,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   /** Runs the cache's own lookup and load for a {@code sync} method in OFF or OBSERVE mode. */
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
-    WriterRead atWriter = new WriterRead(cache, key);
+    ReadObserver atWriter = new ReadObserver(cache, key);
     reads.add(new CacheRead(requireNonNull(currentOperation), cache, key, atWriter));
     return atWriter.observe(getOrLoad);
   }
@@ -252,7 +252,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       return false;
     }
     Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
-    WriterRead.Reply reply = read.writerRead.reply();
+    ReadObserver.Reply reply = read.observer.reply();
     if (reply == null || !EarlyRefreshHit.shouldRefreshAfterHit(reply, method, inTransaction)) {
       return false;
     }
@@ -280,7 +280,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
    * read, the caller does not wait for another caller's load, whose value it could not read either.
    */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
-    Bypass bypass = foreign.bypass();
+    BypassMode bypass = foreign.bypass();
     ProtectedEntry entry;
     try {
       if (bypass != null) {
@@ -310,7 +310,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
    */
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> cacheGet) {
-    Bypass bypass = foreign.bypass();
+    BypassMode bypass = foreign.bypass();
     if (bypass != null) {
       return observedLoad.getOrLoad(bypass, cacheGet);
     }
@@ -344,7 +344,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   private void addNativeTarget(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
-    if (ResultKind.of(method) != ResultKind.BLOCKING) {
+    if (ReturnKind.of(method) != ReturnKind.BLOCKING) {
       entry.captureCallerContext();
       captureContext();
     } else if (entry.loadsOnOtherThread()) {
@@ -359,9 +359,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
    * the load is not shared with other callers, but still counts against the load limit.
    */
   private void addAdoptedTargets(CacheRead read, @Nullable EarlyRefreshHit due) {
-    WriterRead.Reply miss = read.writerRead.reply();
+    ReadObserver.Reply miss = read.observer.reply();
     if (miss == null) {
-      var limited = read.writerRead.engineWithLoadLimit();
+      var limited = read.observer.engineIfLoadLimited();
       if (limited != null) {
         loadTargets.add(
             new MethodLoad.Target(
@@ -369,7 +369,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       }
       return;
     }
-    miss.onLoad();
+    miss.reportIgnoredError();
     if (!miss.allowsSharedLoad()) {
       ProtectedEntry uncached = new UnsharedEntry(miss.writerKey().cache().engine(), false);
       loadTargets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
@@ -380,13 +380,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             context()
                 .<Cache.@Nullable ValueWrapper>call(
                     () ->
-                        read.writerRead
+                        read.observer
                             .copyForReplay(bytes)
                             .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
     boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
     if (!miss.writerKey().writer().allowsDirectAccess()) {
       // Protect only blocking methods, because a custom writer may need the caller's thread.
-      if (ResultKind.of(method) == ResultKind.BLOCKING) {
+      if (ReturnKind.of(method) == ReturnKind.BLOCKING) {
         addTarget(read, new CustomWriterEntry(miss, defersPut, decoder));
       }
       return;
@@ -402,13 +402,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                     .getErrorHandler()
                     .handleCachePutError(error, read.cache, read.key, null),
             due);
-    if (!read.writerRead.isOnRedisThread()) {
+    if (!read.observer.isOnRedisThread()) {
       entry.allowCallerThreadLoad();
     }
     addTarget(read, entry);
   }
 
-  private void addTarget(CacheRead read, ClaimedEntry entry) {
+  private void addTarget(CacheRead read, ClaimableEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
       entry.markChangedAtCommit();
     }
@@ -417,7 +417,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   @Override
   public @Nullable Object invoke() {
-    reads.forEach(read -> observedLoad.addMissedCache(read.writerRead.observation()));
+    reads.forEach(read -> observedLoad.addMissedCache(read.observer.observation()));
     if (takenOverFromSpring) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
@@ -438,22 +438,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     // Sort the caches, so that all methods take leases in the same order and cannot deadlock.
     loadTargets.sort(Comparator.comparing(target -> target.cache().getName()));
     Caller asking = caller();
-    ResultKind kind = ResultKind.of(method);
-    if (kind == ResultKind.BLOCKING) {
-      return skipsProtection() ? callUnprotected() : loadBlocking();
+    ReturnKind kind = ReturnKind.of(method);
+    if (kind == ReturnKind.BLOCKING) {
+      return isTooDeepToProtect() ? callUnprotected() : loadBlocking();
     }
-    AsyncResults results =
-        new AsyncResults(
+    AsyncLoadAdapter results =
+        new AsyncLoadAdapter(
             this::runMethod,
             method,
             hasNativeCache,
             subscriber ->
                 newMethodLoad(
                     asking.forSubscriber(subscriber),
-                    subscriber.getOrDefault(OpenLoad.class, enclosingLoad)));
-    return kind == ResultKind.FUTURE
+                    subscriber.getOrDefault(ActiveLoad.class, enclosingLoad)));
+    return kind == ReturnKind.FUTURE
         ? results.loadAsFuture()
-        : kind == ResultKind.SUSPENDING
+        : kind == ReturnKind.SUSPENDING
             ? results.loadForSuspendFunction()
             : results.loadAsPublisher(plannedRefresh != null);
   }
@@ -462,7 +462,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     CacheRead first = reads.get(0);
     boolean failed =
         reads.stream()
-            .anyMatch(read -> read.writerRead.reachedWriter() && read.writerRead.reply() == null);
+            .anyMatch(read -> read.observer.reachedWriter() && read.observer.reply() == null);
     if (!failed) {
       reportMiss(loadTargets.isEmpty() ? first.cache : null);
     }
@@ -470,7 +470,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   /** Reports a miss, except in OFF or OBSERVE mode. Pass null if it leads to a protected load. */
   void reportMiss(@Nullable Cache unprotected) {
-    if (reads.stream().noneMatch(read -> read.writerRead.isUnprotected())) {
+    if (reads.stream().noneMatch(read -> read.observer.isUnprotected())) {
       interceptor
           .protection()
           .summary()
@@ -486,13 +486,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   }
 
   boolean missedInRedis() {
-    return reads.stream().anyMatch(read -> read.writerRead.reply() != null);
+    return reads.stream().anyMatch(read -> read.observer.reply() != null);
   }
 
-  private boolean skipsProtection() {
-    return OpenLoad.isDeeplyNested()
+  private boolean isTooDeepToProtect() {
+    return ActiveLoad.isDeeplyNested()
         && loadTargets.stream()
-            .allMatch(target -> OpenLoad.skipsProtection(target.entry().engine()));
+            .allMatch(target -> ActiveLoad.skipsProtection(target.entry().engine()));
   }
 
   private @Nullable Object callUnprotected() {
@@ -539,19 +539,19 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     takenOverFromSpring = true;
     addAdoptedTargets();
     MethodLoad load = newMethodLoad(caller(), enclosingLoad);
-    return AsyncResults.withOriginalFailure(
+    return AsyncLoadAdapter.withUnwrappedFailure(
         load,
         load.getOrLoadAsync(innermost -> loader.get())
             .whenComplete(
                 (value, failure) -> {
                   if (failure != null
-                      && Completions.unwrap(failure) instanceof TooManyLoadsException refused) {
+                      && FutureErrors.unwrap(failure) instanceof TooManyLoadsException refused) {
                     loadLimitRejection = refused;
                   }
                 }));
   }
 
-  private MethodLoad newMethodLoad(Caller asking, @Nullable OpenLoad enclosing) {
+  private MethodLoad newMethodLoad(Caller asking, @Nullable ActiveLoad enclosing) {
     return new MethodLoad(interceptor, operations, loadTargets, asking, enclosing, context());
   }
 }

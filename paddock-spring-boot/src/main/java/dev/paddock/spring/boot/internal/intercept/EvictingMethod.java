@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +52,7 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
    * load that encloses this call keeps its lease.
    */
   private Supplier<CompletableFuture<?>> newRevokeAction() {
-    OpenLoad load = OpenLoad.current();
+    ActiveLoad load = ActiveLoad.current();
     return load == null
         ? evictions::revokeAsync
         : () -> load.<CompletableFuture<?>, RuntimeException>run(evictions::revokeAsync);

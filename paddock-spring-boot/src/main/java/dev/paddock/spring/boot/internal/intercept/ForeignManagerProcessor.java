@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.intercept;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
-import dev.paddock.spring.boot.internal.foreign.ForeignProxies;
+import dev.paddock.spring.boot.internal.foreign.RevokingProxyFactory;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -18,22 +18,25 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.Environment;
 
-/** Applies {@link ForeignProxies} to the cache managers, if any cache is to be coordinated. */
+/**
+ * Applies {@link RevokingProxyFactory} to the cache managers, if any cache is to be coordinated.
+ */
 public final class ForeignManagerProcessor implements BeanPostProcessor, PriorityOrdered {
   private final ConfigurableListableBeanFactory beans;
   private final Environment environment;
-  private final ForeignProxies proxies;
+  private final RevokingProxyFactory proxyFactory;
   private volatile @Nullable ForeignCaches caches;
 
   public ForeignManagerProcessor(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
     this.environment = environment;
-    this.proxies = new ForeignProxies(this::cachesIfStarted, Beans.memoize(this::properties));
+    this.proxyFactory =
+        new RevokingProxyFactory(this::cachesIfStarted, Beans.memoize(this::properties));
   }
 
   private @Nullable ForeignCaches cachesIfStarted() {
-    if (caches == null && beans.containsSingleton(Protection.BEAN_NAME)) {
-      caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreignCaches();
+    if (caches == null && beans.containsSingleton(ProtectionContext.BEAN_NAME)) {
+      caches = beans.getBean(ProtectionContext.BEAN_NAME, ProtectionContext.class).foreignCaches();
     }
     ForeignCaches known = caches;
     return known != null && known.isCoordinating() ? known : null;
@@ -42,7 +45,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     return bean instanceof CacheManager manager && isCoordinationRequested()
-        ? proxies.proxyIfNeeded(manager)
+        ? proxyFactory.proxyIfNeeded(manager)
         : bean;
   }
 

@@ -4,21 +4,21 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import static dev.paddock.spring.boot.internal.settings.NamedSettings.normalize;
+import static dev.paddock.spring.boot.internal.settings.CacheSettingsMap.normalize;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
-import dev.paddock.spring.boot.internal.settings.NamedSettings;
-import dev.paddock.spring.boot.internal.settings.NamedSettings.EnvironmentVariable;
-import dev.paddock.spring.boot.internal.template.TemplateAsides;
+import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
+import dev.paddock.spring.boot.internal.settings.CacheSettingsMap.EnvironmentVariable;
+import dev.paddock.spring.boot.internal.template.TemplateAsideFactory;
 import java.beans.PropertyDescriptor;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -72,13 +72,13 @@ final class IneffectiveProperties {
   private final PaddockProperties properties;
   private final boolean hasOwnManager;
   private final List<String> cacheAsideNames = new ArrayList<>();
-  private final Set<String> findings = new LinkedHashSet<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
 
   IneffectiveProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
     this.hasOwnManager = !Beans.existingSingletons(beans, CacheMethods.class).isEmpty();
-    Beans.existingSingletons(beans, TemplateAsides.class)
+    Beans.existingSingletons(beans, TemplateAsideFactory.class)
         .forEach(each -> cacheAsideNames.addAll(each.namesCreatedDuringStartup()));
   }
 
@@ -90,7 +90,7 @@ final class IneffectiveProperties {
         true);
     checkProcessLimits(verdicts.values());
     Set<String> names = CacheOptions.cacheNames(properties);
-    names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflictWarnings()));
+    names.forEach(name -> warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings()));
     Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
     for (String name : known) {
       List<Setting> own = perCacheSettings(name);
@@ -99,30 +99,30 @@ final class IneffectiveProperties {
       checkSettingsSupported(own, verdict, false);
       checkRefresh(name, own, verdicts.get(name));
       checkFirstCacheProperties(own, readFirst.getOrDefault(name, name));
-      findings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
+      warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
     }
     for (String name : properties.getCaches().keySet()) {
       // Skip entries that come from environment variables, which the next loop checks.
       if (!known.contains(name)
-          && NamedSettings.environmentVariables(name, properties).stream()
+          && CacheSettingsMap.environmentVariables(name, properties).stream()
               .noneMatch(each -> each.normalizedCacheName().equals(name))) {
         checkUnknownCacheName(name, known);
       }
     }
-    for (EnvironmentVariable variable : NamedSettings.environmentVariables(properties)) {
+    for (EnvironmentVariable variable : CacheSettingsMap.environmentVariables(properties)) {
       if (known.stream()
           .noneMatch(name -> normalize(name).equals(variable.normalizedCacheName()))) {
-        findings.add(variable.name() + UNKNOWN_CACHE_MESSAGE);
+        warnings.add(variable.name() + UNKNOWN_CACHE_MESSAGE);
       }
     }
-    if (!findings.isEmpty()) {
-      log.warn(String.join("\n  ", findings.stream().map(Logs::escaped).toList()));
+    if (!warnings.isEmpty()) {
+      log.warn(String.join("\n  ", warnings.stream().map(Logs::escaped).toList()));
     }
   }
 
   private List<Setting> perCacheSettings(String cache) {
     List<Setting> own = new ArrayList<>();
-    for (EnvironmentVariable variable : NamedSettings.environmentVariables(cache, properties)) {
+    for (EnvironmentVariable variable : CacheSettingsMap.environmentVariables(cache, properties)) {
       own.addAll(explicitSettings(variable.settings(), name -> variable.name()));
     }
     CacheSettings named = properties.getCaches().get(cache);
@@ -163,8 +163,8 @@ final class IneffectiveProperties {
                 && !name.equals("protection")
                 && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
-      addFindings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
-      addFindings(
+      addWarnings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
+      addWarnings(
           settings,
           notAboutLoads.and(
               name ->
@@ -172,23 +172,23 @@ final class IneffectiveProperties {
                       && !AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
-        addFindings(
+        addWarnings(
             settings,
             AdoptedOptions.PER_CACHE_PROPERTIES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
-      addFindings(
+      addWarnings(
           settings,
           notAboutLoads.or(AdoptedOptions.IGNORED_WHEN_COORDINATED::contains),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
-      addFindings(
+      addWarnings(
           settings,
           Set.of("adopt", "protection", CONFIRM_LOADS_PROPERTY)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
-      addFindings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
+      addWarnings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
     }
   }
 
@@ -200,10 +200,10 @@ final class IneffectiveProperties {
                     each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
     String noEffect = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
-      findings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + noEffect + LOAD_LIMIT_ADVICE);
+      warnings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + noEffect + LOAD_LIMIT_ADVICE);
     }
     if (others && properties.getMaxQueuedLoads() != null) {
-      findings.add("paddock.max-queued-loads" + noEffect + "set paddock.defaults.max-queued-loads");
+      warnings.add("paddock.max-queued-loads" + noEffect + "set paddock.defaults.max-queued-loads");
     }
   }
 
@@ -215,7 +215,7 @@ final class IneffectiveProperties {
               .noneMatch(
                   each ->
                       each.property.equals(setting.property) && each.value.equals(setting.value))) {
-        findings.add(
+        warnings.add(
             setting.nameAsWritten
                 + " has no effect on calls that get their value from cache "
                 + first
@@ -234,14 +234,14 @@ final class IneffectiveProperties {
         CacheExpiry.whyNoEarlyRefresh(
             Beans.existingSingletons(beans, CacheManager.class), name, options);
     if (obstacle != null) {
-      addFindings(own, property -> property.startsWith("early-refresh"), obstacle);
+      addWarnings(own, property -> property.startsWith("early-refresh"), obstacle);
     }
   }
 
-  private void addFindings(List<Setting> settings, Predicate<String> ignored, String reason) {
+  private void addWarnings(List<Setting> settings, Predicate<String> ignored, String reason) {
     for (Setting setting : settings) {
       if (ignored.test(setting.property)) {
-        findings.add(setting.nameAsWritten + " has no effect: " + reason);
+        warnings.add(setting.nameAsWritten + " has no effect: " + reason);
       }
     }
   }
@@ -250,7 +250,7 @@ final class IneffectiveProperties {
     String all = CacheOptions.propertyName(name, "*");
     for (String cache : known) {
       if (normalize(cache).equals(normalize(name))) {
-        findings.add(
+        warnings.add(
             all
                 + " has no effect on the cache \""
                 + cache
@@ -261,7 +261,7 @@ final class IneffectiveProperties {
       }
     }
     if (known.stream().noneMatch(cache -> isTenantVariant(name, cache))) {
-      findings.add(all + UNKNOWN_CACHE_MESSAGE);
+      warnings.add(all + UNKNOWN_CACHE_MESSAGE);
     }
   }
 
@@ -279,7 +279,7 @@ final class IneffectiveProperties {
     for (CacheManager manager : Beans.existingSingletons(beans, CacheManager.class)) {
       try {
         // Skip Paddock's own manager, which lists every configured name, even a misspelled one.
-        if (new CacheGraph(manager).nodesOfType(NativeCaching.class).findAny().isEmpty()) {
+        if (new CacheGraph(manager).nodesOfType(NativeCacheMarker.class).findAny().isEmpty()) {
           known.addAll(manager.getCacheNames());
         }
       } catch (RuntimeException e) {

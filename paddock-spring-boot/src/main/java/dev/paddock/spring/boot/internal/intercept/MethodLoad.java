@@ -10,8 +10,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -42,7 +42,7 @@ final class MethodLoad {
   private final List<Operation> operations;
   private final List<Target> targets;
   private final Caller caller;
-  private final @Nullable OpenLoad enclosingLoad;
+  private final @Nullable ActiveLoad enclosingLoad;
   private final List<SharedLoad> sharedLoads = new CopyOnWriteArrayList<>();
   private final CallerContext context;
   private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
@@ -57,7 +57,7 @@ final class MethodLoad {
       List<Operation> operations,
       List<Target> targets,
       Caller caller,
-      @Nullable OpenLoad enclosingLoad,
+      @Nullable ActiveLoad enclosingLoad,
       CallerContext context) {
     this.interceptor = interceptor;
     this.operations = operations;
@@ -87,9 +87,9 @@ final class MethodLoad {
     List<CompletableFuture<?>> unawaited = new ArrayList<>();
     Executor executor = Runnable::run;
     for (SharedLoad load : sharedLoads) {
-      OpenLoad own = load.grantedLoad();
+      ActiveLoad own = load.grantedLoad();
       // Cancelling ends the caller's reactive transaction, so a load inside it must stop now.
-      if (own != null && !caller.claimant().holdsConnection()) {
+      if (own != null && !caller.claimant().holdsDbConnection()) {
         unawaited.add(own.grant().whenNoWaiters());
         executor = Coordinator.of(own.engine()).executor();
       }
@@ -108,7 +108,7 @@ final class MethodLoad {
       Cache.ValueWrapper current;
       try {
         current =
-            ForeignCaches.<Cache.@Nullable ValueWrapper>withoutInterception(
+            ForeignCaches.<Cache.@Nullable ValueWrapper>bypassingProxies(
                 () -> shared.cache.get(shared.key));
       } catch (RuntimeException e) {
         current = null;
@@ -119,7 +119,7 @@ final class MethodLoad {
   }
 
   private @Nullable Object getOrLoad(
-      int index, @Nullable OpenLoad outer, Supplier<@Nullable Object> method) {
+      int index, @Nullable ActiveLoad outer, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
       return onMethodResult(caller.trace().traceLoad(cacheNameForTrace(), method::get));
     }
@@ -150,7 +150,7 @@ final class MethodLoad {
 
   private CompletableFuture<@Nullable Object> getOrLoadAsync(
       int index,
-      @Nullable OpenLoad outer,
+      @Nullable ActiveLoad outer,
       SharedLoad.MethodInvoker<CompletableFuture<@Nullable Object>> method) {
     if (index == targets.size()) {
       CompletableFuture<@Nullable Object> result =
@@ -164,7 +164,7 @@ final class MethodLoad {
             load -> context.call(() -> getOrLoadAsync(index + 1, load, method)), cancelled);
   }
 
-  private SharedLoad addSharedLoad(Target target, @Nullable OpenLoad outer) {
+  private SharedLoad addSharedLoad(Target target, @Nullable ActiveLoad outer) {
     SharedLoad load =
         new SharedLoad(
             target.entry,
@@ -263,7 +263,7 @@ final class MethodLoad {
     CompletableFuture<Boolean> any = completedFuture(false);
     if (storingOperations.stream().anyMatch(operation -> !unprotectedCaches(operation).isEmpty())) {
       for (SharedLoad load : sharedLoads) {
-        OpenLoad own = load.grantedLoad();
+        ActiveLoad own = load.grantedLoad();
         CompletableFuture<Grant.Fill> filled = own == null ? null : own.fillResult();
         if (own != null && filled != null) {
           any =

@@ -4,9 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.internal.claim.Bypass;
-import dev.paddock.internal.claim.Observation;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.internal.claim.BypassMode;
+import dev.paddock.internal.claim.ObserveModeStats;
+import dev.paddock.spring.boot.internal.ReturnKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -21,10 +21,10 @@ import reactor.core.publisher.Mono;
 
 /** Counts one run of a method as a load of each cache in observe mode that the call missed. */
 final class ObservedLoad {
-  private volatile List<Observation> missedCaches = List.of();
+  private volatile List<ObserveModeStats> missedCaches = List.of();
   private volatile boolean methodRan;
 
-  void addMissedCache(@Nullable Observation cache) {
+  void addMissedCache(@Nullable ObserveModeStats cache) {
     if (cache != null && !missedCaches.contains(cache)) {
       missedCaches = Stream.concat(missedCaches.stream(), Stream.of(cache)).toList();
     }
@@ -35,15 +35,15 @@ final class ObservedLoad {
   }
 
   /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
-  <T> @Nullable T lookUp(Bypass cache, Supplier<@Nullable T> lookup) {
-    Observation counts = cache.observation();
+  <T> @Nullable T lookUp(BypassMode cache, Supplier<@Nullable T> lookup) {
+    ObserveModeStats counts = cache.observation();
     addMissedCache(counts);
     return counts == null ? lookup.get() : counts.readAndCount(lookup);
   }
 
   /** As {@link #lookUp}, for a cache's own {@code get(key, Callable)}. */
-  <T> @Nullable T getOrLoad(Bypass cache, Supplier<@Nullable T> getOrLoad) {
-    Observation counts = cache.observation();
+  <T> @Nullable T getOrLoad(BypassMode cache, Supplier<@Nullable T> getOrLoad) {
+    ObserveModeStats counts = cache.observation();
     addMissedCache(counts);
     boolean returned = false;
     try {
@@ -61,7 +61,7 @@ final class ObservedLoad {
    * Runs the method and counts it as a load. For a future, Mono or Flux, the load lasts until that
    * result completes. For a suspend function, it ends immediately.
    */
-  @Nullable Object runAndCount(CacheOperationInvoker method, ResultKind kind) {
+  @Nullable Object runAndCount(CacheOperationInvoker method, ReturnKind kind) {
     methodRan = true;
     Runnable end = startCountingLoad();
     Object result;
@@ -73,7 +73,7 @@ final class ObservedLoad {
     }
     if (result instanceof CompletableFuture<?> future) {
       var unused = future.whenComplete((value, failure) -> end.run());
-    } else if (kind == ResultKind.PUBLISHER) {
+    } else if (kind == ReturnKind.PUBLISHER) {
       return ReactorSupport.onEnd(result, end);
     } else {
       end.run();
@@ -84,7 +84,8 @@ final class ObservedLoad {
   /** Returns the action that marks the end of the load. Running it twice is harmless. */
   private Runnable startCountingLoad() {
     Queue<Runnable> ends =
-        new ConcurrentLinkedQueue<>(missedCaches.stream().map(Observation::startLoad).toList());
+        new ConcurrentLinkedQueue<>(
+            missedCaches.stream().map(ObserveModeStats::startLoad).toList());
     return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
   }
 

@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockException;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.Capabilities;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.spring.boot.internal.ReturnKind;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.foreign.ForeignCache;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
-import dev.paddock.spring.boot.internal.writer.WriterRead;
+import dev.paddock.spring.boot.internal.writer.ReadObserver;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,11 +46,11 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 public final class ProtectingCacheInterceptor extends CacheInterceptor {
   private static final long serialVersionUID = 1;
 
-  private final transient Supplier<Protection> protection;
-  private transient volatile @Nullable CallObserver observer;
+  private final transient Supplier<ProtectionContext> protection;
+  private transient volatile @Nullable CachedCallHooks callHooks;
 
   public ProtectingCacheInterceptor(
-      CacheInterceptor original, BeanFactory beans, Supplier<Protection> protection) {
+      CacheInterceptor original, BeanFactory beans, Supplier<ProtectionContext> protection) {
     this.protection = protection;
     configure(
         original::getErrorHandler, original::getKeyGenerator, original::getCacheResolver, null);
@@ -58,11 +58,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     setBeanFactory(beans);
   }
 
-  public void setObserver(CallObserver hooks) {
-    observer = hooks;
+  public void setCallHooks(CachedCallHooks hooks) {
+    callHooks = hooks;
   }
 
-  Protection protection() {
+  ProtectionContext protection() {
     return protection.get();
   }
 
@@ -70,7 +70,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected @Nullable Object execute(
       CacheOperationInvoker invoker, Object target, Method method, @Nullable Object[] args) {
     CachedCall call = new CachedCall(this, invoker, method, args);
-    CallObserver hooks = observer;
+    CachedCallHooks hooks = callHooks;
     return hooks == null
         ? executeAsCurrentCall(call, target, args)
         : hooks.aroundCall(call, () -> executeAsCurrentCall(call, target, args));
@@ -102,13 +102,16 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // already revokes leases before it writes.
     Operation context =
         protection().foreignCaches().isCoordinating()
-            ? ForeignCaches.withoutInterception(
+            ? ForeignCaches.bypassingProxies(
                 () -> new Operation(metadata, args, target, currentCall()))
             : new Operation(metadata, args, target, currentCall());
     for (Cache cache : context.caches()) {
-      protection().adoptOrDeclareType(cache, operation, method, targetClass);
+      protection().prepareCache(cache, operation, method, targetClass);
     }
-    protection().adoption().names().recordRenames(operation.getCacheNames(), context.caches());
+    protection()
+        .adoption()
+        .renameDetector()
+        .recordRenames(operation.getCacheNames(), context.caches());
     context.call.addOperation(context);
     return context;
   }
@@ -126,20 +129,20 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
     CachedCall call = currentCall();
-    OpenLoad outer = OpenLoad.current();
+    ActiveLoad outer = ActiveLoad.current();
     Callable<T> loader = withTracing(method);
     ForeignCache foreign = protection().foreignCaches().find(cache);
     if (foreign != null) {
-      return foreign.skipsProtection()
+      return foreign.isTooDeepToProtect()
           ? super.doGet(cache, key, method)
           : call.getOrLoad(foreign, key, () -> super.doGet(cache, key, loader));
     }
-    if (OpenLoad.isDeeplyNested() && isBlockingCall() && isProtecting(cache)) {
+    if (ActiveLoad.isDeeplyNested() && isBlockingCall() && isProtecting(cache)) {
       // Use a separate get and put, which need fewer stack frames per level of recursion.
       Cache.ValueWrapper hit = doGet(cache, key);
       return hit == null ? callUnchecked(method) : (T) hit.get();
     }
-    WriterRead observed = new WriterRead(cache, key);
+    ReadObserver observed = new ReadObserver(cache, key);
     return observed.<@Nullable T>observe(
         () ->
             runSyncLookup(
@@ -150,18 +153,18 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   if (observed.isUnprotected()) {
                     return loader.call();
                   }
-                  if (OpenLoad.current() == outer && observed.rejectSyncReply()) {
+                  if (ActiveLoad.current() == outer && observed.rejectSyncReply()) {
                     return loadAfterError(cache, key, loader);
                   }
-                  if (OpenLoad.current() != outer) {
+                  if (ActiveLoad.current() != outer) {
                     call.reportMiss(null);
                   } else if (observed.reply() != null) {
                     call.reportMiss(cache);
                   } else {
                     call.reportMissIfNeverProtected(cache);
                   }
-                  var limited = observed.engineWithLoadLimit();
-                  return OpenLoad.current() == outer && limited != null
+                  var limited = observed.engineIfLoadLimited();
+                  return ActiveLoad.current() == outer && limited != null
                       ? UnsharedEntry.<@Nullable T>callWithinLoadLimit(
                           limited, () -> callUnchecked(loader))
                       : loader.call();
@@ -169,7 +172,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   private static boolean isProtecting(Cache cache) {
-    return Protection.nativeCache(cache) instanceof RedisCacheWriter writer
+    return ProtectionContext.nativeCache(cache) instanceof RedisCacheWriter writer
         && AdoptedWriter.handlesCache(writer, cache.getName())
         && !AdoptedWriter.bypassesProtection(writer, cache.getName());
   }
@@ -180,7 +183,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
    * the shared value, it runs its own method, whatever the error handler says.
    */
   private <T> @Nullable T runSyncLookup(
-      Cache cache, Object key, WriterRead observed, Callable<T> loader) {
+      Cache cache, Object key, ReadObserver observed, Callable<T> loader) {
     List<PaddockException> refusal = new ArrayList<>(1);
     AtomicBoolean ran = new AtomicBoolean();
     try {
@@ -208,10 +211,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   /** Gives a {@code sync} method a tracing span if the cache runs it as a protected load. */
   private static <T> Callable<T> withTracing(Callable<T> method) {
-    OpenLoad outer = OpenLoad.current();
+    ActiveLoad outer = ActiveLoad.current();
     CachedCall call = currentCall();
     return () -> {
-      OpenLoad load = OpenLoad.current();
+      ActiveLoad load = ActiveLoad.current();
       return load == null || load == outer
           ? method.call()
           : call.caller().trace().traceLoad(load.engine().name(), method::call);
@@ -228,14 +231,14 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     ForeignCache foreign = protection().foreignCaches().find(cache);
     if (foreign != null) {
       Callable<T> method = withTracing(loader);
-      return foreign.skipsProtection()
+      return foreign.isTooDeepToProtect()
           ? cache.get(key, loader)
           : call.getOrLoad(foreign, key, () -> cache.get(key, method));
     }
-    if (AdoptedWriter.bypassesProtection(Protection.nativeCache(cache), cache.getName())) {
+    if (AdoptedWriter.bypassesProtection(ProtectionContext.nativeCache(cache), cache.getName())) {
       return call.<@Nullable T>getOrLoadUnprotected(cache, key, () -> cache.get(key, loader));
     }
-    if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
+    if (AdoptedWriter.isAdopted(ProtectionContext.nativeCache(cache))) {
       Cache.ValueWrapper hit = call.lookUp(cache, key, false, () -> cache.get(key));
       if (hit != null) {
         return (T) hit.get();
@@ -302,7 +305,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 cache,
                 key,
                 () -> WriteIntent.UPDATE.run(cache, () -> super.doPut(cache, key, value)));
-    CallObserver hooks = observer;
+    CachedCallHooks hooks = callHooks;
     if (hooks == null) {
       update.run();
     } else {
@@ -312,7 +315,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   private static boolean isBlockingCall() {
     return Caller.InterceptedCall.CURRENT.get() instanceof CachedCall call
-        && ResultKind.of(call.method()) == ResultKind.BLOCKING;
+        && ReturnKind.of(call.method()) == ReturnKind.BLOCKING;
   }
 
   @Override
@@ -362,7 +365,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
             key,
             true,
             () ->
-                Capabilities.HAS_LOOKUP_HOOKS ? super.doRetrieve(cache, key) : cache.retrieve(key));
+                SpringFeatures.HAS_LOOKUP_HOOKS
+                    ? super.doRetrieve(cache, key)
+                    : cache.retrieve(key));
   }
 
   @Override
@@ -372,10 +377,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     CachedCall call = currentCall();
     Function<Supplier<CompletableFuture<T>>, CompletableFuture<T>> own =
         method ->
-            Capabilities.HAS_LOOKUP_HOOKS
+            SpringFeatures.HAS_LOOKUP_HOOKS
                 ? super.doRetrieve(cache, key, method)
                 : cache.retrieve(key, method);
-    if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
+    if (!(ProtectionContext.nativeCache(cache) instanceof RedisCacheWriter writer
         && AdoptedWriter.isAdopted(writer)
         && writer.supportsAsyncRetrieve())) {
       return own.apply(
@@ -476,11 +481,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       if (getOperation() instanceof CachePutOperation) {
         return hookedCaches(call);
       }
-      if (Capabilities.HAS_LOOKUP_HOOKS || !isCacheable()) {
+      if (SpringFeatures.HAS_LOOKUP_HOOKS || !isCacheable()) {
         return caches();
       }
-      ResultKind kind = ResultKind.of(getMethod());
-      return kind == ResultKind.UNSUPPORTED || (kind == ResultKind.BLOCKING && !isSync())
+      ReturnKind kind = ReturnKind.of(getMethod());
+      return kind == ReturnKind.UNSUPPORTED || (kind == ReturnKind.BLOCKING && !isSync())
           ? caches()
           : hookedCaches(null);
     }

@@ -8,9 +8,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ProtectionMode;
-import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.ReturnKind;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
@@ -139,7 +139,7 @@ public final class ProtectionSummary {
             (method, reason) ->
                 text.append(watched.contains(method) ? "\n  observed: " : "\n  not protected: ")
                     .append(method + ": " + reason));
-    if (!Capabilities.WRITER_ACCEPTS_LOADER) {
+    if (!SpringFeatures.WRITER_ACCEPTS_LOADER) {
       text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
     }
     if (verdictByMethod.values().stream().anyMatch(Verdict::needsWarning)) {
@@ -259,9 +259,9 @@ public final class ProtectionSummary {
                         || each.getCondition().contains("#result")))) {
       return Verdict.unprotected("@CachePut makes it run on every call", false);
     }
-    if (ResultKind.of(method) == ResultKind.UNSUPPORTED) {
+    if (ReturnKind.of(method) == ReturnKind.UNSUPPORTED) {
       return Verdict.unprotected(
-          Capabilities.CACHES_ASYNC_RESULTS
+          SpringFeatures.CACHES_ASYNC_RESULTS
               ? "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux"
               : "Spring caches the results of futures and publishers only from Spring Boot 3.2",
           true);
@@ -269,8 +269,8 @@ public final class ProtectionSummary {
     boolean cacheLoads =
         cache.equals(Verdict.NATIVE)
             || (cache.equals(Verdict.ADOPTED)
-                && Capabilities.WRITER_ACCEPTS_LOADER
-                && ResultKind.of(method) == ResultKind.BLOCKING);
+                && SpringFeatures.WRITER_ACCEPTS_LOADER
+                && ReturnKind.of(method) == ReturnKind.BLOCKING);
     if (operation.isSync() && cacheLoads) {
       return null;
     }
@@ -281,7 +281,7 @@ public final class ProtectionSummary {
         ? null
         : Verdict.unprotected(
             Objects.toString(
-                    Capabilities.INTERCEPTOR_UNSUPPORTED_REASON,
+                    SpringFeatures.INTERCEPTOR_UNSUPPORTED_REASON,
                     "it is intercepted by " + aspect.getClass().getName())
                 + (cacheLoads ? "; set sync = true" : ""),
             true);

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.manager.RecordingCacheOperationSource;
 import java.lang.reflect.Method;
 import java.util.Collection;
@@ -21,7 +21,7 @@ import org.springframework.util.StringUtils;
 /**
  * Sets {@code sync=true} on cacheable methods where Spring allows it. This protects Paddock's own
  * caches when the application subclasses the cache interceptor, which Paddock then cannot replace.
- * {@code SubscriberContexts} preserves the Reactor context.
+ * {@code ReactorContextInterceptor} preserves the Reactor context.
  */
 final class SyncCacheOperationSource implements CacheOperationSource {
   private final CacheOperationSource source;
@@ -43,7 +43,7 @@ final class SyncCacheOperationSource implements CacheOperationSource {
         && !StringUtils.hasText(only.getUnless())
         && only.getCacheResolver().isEmpty()
         && RecordingCacheOperationSource.usesPaddockManager(only)
-        && ResultKind.of(method) != ResultKind.UNSUPPORTED) {
+        && ReturnKind.of(method) != ReturnKind.UNSUPPORTED) {
       return syncOperationsByMethod.computeIfAbsent(
           new MethodClassKey(method, targetClass), key -> List.of(withSync(only)));
     }

@@ -7,7 +7,7 @@
  *
  * <ul>
  *   <li>{@code ProtectingCacheInterceptor} takes over at the miss, with a {@code CachedCall} and
- *       its {@code MethodLoad}. {@code AsyncResults} adapts futures and publishers.
+ *       its {@code MethodLoad}. {@code AsyncLoadAdapter} adapts futures and publishers.
  *   <li>{@code EvictingMethod} revokes the leases of loads that began after a {@code
  *       beforeInvocation} eviction.
  *   <li>{@code HookedCache} supports older Spring versions, and {@code SyncCacheOperationSource} an

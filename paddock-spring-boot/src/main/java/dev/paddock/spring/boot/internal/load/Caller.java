@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Claimant;
-import dev.paddock.spring.boot.internal.ResultKind;
-import dev.paddock.spring.boot.internal.transaction.CallLocal;
+import dev.paddock.spring.boot.internal.ReturnKind;
+import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Map;
@@ -21,7 +21,7 @@ import reactor.util.context.ContextView;
 public final class Caller {
   public interface InterceptedCall {
     /** The call that the interceptor is serving on this thread, or null while the method runs. */
-    CallLocal<InterceptedCall> CURRENT = new CallLocal<>();
+    ScopedThreadLocal<InterceptedCall> CURRENT = new ScopedThreadLocal<>();
 
     Caller caller();
   }
@@ -33,9 +33,9 @@ public final class Caller {
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private final long threadId = Thread.currentThread().getId();
 
-  private final boolean holdsConnection;
+  private final boolean holdsDbConnection;
   private final boolean inReadWriteTransaction;
-  private final boolean hasDeferredPuts = ExpectedPut.anyAwaitsCommit();
+  private final boolean hasDeferredPuts = ExpectedPut.threadHasDeferredPuts();
   private final CallTrace trace;
 
   public Caller(Object method, @Nullable Object[] args, CallTrace trace) {
@@ -43,8 +43,8 @@ public final class Caller {
         method,
         args,
         // Ignore this thread's connection for an async method, which resumes on another thread.
-        !(method instanceof Method cached && ResultKind.of(cached) != ResultKind.BLOCKING)
-            && HeldConnections.anyOnThisThread(),
+        !(method instanceof Method cached && ReturnKind.of(cached) != ReturnKind.BLOCKING)
+            && HeldDbConnections.anyOnThisThread(),
         TransactionSynchronizationManager.isActualTransactionActive()
             && !TransactionSynchronizationManager.isCurrentTransactionReadOnly(),
         trace);
@@ -53,12 +53,12 @@ public final class Caller {
   private Caller(
       Object method,
       @Nullable Object[] args,
-      boolean holdsConnection,
+      boolean holdsDbConnection,
       boolean inReadWriteTransaction,
       CallTrace trace) {
     this.method = method;
     this.args = args;
-    this.holdsConnection = holdsConnection;
+    this.holdsDbConnection = holdsDbConnection;
     this.inReadWriteTransaction = inReadWriteTransaction;
     this.trace = trace;
   }
@@ -99,7 +99,7 @@ public final class Caller {
     return new Claimant(
         method instanceof Method ? method : null,
         Arrays.asList(args),
-        holdsConnection,
+        holdsDbConnection,
         System.nanoTime() - startNanos,
         false,
         // Treat a read-write transaction as a lock holder, because it may hold row locks.

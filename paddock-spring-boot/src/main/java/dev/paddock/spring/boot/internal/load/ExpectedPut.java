@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
-import dev.paddock.spring.boot.internal.transaction.CallLocal;
+import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
 import java.util.Collection;
@@ -35,24 +35,24 @@ public final class ExpectedPut implements TransactionSynchronization {
   private record DeferredPuts(Map<Object, ExpectedPut> byKey) {}
 
   /** The put that this thread is making for a load. */
-  private static final CallLocal<ExpectedPut> CURRENT = new CallLocal<>();
+  private static final ScopedThreadLocal<ExpectedPut> CURRENT = new ScopedThreadLocal<>();
 
   private final Object keyId;
-  private final OpenLoad load;
+  private final ActiveLoad load;
   private final FillAction fill;
   private boolean reachedWriter;
   private boolean committing;
 
   private int supersededPutCount;
 
-  private ExpectedPut(Object keyId, OpenLoad load, FillAction fill) {
+  private ExpectedPut(Object keyId, ActiveLoad load, FillAction fill) {
     this.keyId = keyId;
     this.load = load;
     this.fill = fill;
   }
 
   /** Runs Spring's put, and redirects its bytes to {@code fill}, now or at the commit. */
-  public static void runAndIntercept(Object id, OpenLoad load, FillAction fill, Runnable put) {
+  public static void runAndIntercept(Object id, ActiveLoad load, FillAction fill, Runnable put) {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
     CURRENT.runWith(expected, put);
     if (expected.reachedWriter || !TransactionSynchronizationManager.isSynchronizationActive()) {
@@ -102,7 +102,7 @@ public final class ExpectedPut implements TransactionSynchronization {
    * @param ranges the engine's keys or patterns that are being written in {@code store}
    */
   public static List<Grant> grantsExemptFromRevocation(Object store, Collection<KeyRange> ranges) {
-    List<Grant> grants = OpenLoad.grantsOfCurrentThread();
+    List<Grant> grants = ActiveLoad.grantsOfCurrentThread();
     Map<Object, ExpectedPut> deferred = deferredPuts();
     if (!deferred.isEmpty()) {
       Stream<@Nullable ExpectedPut> concerned =
@@ -110,7 +110,7 @@ public final class ExpectedPut implements TransactionSynchronization {
               ? deferred.values().stream()
               : ranges.stream()
                   .flatMap(key -> Stream.of(key, key.toggleSignalPrefix()))
-                  .map(key -> deferred.get(ClaimedEntry.idOf(store, key.bytes())));
+                  .map(key -> deferred.get(ClaimableEntry.idOf(store, key.bytes())));
       concerned.forEach(
           expected -> {
             if (expected != null && expected.committing) {
@@ -122,7 +122,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /** Returns whether any value that this thread has loaded is waiting for a commit. */
-  static boolean anyAwaitsCommit() {
+  static boolean threadHasDeferredPuts() {
     return !deferredPuts().isEmpty() || CacheTransaction.deferredFillCount() > 0;
   }
 
@@ -134,7 +134,7 @@ public final class ExpectedPut implements TransactionSynchronization {
    * Returns whether this thread has loaded the key and can still store it at the commit. Ends a
    * load that can no longer be stored.
    */
-  static boolean retainIfStorable(Object id) {
+  static boolean keepOrEndDeferredLoad(Object id) {
     ExpectedPut expected = deferredPuts().get(id);
     boolean open = expected != null && expected.load.grant().isStorable();
     if (expected != null && !open) {

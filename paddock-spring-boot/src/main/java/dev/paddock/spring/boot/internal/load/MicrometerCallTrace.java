@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.WaitObserver;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Span;
@@ -123,7 +123,7 @@ final class MicrometerCallTrace extends CallTrace {
   }
 
   private static void endSpanWithFailure(Span span, Throwable failure) {
-    Throwable cause = SharedLoad.unwrapFailure(Completions.unwrap(failure));
+    Throwable cause = SharedLoad.unwrapFailure(FutureErrors.unwrap(failure));
     if (cause instanceof CancellationException) {
       endSpan(span, "cancelled");
     } else {

@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -35,13 +35,13 @@ public interface ProtectedEntry {
   @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent);
+      @Nullable ActiveLoad parent);
 
   /** Works like {@link #getOrLoad}, asynchronously. It stops waiting when the caller cancels. */
   CompletableFuture<@Nullable Object> getOrLoadAsync(
-      Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
+      Function<ActiveLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent,
+      @Nullable ActiveLoad parent,
       CompletableFuture<?> cancelled);
 
   /** Runs Spring's put for a method that ran without a lease, unless that would be unsafe. */
@@ -50,5 +50,5 @@ public interface ProtectedEntry {
   }
 
   /** Prepares to store a load's result. It is called on the thread that will run the method. */
-  ResultStorer newResultStorer(OpenLoad load);
+  ResultStorer newResultStorer(ActiveLoad load);
 }

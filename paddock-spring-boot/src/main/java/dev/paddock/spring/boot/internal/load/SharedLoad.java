@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -23,19 +23,19 @@ import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrap
 public final class SharedLoad {
   /** A cached method. Its argument is the innermost load, which is the parent of nested loads. */
   public interface MethodInvoker<T extends @Nullable Object>
-      extends Function<@Nullable OpenLoad, T> {}
+      extends Function<@Nullable ActiveLoad, T> {}
 
   private final ProtectedEntry entry;
   private final Caller caller;
-  private final @Nullable OpenLoad enclosingLoad;
+  private final @Nullable ActiveLoad enclosingLoad;
   private final Predicate<@Nullable Object> isCacheable;
   private final Consumer<@Nullable Object> cachePut;
-  private volatile @Nullable OpenLoad ownLoad;
+  private volatile @Nullable ActiveLoad ownLoad;
 
   public SharedLoad(
       ProtectedEntry entry,
       Caller caller,
-      @Nullable OpenLoad enclosingLoad,
+      @Nullable ActiveLoad enclosingLoad,
       Predicate<@Nullable Object> isCacheable,
       Consumer<@Nullable Object> cachePut) {
     this.entry = entry;
@@ -45,14 +45,14 @@ public final class SharedLoad {
     this.cachePut = cachePut;
   }
 
-  public @Nullable OpenLoad grantedLoad() {
-    OpenLoad load = ownLoad;
+  public @Nullable ActiveLoad grantedLoad() {
+    ActiveLoad load = ownLoad;
     return load != null && load.isGranted() ? load : null;
   }
 
   /** Returns the value. Another caller's failure is thrown as a SharedFailureException. */
   public @Nullable Object getOrLoad(MethodInvoker<@Nullable Object> method) {
-    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
+    ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
       return deferToOuterLoad(outer, method.apply(enclosingLoad));
     }
@@ -76,7 +76,7 @@ public final class SharedLoad {
 
   /** Stores the result of a call that was nested too deeply to be protected. */
   public void storeWithoutLease(@Nullable Object value) {
-    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
+    ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
       // Leave the put to the enclosing load of this key, because a put now would revoke that load.
       deferToOuterLoad(outer, value);
@@ -87,34 +87,34 @@ public final class SharedLoad {
 
   public CompletableFuture<@Nullable Object> getOrLoadAsync(
       MethodInvoker<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
-    OpenLoad outer = OpenLoad.findEnclosingLoad(entry.id(), enclosingLoad);
+    ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
-      return Workers.callOrFailedFuture(() -> method.apply(enclosingLoad))
+      return ThreadUtils.callOrFailedFuture(() -> method.apply(enclosingLoad))
           .thenApply(value -> deferToOuterLoad(outer, value));
     }
-    return Workers.callOrFailedFuture(
+    return ThreadUtils.callOrFailedFuture(
         () ->
             entry.getOrLoadAsync(
                 load -> runAndStoreAsync(load, method), this::claimant, enclosingLoad, cancelled));
   }
 
   private CompletableFuture<@Nullable Object> runAndStoreAsync(
-      OpenLoad load, MethodInvoker<CompletableFuture<@Nullable Object>> method) {
+      ActiveLoad load, MethodInvoker<CompletableFuture<@Nullable Object>> method) {
     ProtectedEntry.ResultStorer store = newResultStorer(load);
     CompletableFuture<@Nullable Object> result =
-        Workers.callOrFailedFuture(() -> load.run(() -> method.apply(load)));
+        ThreadUtils.callOrFailedFuture(() -> load.run(() -> method.apply(load)));
     return result
         .handle((value, failure) -> finishAndStore(load, store, value, failure != null))
         .thenCompose(written -> written.thenCompose(done -> result));
   }
 
-  private ProtectedEntry.ResultStorer newResultStorer(OpenLoad load) {
+  private ProtectedEntry.ResultStorer newResultStorer(ActiveLoad load) {
     ownLoad = load;
     return entry.newResultStorer(load);
   }
 
   private CompletionStage<?> finishAndStore(
-      OpenLoad load, ProtectedEntry.ResultStorer store, @Nullable Object value, boolean failed) {
+      ActiveLoad load, ProtectedEntry.ResultStorer store, @Nullable Object value, boolean failed) {
     load.markReturned();
     if (!failed && isCacheable.test(value)) {
       return store.put(() -> cachePut.accept(value));
@@ -131,7 +131,7 @@ public final class SharedLoad {
     return caller.claimant().observedBy(caller.trace().waitObserver(entry.engine().name()));
   }
 
-  private @Nullable Object deferToOuterLoad(OpenLoad outer, @Nullable Object value) {
+  private @Nullable Object deferToOuterLoad(ActiveLoad outer, @Nullable Object value) {
     if (isCacheable.test(value)) {
       outer.nestedPut = () -> cachePut.accept(value);
     }

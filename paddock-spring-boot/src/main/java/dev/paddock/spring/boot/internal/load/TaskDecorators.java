@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.async.CallerContext;
-import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import java.util.List;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ public final class TaskDecorators {
         return decorated;
       };
     }
-    return Capabilities.CACHES_ASYNC_RESULTS
+    return SpringFeatures.CACHES_ASYNC_RESULTS
             && ClassUtils.isPresent(
                 "io.micrometer.context.ContextSnapshotFactory",
                 TaskDecorator.class.getClassLoader())

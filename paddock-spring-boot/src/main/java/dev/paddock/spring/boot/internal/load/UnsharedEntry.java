@@ -7,8 +7,8 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.internal.client.UnsharedKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -30,10 +30,10 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   public static <T extends @Nullable Object> T callWithinLoadLimit(
       dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
     Supplier<Claimant> caller =
-        () -> new Claimant(null, HeldConnections.anyOnThisThread(), 0, true);
+        () -> new Claimant(null, HeldDbConnections.anyOnThisThread(), 0, true);
     return engine.configuration().loadLimit() == null
         ? method.get()
-        : new ClaimLoop<T>(new UnsharedKey<>(engine, method), caller, OpenLoad.current(), null)
+        : new ClaimLoop<T>(new UnsharedKey<>(engine, method), caller, ActiveLoad.current(), null)
             .get(load -> load.run(method::get));
   }
 
@@ -46,7 +46,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
             .getOrLoadAsync(
                 load -> load.run(method::get),
                 () -> Claimant.UNKNOWN,
-                OpenLoad.current(),
+                ActiveLoad.current(),
                 cancelled);
     result.whenComplete((value, failure) -> cancelled.complete(true));
     return result;
@@ -56,15 +56,15 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   public @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent) {
+      @Nullable ActiveLoad parent) {
     return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null).get(loader);
   }
 
   @Override
   public CompletableFuture<@Nullable Object> getOrLoadAsync(
-      Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
+      Function<ActiveLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent,
+      @Nullable ActiveLoad parent,
       CompletableFuture<?> cancelled) {
     return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null)
         .getAsync(loader, cancelled);
@@ -79,7 +79,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
 
   /** Releases the load permit before the put, because the put may block until it times out. */
   @Override
-  public ResultStorer newResultStorer(OpenLoad load) {
+  public ResultStorer newResultStorer(ActiveLoad load) {
     return put -> {
       load.skip();
       if (storesResult) {

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.Lease;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -58,9 +58,9 @@ final class LeasedCall {
 
   @Nullable Object invokeMethod() throws Throwable {
     if (CacheTransaction.isReadWrite()) {
-      onJoinedTransaction();
+      warnIfJoinsTransaction();
     }
-    LeasedScopes.Scope scope = LeasedScopes.enter(heldLeases);
+    LeaseStack.Scope scope = LeaseStack.enter(heldLeases);
     LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
     try {
       stopOnLoss(interrupter::interrupt);
@@ -71,7 +71,7 @@ final class LeasedCall {
     }
   }
 
-  void onJoinedTransaction() {
+  void warnIfJoinsTransaction() {
     // Check only the outermost call, because the lock stays held until that call has ended.
     if (!reusesEnclosingLease) {
       method.transactionWarning.warnOnceIfJoined();
@@ -90,7 +90,7 @@ final class LeasedCall {
   }
 
   private void releaseThen(Duration hold, Runnable task) {
-    var unused = release(hold).thenRunAsync(task, DirectCalls.executor(lease));
+    var unused = release(hold).thenRunAsync(task, DirectLeaseOps.executor(lease));
   }
 
   private CompletableFuture<?> release(Duration hold) {

@@ -34,7 +34,7 @@ public final class LeasedMethod {
   final JoinedTransactionWarning transactionWarning;
   private final Method method;
   private final String baseLockName;
-  private final @Nullable LeasedKey key;
+  private final @Nullable LockKeyExpression key;
   private final boolean failWhenHeld;
   private final SkipWarning skipWarning;
 
@@ -45,7 +45,7 @@ public final class LeasedMethod {
       PaddockProperties.LeaseSettings settings,
       UnaryOperator<String> resolve) {
     this.method = method;
-    LeasedKey.rejectMisplacedParameters(leased, method);
+    LockKeyExpression.rejectMisplacedParameters(leased, method);
     skipWarning = new SkipWarning(text -> log.warn(messagePrefix(method) + text), System::nanoTime);
     transactionWarning = new JoinedTransactionWarning(method, target);
     returnType = method.getReturnType();
@@ -77,7 +77,8 @@ public final class LeasedMethod {
               + ", which can't represent a skipped call: return an object, or set whenHeld = FAIL");
     }
     baseLockName = settings.getNamePrefix() + resolve.apply(leased.value());
-    key = leased.key().isEmpty() ? null : new LeasedKey(resolve.apply(leased.key()), method);
+    key =
+        leased.key().isEmpty() ? null : new LockKeyExpression(resolve.apply(leased.key()), method);
     if ((baseLockName.isEmpty() && key == null)
         || baseLockName.length() > 200
         || baseLockName.chars().anyMatch(Character::isISOControl)) {

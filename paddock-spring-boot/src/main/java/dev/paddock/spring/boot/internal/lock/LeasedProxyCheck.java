@@ -69,7 +69,7 @@ public final class LeasedProxyCheck
         methodsByClass.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods);
     if (!methods.isEmpty()) {
       methods.forEach(method -> rejectLifecycleCallback(bean, name, method));
-      ((LeasedMethods) beans.getBean(LeasedMethods.ADVISOR_NAME, Advisor.class).getAdvice())
+      ((LeasedInterceptor) beans.getBean(LeasedInterceptor.ADVISOR_NAME, Advisor.class).getAdvice())
           .resolveLockEagerly();
     }
     return bean;
@@ -139,7 +139,7 @@ public final class LeasedProxyCheck
                 + "a proxy cannot intercept a private, static or final method; make it public and"
                 + " overridable (open, in Kotlin)");
       }
-      LeasedMethods interceptor = findInterceptor(bean);
+      LeasedInterceptor interceptor = findInterceptor(bean);
       if (interceptor == null) {
         throw new IllegalStateException(
             LeasedMethod.messagePrefix(method)
@@ -160,12 +160,12 @@ public final class LeasedProxyCheck
         : List.of();
   }
 
-  static @Nullable LeasedMethods findInterceptor(@Nullable Object bean) {
+  static @Nullable LeasedInterceptor findInterceptor(@Nullable Object bean) {
     for (Object layer = bean;
         layer instanceof Advised proxy;
         layer = AopProxyUtils.getSingletonTarget(layer)) {
       for (Advisor advisor : proxy.getAdvisors()) {
-        if (advisor.getAdvice() instanceof LeasedMethods methods) {
+        if (advisor.getAdvice() instanceof LeasedInterceptor methods) {
           return methods;
         }
       }

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.Lease;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,13 +29,13 @@ final class LeasedPublishers {
   private LeasedPublishers() {}
 
   static Object newLeasedPublisher(
-      LeasedMethod method, Function<List<SharedLease>, LeasedRequest> requests) {
-    List<SharedLease> heldAtCall = LeasedScopes.heldLeases();
+      LeasedMethod method, Function<List<SharedLease>, LeasedCallStarter> requests) {
+    List<SharedLease> heldAtCall = LeaseStack.heldLeases();
     Flux<Object> work =
         Flux.deferContextual(
             context -> {
               List<SharedLease> enclosing = new ArrayList<>(heldAtCall);
-              enclosing.addAll(LeasedScopes.heldLeases());
+              enclosing.addAll(LeaseStack.heldLeases());
               context
                   .<HeldLeases>getOrEmpty(HeldLeases.class)
                   .ifPresent(held -> enclosing.addAll(held.leases()));
@@ -47,7 +47,7 @@ final class LeasedPublishers {
     return adapter == null ? result : adapter.fromPublisher(result);
   }
 
-  private static Flux<Object> runUnderLease(LeasedMethod method, LeasedRequest request) {
+  private static Flux<Object> runUnderLease(LeasedMethod method, LeasedCallStarter request) {
     LeasedCall nested = request.tryBeginNestedCall();
     if (nested != null) {
       return runAndRelease(method, Mono.just(nested));
@@ -67,7 +67,7 @@ final class LeasedPublishers {
   }
 
   private static Flux<Object> acquireAndRun(
-      LeasedMethod method, LeasedRequest request, Runnable onHeld) {
+      LeasedMethod method, LeasedCallStarter request, Runnable onHeld) {
     CompletableFuture<Optional<Lease>> acquiring = request.acquireAsync();
     AtomicBoolean claimed = new AtomicBoolean();
     return Mono.fromFuture(acquiring, true)
@@ -88,7 +88,7 @@ final class LeasedPublishers {
               if (!claimed.getAndSet(true)
                   && !acquiring.cancel(false)
                   && !acquiring.isCompletedExceptionally()) {
-                acquiring.join().ifPresent(DirectCalls::releaseUnused);
+                acquiring.join().ifPresent(DirectLeaseOps::releaseUnused);
               }
             });
   }
@@ -132,7 +132,7 @@ final class LeasedPublishers {
         .contextWrite(
             context -> {
               if (inReadWriteTransaction(context)) {
-                call.onJoinedTransaction();
+                call.warnIfJoinsTransaction();
               }
               return context
                   .put(Lease.class, call.lease)

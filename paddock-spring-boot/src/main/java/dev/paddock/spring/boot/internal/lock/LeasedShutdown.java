@@ -49,7 +49,7 @@ public final class LeasedShutdown
   private final ConfigurableListableBeanFactory beans;
   private final Duration timeout;
   private String beanName = "";
-  private @Nullable LeasedMethods leaseInterceptor;
+  private @Nullable LeasedInterceptor leaseInterceptor;
 
   LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
@@ -89,7 +89,7 @@ public final class LeasedShutdown
       }
     }
     for (String name : names) {
-      LeasedMethods interceptor = LeasedProxyCheck.findInterceptor(beans.getSingleton(name));
+      LeasedInterceptor interceptor = LeasedProxyCheck.findInterceptor(beans.getSingleton(name));
       if (interceptor != null) {
         leaseInterceptor = interceptor;
         beans.registerDependentBean(beanName, name);

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -29,7 +29,7 @@ public final class NestedShedLock extends ExtensibleShedLock {
    */
   public static Optional<SimpleLock> tryShareCallersLease(
       LeaseLock lock, String name, LockConfiguration configuration) {
-    for (SharedLease outer : LeasedScopes.heldLeases()) {
+    for (SharedLease outer : LeaseStack.heldLeases()) {
       if (!outer.heldByShedLock
           && outer.isFor(lock, name)
           && outer.tryAddNestedCall(
@@ -49,7 +49,7 @@ public final class NestedShedLock extends ExtensibleShedLock {
   protected Optional<SimpleLock> doExtend(LockConfiguration next) {
     Duration time = TimedLease.leaseTimeFor(next.getLockAtMostFor());
     return tryExtend(
-        () -> DirectCalls.extend(sharedLease.lease, time).join(),
+        () -> DirectLeaseOps.extend(sharedLease.lease, time).join(),
         new NestedShedLock(sharedLease, next));
   }
 }

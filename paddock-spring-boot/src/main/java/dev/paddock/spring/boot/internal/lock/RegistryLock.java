@@ -13,7 +13,7 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;
@@ -114,7 +114,7 @@ public class RegistryLock implements Lock {
       // Do not return false: LockRegistryLeaderInitiator would then step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
-    Duration expiry = settings.renewsTimedLocks().getAsBoolean() ? null : ttl;
+    Duration expiry = settings.renewsLocksWithTtl().getAsBoolean() ? null : ttl;
     LeaseOptions options =
         ttl == null
             ? settings.options()
@@ -168,8 +168,8 @@ public class RegistryLock implements Lock {
     LeaseOptions waiting = options.waitTime(Duration.ofNanos(waitNanos));
     try {
       return interruptibly
-          ? settings.leases().tryAcquire(name, waiting)
-          : settings.leases().tryAcquireAsync(name, waiting).join();
+          ? settings.leaseLock().tryAcquire(name, waiting)
+          : settings.leaseLock().tryAcquireAsync(name, waiting).join();
     } catch (PaddockInterruptedException e) {
       Thread.interrupted();
       throw new InterruptedException(e.getMessage());
@@ -253,7 +253,7 @@ public class RegistryLock implements Lock {
 
     Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
       this.lease = lease;
-      this.sharedLease = new SharedLease(settings.leases(), lease);
+      this.sharedLease = new SharedLease(settings.leaseLock(), lease);
       this.timedLease = ttl == null ? null : TimedLease.start(sharedLease, ttl);
       this.reenteredAfterExpiry = expired != null;
       this.holdCount = expired == null ? 1 : expired.holdCount + 1;
@@ -264,7 +264,7 @@ public class RegistryLock implements Lock {
         expired.giveUpOwnership();
         expired.releaseLease();
       }
-      exitScope = LeasedScopes.enter(sharedLease)::exit;
+      exitScope = LeaseStack.enter(sharedLease)::exit;
       watchOwnerThread();
     }
 
@@ -275,8 +275,8 @@ public class RegistryLock implements Lock {
       if (timedLease == null) {
         outcome =
             (ttl == null
-                    ? DirectCalls.extend(lease)
-                    : DirectCalls.extend(lease, TimedLease.leaseTimeFor(time)))
+                    ? DirectLeaseOps.extend(lease)
+                    : DirectLeaseOps.extend(lease, TimedLease.leaseTimeFor(time)))
                 .join();
       } else {
         Duration left = timedLease.remaining();
@@ -315,8 +315,8 @@ public class RegistryLock implements Lock {
     LeaseOutcome releaseLease() {
       return timedLease == null
           ? StoreRetry.awaitRelease(
-              settings.leases(), lease, Duration.ZERO, sharedLease.leave(Duration.ZERO))
-          : timedLease.release(settings.leases(), Duration.ZERO);
+              settings.leaseLock(), lease, Duration.ZERO, sharedLease.leave(Duration.ZERO))
+          : timedLease.release(settings.leaseLock(), Duration.ZERO);
     }
   }
 }

@@ -10,4 +10,4 @@ import java.util.function.BooleanSupplier;
 
 /** The settings that all locks of a registry share. {@code options} do not enable renewal. */
 public record RegistrySettings(
-    LeaseLock leases, LeaseOptions options, BooleanSupplier renewsTimedLocks) {}
+    LeaseLock leaseLock, LeaseOptions options, BooleanSupplier renewsLocksWithTtl) {}

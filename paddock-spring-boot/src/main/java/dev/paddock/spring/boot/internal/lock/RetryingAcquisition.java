@@ -8,7 +8,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -89,7 +89,7 @@ final class RetryingAcquisition {
     if (error != null) {
       result.completeExceptionally(error);
     } else if (!result.complete(lease)) {
-      lease.ifPresent(DirectCalls::releaseUnused);
+      lease.ifPresent(DirectLeaseOps::releaseUnused);
     }
   }
 

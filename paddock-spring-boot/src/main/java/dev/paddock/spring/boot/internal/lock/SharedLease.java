@@ -7,8 +7,8 @@ package dev.paddock.spring.boot.internal.lock;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
-import dev.paddock.internal.lease.DirectCalls;
-import dev.paddock.internal.lease.WorkScope;
+import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lease.LeaseScope;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +33,7 @@ import java.util.function.Supplier;
  * threads never share a lock. {@link LeaseLock} itself is not reentrant, because its callers can
  * pass the lease on.
  */
-public final class SharedLease implements WorkScope.NestedCallLease {
+public final class SharedLease implements LeaseScope.NestedCallLease {
   final Lease lease;
 
   /** The outcome of the release after the last sharing call ends. May complete on any thread. */
@@ -48,8 +48,8 @@ public final class SharedLease implements WorkScope.NestedCallLease {
   private volatile boolean lost;
 
   // Guarded by this.
-  private int userCount = 1;
-  private long holdUntilNanos = System.nanoTime();
+  private int referenceCount = 1;
+  private long earliestReleaseNanos = System.nanoTime();
 
   SharedLease(Object issuingLock, Lease lease) {
     this(issuingLock, lease, false);
@@ -67,7 +67,7 @@ public final class SharedLease implements WorkScope.NestedCallLease {
   }
 
   synchronized boolean isInUse() {
-    return userCount > 0;
+    return referenceCount > 0;
   }
 
   /**
@@ -79,7 +79,7 @@ public final class SharedLease implements WorkScope.NestedCallLease {
   boolean tryAddNestedCall(Supplier<? extends RuntimeException> lost) {
     // Check validity first, so that a concurrent release is not mistaken for a loss.
     if (lease.isValid()) {
-      return tryAddUser();
+      return tryAddReference();
     }
     if (isInUse()) {
       throw lost.get();
@@ -87,11 +87,11 @@ public final class SharedLease implements WorkScope.NestedCallLease {
     return false;
   }
 
-  private synchronized boolean tryAddUser() {
-    if (userCount <= 0) {
+  private synchronized boolean tryAddReference() {
+    if (referenceCount <= 0) {
       return false;
     }
-    userCount++;
+    referenceCount++;
     return true;
   }
 
@@ -112,15 +112,15 @@ public final class SharedLease implements WorkScope.NestedCallLease {
     boolean last;
     synchronized (this) {
       long now = System.nanoTime();
-      holdNanos = Math.max(holdUntilNanos - now, hold.toNanos());
-      holdUntilNanos = now + holdNanos;
-      last = --userCount <= 0;
+      holdNanos = Math.max(earliestReleaseNanos - now, hold.toNanos());
+      earliestReleaseNanos = now + holdNanos;
+      last = --referenceCount <= 0;
     }
     if (!last) {
       return CompletableFuture.completedFuture(lease.outcome().orElse(LeaseOutcome.RELEASED));
     }
     var unused =
-        DirectCalls.releaseAfter(lease, Duration.ofNanos(holdNanos))
+        DirectLeaseOps.releaseAfter(lease, Duration.ofNanos(holdNanos))
             .thenAccept(releaseOutcome::complete);
     return releaseOutcome;
   }
@@ -138,7 +138,7 @@ public final class SharedLease implements WorkScope.NestedCallLease {
           () -> {
             lost = true;
             // Run each listener in its own task, because stopping a call runs application code.
-            lossListeners.forEach(DirectCalls.executor(lease)::execute);
+            lossListeners.forEach(DirectLeaseOps.executor(lease)::execute);
           });
     }
   }

@@ -8,7 +8,7 @@ import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
-import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.apache.commons.logging.Log;
@@ -32,7 +32,7 @@ public final class TimedLease {
   // Guarded by this.
   private long expiresAtNanos;
   private boolean ended;
-  private @Nullable Future<?> timer;
+  private @Nullable Future<?> expiryTimer;
 
   private TimedLease(SharedLease sharedLease) {
     this.sharedLease = sharedLease;
@@ -60,7 +60,7 @@ public final class TimedLease {
     if (remaining().isZero()) {
       return ExtensionOutcome.LOST;
     }
-    ExtensionOutcome outcome = DirectCalls.extend(lease, leaseTimeFor(timeToLive)).join();
+    ExtensionOutcome outcome = DirectLeaseOps.extend(lease, leaseTimeFor(timeToLive)).join();
     return outcome != ExtensionOutcome.EXTENDED || scheduleExpiry(end)
         ? outcome
         : ExtensionOutcome.LOST;
@@ -88,13 +88,13 @@ public final class TimedLease {
     }
     cancelTimer();
     expiresAtNanos = nanos;
-    timer = Timers.schedule(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
+    expiryTimer = Timers.schedule(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
     return true;
   }
 
   private synchronized void cancelTimer() {
-    if (timer != null) {
-      timer.cancel(false);
+    if (expiryTimer != null) {
+      expiryTimer.cancel(false);
     }
   }
 

@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
  * caller may change the original.
  */
 final class CacheLoad {
-  private final ValueTypes types;
+  private final MultiTypeCodec codec;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
   private final Supplier<@Nullable StalenessCheck> stalenessCheckFactory;
   private volatile @Nullable Object originalResult;
   private volatile @Nullable Object resultForEngine;
 
   CacheLoad(
-      ValueTypes types,
+      MultiTypeCodec codec,
       Function<@Nullable Object, @Nullable Duration> timeToLive,
       Supplier<@Nullable StalenessCheck> stalenessCheckFactory) {
     this.stalenessCheckFactory = stalenessCheckFactory;
-    this.types = types;
+    this.codec = codec;
     this.timeToLive = timeToLive;
   }
 
@@ -38,7 +38,7 @@ final class CacheLoad {
    * this {@code CacheLoad} is returned as a placeholder.
    */
   @Nullable Object copyForStorage(@Nullable Object value, LoadContext<Object, Object> context) {
-    if (value instanceof UnstoredResult) {
+    if (value instanceof VetoedResult) {
       context.skipCaching();
       return value;
     }
@@ -56,7 +56,7 @@ final class CacheLoad {
     if (value == null) {
       return null;
     }
-    Object copy = types.snapshot(value);
+    Object copy = codec.snapshot(value);
     if (copy == null) {
       context.skipCaching();
       copy = this;
@@ -66,7 +66,7 @@ final class CacheLoad {
     return copy;
   }
 
-  boolean isUnshareable(@Nullable Object answer) {
+  boolean isOtherCallersPlaceholder(@Nullable Object answer) {
     return answer instanceof CacheLoad && answer != this;
   }
 

@@ -28,19 +28,19 @@ import org.springframework.util.ClassUtils;
 
 /** Records the value types and the cacheable methods of each cache. Thread-safe. */
 public final class CacheMethods {
-  private final Map<String, ValueTypes> valueTypesByCache = new ConcurrentHashMap<>();
+  private final Map<String, MultiTypeCodec> codecsByCache = new ConcurrentHashMap<>();
   private final Map<String, Set<String>> cacheableMethods = new ConcurrentHashMap<>();
 
-  public ValueTypes valueTypesOf(String cache) {
-    return valueTypesByCache.computeIfAbsent(cache, ValueTypes::new);
+  public MultiTypeCodec codecOf(String cache) {
+    return codecsByCache.computeIfAbsent(cache, MultiTypeCodec::new);
   }
 
   Set<String> cacheNames() {
-    return Set.copyOf(valueTypesByCache.keySet());
+    return Set.copyOf(codecsByCache.keySet());
   }
 
   void createCodecs() {
-    valueTypesByCache.values().forEach(ValueTypes::createCodecs);
+    codecsByCache.values().forEach(MultiTypeCodec::createCodecs);
   }
 
   boolean isCacheableIn(String cache, String method) {
@@ -62,7 +62,7 @@ public final class CacheMethods {
       for (String cache : operation.getCacheNames()) {
         Type type = valueType(method, target);
         if (type != null) {
-          valueTypesOf(cache).declare(type, name);
+          codecOf(cache).declare(type, name);
         }
         if (cacheable) {
           cacheableMethods(cache).add(name);

@@ -56,7 +56,7 @@ final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
       RuntimeHints hints = generation.getRuntimeHints();
       new BindingReflectionHintsRegistrar()
           .registerReflectionHints(hints.reflection(), types.toArray(Type[]::new));
-      // Register the Cache proxy that PrefixTagging creates.
+      // Register the Cache proxy that PrefixTagProxy creates.
       hints.proxies().registerJdkProxy(dev.paddock.Cache.class);
     };
   }

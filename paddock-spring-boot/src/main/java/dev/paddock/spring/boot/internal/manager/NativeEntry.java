@@ -8,10 +8,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
@@ -34,7 +34,7 @@ public final class NativeEntry implements ProtectedEntry {
   private final CacheErrorHandler errorHandler;
   private Function<
           Supplier<CompletableFuture<@Nullable Object>>, CompletableFuture<@Nullable Object>>
-      asyncRetriever;
+      asyncGetOrLoad;
 
   public NativeEntry(
       Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errorHandler) {
@@ -43,7 +43,7 @@ public final class NativeEntry implements ProtectedEntry {
     this.key = key;
     this.id = id(engine, cache instanceof SpringCache own ? own.bindPrefix(key) : key);
     this.errorHandler = errorHandler;
-    this.asyncRetriever = loader -> cache.retrieve(key, loader);
+    this.asyncGetOrLoad = loader -> cache.retrieve(key, loader);
   }
 
   static Object id(dev.paddock.Cache<?, ?> engine, Object boundKey) {
@@ -53,7 +53,7 @@ public final class NativeEntry implements ProtectedEntry {
   /** Captures this thread's key prefix and transaction, for a load that starts later. */
   public void captureCallerContext() {
     if (cache instanceof SpringCache own) {
-      asyncRetriever = own.retrieverInCallerContext(key);
+      asyncGetOrLoad = own.prepareAsyncGet(key);
     }
   }
 
@@ -81,12 +81,12 @@ public final class NativeEntry implements ProtectedEntry {
   public @Nullable Object getOrLoad(
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent) {
+      @Nullable ActiveLoad parent) {
     AtomicReference<@Nullable RuntimeException> own = new AtomicReference<>();
     Supplier<@Nullable Object> method =
         () -> {
           try {
-            return loader.load(OpenLoad.ofLoader(engine, id, parent));
+            return loader.load(ActiveLoad.runByEngine(engine, id, parent));
           } catch (RuntimeException e) {
             own.set(e);
             throw e;
@@ -94,7 +94,7 @@ public final class NativeEntry implements ProtectedEntry {
         };
     try {
       return readOrLoad(method, caller.get(), own);
-    } catch (UnstoredResult vetoed) {
+    } catch (VetoedResult vetoed) {
       return vetoed.result;
     }
   }
@@ -104,7 +104,7 @@ public final class NativeEntry implements ProtectedEntry {
       Claimant caller,
       AtomicReference<@Nullable RuntimeException> own) {
     try {
-      return cache.get(key, new Loaders.SpringBlockingLoader(method, caller));
+      return cache.get(key, new LoaderWrappers.SpringBlockingLoader(method, caller));
     } catch (RuntimeException e) {
       RuntimeException thrown = own.get();
       if (thrown != null || e instanceof PaddockInterruptedException) {
@@ -121,26 +121,27 @@ public final class NativeEntry implements ProtectedEntry {
   @Override
   @SuppressWarnings("FutureReturnValueIgnored") // The cancellation callback cannot fail.
   public CompletableFuture<@Nullable Object> getOrLoadAsync(
-      Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
+      Function<ActiveLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
-      @Nullable OpenLoad parent,
+      @Nullable ActiveLoad parent,
       CompletableFuture<?> left) {
-    Loaders.SpringAsyncLoader method =
-        new Loaders.SpringAsyncLoader(
-            () -> loader.apply(OpenLoad.ofLoader(engine, id, parent)), caller.get());
+    LoaderWrappers.SpringAsyncLoader method =
+        new LoaderWrappers.SpringAsyncLoader(
+            () -> loader.apply(ActiveLoad.runByEngine(engine, id, parent)), caller.get());
     CompletableFuture<@Nullable Object> read =
-        OpenLoad.callInScope(OpenLoad.permitScopeOf(parent), () -> asyncRetriever.apply(method));
+        ActiveLoad.callInScope(
+            ActiveLoad.permitScopeOf(parent), () -> asyncGetOrLoad.apply(method));
     left.thenRun(() -> read.cancel(false));
     return read.exceptionallyCompose(
         failure ->
-            Completions.unwrap(failure) instanceof UnstoredResult vetoed
+            FutureErrors.unwrap(failure) instanceof VetoedResult vetoed
                 ? CompletableFuture.<@Nullable Object>completedFuture(vetoed.result)
                 : read);
   }
 
   /** Ignores Spring's put, because the engine stores the loader's result itself. */
   @Override
-  public ResultStorer newResultStorer(OpenLoad load) {
+  public ResultStorer newResultStorer(ActiveLoad load) {
     return new ResultStorer() {
       @Override
       public CompletableFuture<?> put(Runnable put) {
@@ -149,7 +150,7 @@ public final class NativeEntry implements ProtectedEntry {
 
       @Override
       public void onUncacheable(@Nullable Object result) {
-        throw new UnstoredResult(result);
+        throw new VetoedResult(result);
       }
     };
   }

@@ -15,11 +15,11 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.StoreException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -53,25 +53,25 @@ import org.springframework.cache.support.SimpleValueWrapper;
  * {@link CacheErrorHandler} would swallow any other type and let every caller run the method. A
  * Redis outage does not fail reads.
  */
-public final class SpringCache implements Cache, NativeCaching {
+public final class SpringCache implements Cache, NativeCacheMarker {
   private final String name;
   private final dev.paddock.Cache<Object, Object> cache;
-  private final ValueTypes types;
-  private final Policy policy;
-  private final TransactionalReads transactionalReads;
+  private final MultiTypeCodec codec;
+  private final Settings settings;
+  private final TransactionPolicy transactionPolicy;
   private final Supplier<CacheErrorHandler> errorHandler;
 
   /**
    * The Spring-specific settings of a cache.
    *
-   * @param keyBinder binds a key to the calling thread's prefix
+   * @param keyPrefixer binds a key to the calling thread's prefix
    * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
    * @param computedTtlSettings the source of each entry's TTL, if that is computed
    * @param cachingDisabled true if the stored values may be those of another database
    */
-  record Policy(
+  record Settings(
       CallOptions<Object, Object> options,
-      UnaryOperator<Object> keyBinder,
+      UnaryOperator<Object> keyPrefixer,
       Supplier<@Nullable String> prefixTag,
       @Nullable RedisCacheSettings computedTtlSettings,
       boolean transactionAware,
@@ -81,15 +81,15 @@ public final class SpringCache implements Cache, NativeCaching {
   SpringCache(
       String name,
       dev.paddock.Cache<Object, Object> cache,
-      ValueTypes types,
-      Policy policy,
-      TransactionalReads transactionalReads,
+      MultiTypeCodec codec,
+      Settings settings,
+      TransactionPolicy transactionPolicy,
       Supplier<CacheErrorHandler> errorHandler) {
     this.name = name;
     this.cache = cache;
-    this.types = types;
-    this.policy = policy;
-    this.transactionalReads = transactionalReads;
+    this.codec = codec;
+    this.settings = settings;
+    this.transactionPolicy = transactionPolicy;
     this.errorHandler = errorHandler;
   }
 
@@ -107,7 +107,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bindPrefix(key);
-    ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
+    ValueWrapper found = hasDeferredWrite(bound) ? null : getUnlessStale(bound);
     // Report the miss as unprotected, unless the interceptor is reading and will protect the load.
     if (found == null && cache.isEnabled() && Caller.InterceptedCall.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
@@ -119,7 +119,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @SuppressWarnings("unchecked") // The value's class is checked below.
   public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
     if (type != null) {
-      types.allowClass(type);
+      codec.allowClass(type);
     }
     ValueWrapper found = get(key);
     Object value = found == null ? null : found.get();
@@ -141,15 +141,15 @@ public final class SpringCache implements Cache, NativeCaching {
     OutboxDeliveries.await();
     if (!mayStoreLoad()
         && !(outbox().checksStaleness()
-            && transactionalReads.mayStoreAfterOutboxCheck(cache.configuration()))) {
+            && transactionPolicy.mayStoreAfterOutboxCheck(cache.configuration()))) {
       ValueWrapper found = get(key);
       if (found != null) {
         return (T) found.get();
       }
-      transactionalReads.warnNotStored();
+      transactionPolicy.warnNotStored();
       return loadUnshared(key, valueLoader);
     }
-    if (OpenLoad.skipsProtection(cache)) {
+    if (ActiveLoad.skipsProtection(cache)) {
       ValueWrapper found = get(key);
       T value = found == null ? callLoader(key, valueLoader) : (T) found.get();
       if (found == null) {
@@ -157,18 +157,18 @@ public final class SpringCache implements Cache, NativeCaching {
       }
       return value;
     }
-    Claimant claimant = Loaders.claimantOf(valueLoader);
+    Claimant claimant = LoaderWrappers.claimantOf(valueLoader);
     Object bound = bindPrefix(key);
     CacheLoad load = newLoad(key, bound);
     try {
       Object answer =
           cache.get(
               bound,
-              new Loaders.EngineBlockingLoader(
+              new LoaderWrappers.EngineBlockingLoader(
                   (k, context) -> load.copyForStorage(callLoaderCatchingVeto(valueLoader), context),
                   claimant),
-              policy.options);
-      if (answer instanceof UnstoredResult vetoed) {
+              settings.options);
+      if (answer instanceof VetoedResult vetoed) {
         throw new ValueRetrievalException(key, valueLoader, vetoed);
       }
       return (T) resultForCaller(load, answer);
@@ -184,7 +184,7 @@ public final class SpringCache implements Cache, NativeCaching {
   private static @Nullable Object callLoaderCatchingVeto(Callable<?> valueLoader) throws Exception {
     try {
       return withoutNullMarker(valueLoader.call());
-    } catch (UnstoredResult vetoed) {
+    } catch (VetoedResult vetoed) {
       return vetoed;
     }
   }
@@ -199,22 +199,22 @@ public final class SpringCache implements Cache, NativeCaching {
    */
   Object bindPrefix(Object key) {
     disableCachingIfRequired();
-    return policy.keyBinder.apply(key);
+    return settings.keyPrefixer.apply(key);
   }
 
   private void disableCachingIfRequired() {
-    if (policy.cachingDisabled.getAsBoolean()) {
+    if (settings.cachingDisabled.getAsBoolean()) {
       cache.setEnabled(false);
     }
   }
 
   private boolean mayStoreLoad() {
-    return !policy.transactionAware || transactionalReads.mayStoreLoad();
+    return !settings.transactionAware || transactionPolicy.mayStoreLoad();
   }
 
   private CacheLoad newLoad(Object key, Object bound) {
     return new CacheLoad(
-        types,
+        codec,
         value -> timeToLive(key, value),
         () -> {
           outbox().onRollback(() -> invalidateInBackground(bound));
@@ -223,15 +223,15 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private OutboxRecorder outbox() {
-    return policy.outbox.get();
+    return settings.outbox.get();
   }
 
   /** Returns the computed TTL of an entry, or null if the cache's TTL applies. */
   private @Nullable Duration timeToLive(Object key, @Nullable Object value) {
     Duration ttl =
-        policy.computedTtlSettings == null
+        settings.computedTtlSettings == null
             ? null
-            : policy.computedTtlSettings.timeToLive(key, value);
+            : settings.computedTtlSettings.timeToLive(key, value);
     return value == null
             && ttl != null
             && ttl.compareTo(cache.configuration().negativeTimeToLive()) > 0
@@ -245,8 +245,8 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Copies a value that other callers may hold too, through a shared load or a near cache. */
   private @Nullable Object copyIfShared(@Nullable Object value) {
-    return value != null && (cache.configuration().nearMaximum() > 0 || types.isSnapshot(value))
-        ? types.copy(value)
+    return value != null && (cache.configuration().nearMaximum() > 0 || codec.isSnapshot(value))
+        ? codec.copy(value)
         : value;
   }
 
@@ -269,11 +269,11 @@ public final class SpringCache implements Cache, NativeCaching {
 
   private static Throwable causeOf(LoadFailedException e) {
     Throwable cause = e.getCause();
-    return cause == null ? e : Completions.unwrap(cause);
+    return cause == null ? e : FutureErrors.unwrap(cause);
   }
 
   /** Reads a key. A stale value counts as a miss, because there is no loader to refresh it. */
-  private @Nullable ValueWrapper readFresh(Object key) {
+  private @Nullable ValueWrapper getUnlessStale(Object key) {
     OutboxDeliveries.await();
     try {
       return toWrapper(cache.lookup(key));
@@ -291,10 +291,10 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable CompletableFuture<?> retrieve(Object key) {
     Object bound = bindPrefix(key);
-    return hasDeferredWrite(bound) ? null : readFreshAsync(bound);
+    return hasDeferredWrite(bound) ? null : getUnlessStaleAsync(bound);
   }
 
-  private CompletableFuture<@Nullable ValueWrapper> readFreshAsync(Object bound) {
+  private CompletableFuture<@Nullable ValueWrapper> getUnlessStaleAsync(Object bound) {
     OutboxDeliveries.await();
     return cache
         .lookupAsync(bound)
@@ -303,21 +303,22 @@ public final class SpringCache implements Cache, NativeCaching {
               if (failure == null) {
                 return toWrapper(found);
               }
-              if (Completions.unwrap(failure) instanceof StoreException) {
+              if (FutureErrors.unwrap(failure) instanceof StoreException) {
                 return null;
               }
-              throw new CompletionException(Completions.unwrap(failure));
+              throw new CompletionException(FutureErrors.unwrap(failure));
             });
   }
 
   @Override
   @SuppressWarnings("unchecked") // The caller knows what its loader returns.
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
-    var retriever = retrieverInCallerContext(key);
+    var retriever = prepareAsyncGet(key);
     Supplier<CompletableFuture<Object>> loader =
-        new Loaders.SpringAsyncLoader(
-            () -> (CompletableFuture<Object>) valueLoader.get(), Loaders.claimantOf(valueLoader));
-    CompletableFuture<?> subscribed = SubscriberContexts.whenSubscribed();
+        new LoaderWrappers.SpringAsyncLoader(
+            () -> (CompletableFuture<Object>) valueLoader.get(),
+            LoaderWrappers.claimantOf(valueLoader));
+    CompletableFuture<?> subscribed = ReactorContextInterceptor.whenSubscribed();
     return (CompletableFuture<T>)
         (subscribed.isDone()
             ? retriever.apply(loader)
@@ -325,19 +326,20 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Captures the calling thread's prefix and transaction for reads that start later. */
-  Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retrieverInCallerContext(
+  Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> prepareAsyncGet(
       Object key) {
     Object bound = bindPrefix(key);
     if (mayStoreLoad()) {
       return valueLoader ->
-          getOrLoadAsync(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
+          getOrLoadAsync(
+              bound, newLoad(key, bound), valueLoader, LoaderWrappers.claimantOf(valueLoader));
     }
     // Read synchronously, so that a miss runs the method on the transaction's thread.
     ValueWrapper found = get(key);
     if (found != null) {
       return valueLoader -> CompletableFuture.completedFuture(found.get());
     }
-    transactionalReads.warnNotStored();
+    transactionPolicy.warnNotStored();
     return valueLoader ->
         CacheTransaction.isActive()
             ? UnsharedEntry.callWithinLoadLimit(cache, () -> startLoader(valueLoader))
@@ -354,17 +356,18 @@ public final class SpringCache implements Cache, NativeCaching {
             startLoader(valueLoader)
                 .exceptionallyCompose(
                     failure ->
-                        Completions.unwrap(failure) instanceof UnstoredResult vetoed
+                        FutureErrors.unwrap(failure) instanceof VetoedResult vetoed
                             ? CompletableFuture.completedFuture(vetoed)
                             : CompletableFuture.failedFuture(failure))
                 .thenApply(value -> load.copyForStorage(withoutNullMarker(value), context));
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
       forwardOutcome(
-          cache.getAsync(bound, new Loaders.EngineAsyncLoader(loader, claimant), policy.options),
+          cache.getAsync(
+              bound, new LoaderWrappers.EngineAsyncLoader(loader, claimant), settings.options),
           result,
           answer -> {
-            if (answer instanceof UnstoredResult vetoed) {
+            if (answer instanceof VetoedResult vetoed) {
               result.completeExceptionally(vetoed);
             } else {
               result.complete(resultForCaller(load, answer));
@@ -389,7 +392,7 @@ public final class SpringCache implements Cache, NativeCaching {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    Throwable cause = Completions.unwrap(failure);
+                    Throwable cause = FutureErrors.unwrap(failure);
                     result.completeExceptionally(
                         cause instanceof LoadFailedException failed ? causeOf(failed) : cause);
                   }
@@ -418,17 +421,17 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Stores the result of a call that {@link OpenLoad#skipsProtection is nested too deeply to be
+   * Stores the result of a call that {@link ActiveLoad#skipsProtection is nested too deeply to be
    * protected}. Unlike a put, it stores nothing while the key is being loaded, even by an enclosing
    * call.
    */
   private void storeUnlessLoading(Object key, @Nullable Object value) {
     if (!mayStoreLoad()) {
-      transactionalReads.warnNotStored();
+      transactionPolicy.warnNotStored();
       return;
     }
     try {
-      putIfAbsent(key, value, policy.options.maxWait(Duration.ZERO).otherwise(Otherwise.fail()));
+      putIfAbsent(key, value, settings.options.maxWait(Duration.ZERO).otherwise(Otherwise.fail()));
     } catch (PaddockException e) {
       // Ignore the failure, because the caller has its value and did not ask for this write.
     }
@@ -436,7 +439,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public void put(Object key, @Nullable Object value) {
-    if (WriteIntent.current() == WriteIntent.FILL && OpenLoad.skipsProtection(cache)) {
+    if (WriteIntent.current() == WriteIntent.FILL && ActiveLoad.skipsProtection(cache)) {
       storeUnlessLoading(key, value);
       return;
     }
@@ -486,7 +489,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * put of a key that was evicted before the transaction began, because neither write is repeated.
    */
   private void markChangedInTransaction(@Nullable Object key) {
-    if (!policy.transactionAware
+    if (!settings.transactionAware
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
       CacheTransaction.getOrRegister()
@@ -506,14 +509,14 @@ public final class SpringCache implements Cache, NativeCaching {
       @Nullable Duration ttl,
       @Nullable StalenessCheck check) {
     OutboxDeliveries.await();
-    Object copy = value == null ? null : types.snapshot(value);
+    Object copy = value == null ? null : codec.snapshot(value);
     if ((value != null && copy == null) || (check != null && !check.shouldSendPut().join())) {
       // The new value cannot be stored or may be outdated, so only remove the previous one.
       cache.invalidate(bound);
       return;
     }
     try {
-      cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
+      cache.put(bound, copy, ttl == null ? settings.options : settings.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
         // Evict, because the interrupted put may still reach Redis, and the staleness check below
@@ -536,9 +539,9 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
-      types.allowClass(value.getClass());
+      codec.allowClass(value.getClass());
     }
-    return putIfAbsent(key, value, policy.options);
+    return putIfAbsent(key, value, settings.options);
   }
 
   private @Nullable ValueWrapper putIfAbsent(
@@ -547,7 +550,7 @@ public final class SpringCache implements Cache, NativeCaching {
     AtomicBoolean stored = new AtomicBoolean();
     Object bound = bindPrefix(key);
     StalenessCheck check = outbox().newConditionalPutCheck(cache.name(), cache, bound);
-    CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
+    CacheLoad load = new CacheLoad(codec, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
             bound,
@@ -556,7 +559,7 @@ public final class SpringCache implements Cache, NativeCaching {
               return load.copyForStorage(withoutNullMarker(value), context);
             },
             options.alwaysFresh());
-    if (load.isUnshareable(found)) {
+    if (load.isOtherCallersPlaceholder(found)) {
       // Try again, because this call waited for another caller's load, which stored nothing.
       return putIfAbsent(key, value, options);
     }
@@ -602,11 +605,11 @@ public final class SpringCache implements Cache, NativeCaching {
     if (recordInOutbox(key)) {
       return false;
     }
-    boolean present = readFresh(bindPrefix(key)) != null;
+    boolean present = getUnlessStale(bindPrefix(key)) != null;
     if (defersWrites()) {
       evictAfterCommit(key);
     } else if (!CacheTransaction.isReadWrite()) {
-      new KeyRevocation(cache, bindPrefix(key)).schedule();
+      new NativeKeyRevoker(cache, bindPrefix(key)).revokeWhenMethodEnds();
     }
     cache.invalidate(bindPrefix(key));
     return present;
@@ -620,7 +623,7 @@ public final class SpringCache implements Cache, NativeCaching {
     if (defersWrites()) {
       clearAfterCommit();
     } else {
-      clearNow(policy.prefixTag.get());
+      clearNow(settings.prefixTag.get());
     }
   }
 
@@ -634,11 +637,11 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Returns an ID for this cache and the thread's key prefix, which is what a clear covers. */
   private String cacheAndPrefixId() {
-    return name + "\n" + policy.prefixTag.get();
+    return name + "\n" + settings.prefixTag.get();
   }
 
   private void clearAfterCommit() {
-    String tag = policy.prefixTag.get();
+    String tag = settings.prefixTag.get();
     CacheTransaction.getOrRegister()
         .afterCommit(
             cacheAndPrefixId(),
@@ -660,7 +663,7 @@ public final class SpringCache implements Cache, NativeCaching {
     if (defersWrites()) {
       clearAfterCommit();
     }
-    clearNow(policy.prefixTag.get());
+    clearNow(settings.prefixTag.get());
     // Spring's contract asks for false if it is unknown whether there were entries.
     return false;
   }
@@ -676,7 +679,7 @@ public final class SpringCache implements Cache, NativeCaching {
             cache,
             key == null ? null : () -> bindPrefix(key),
             rows -> {
-              String tag = policy.prefixTag.get();
+              String tag = settings.prefixTag.get();
               if (key != null) {
                 rows.invalidate(cache, bindPrefix(key));
               } else if (tag != null) {
@@ -693,12 +696,12 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private boolean defersWrites() {
-    return policy.transactionAware && CacheTransaction.isActive();
+    return settings.transactionAware && CacheTransaction.isActive();
   }
 
   /** Returns whether this thread's transaction will put, evict or clear this key on commit. */
   private boolean hasDeferredWrite(Object key) {
-    return policy.transactionAware && isChangedInTransaction(key);
+    return settings.transactionAware && isChangedInTransaction(key);
   }
 
   /** Returns the formatted key, because unequal keys such as 1 and 1L may name the same entry. */

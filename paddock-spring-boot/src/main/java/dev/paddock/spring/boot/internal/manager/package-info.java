@@ -6,12 +6,13 @@
  * Paddock's own cache manager.
  *
  * <ul>
- *   <li>{@code ManagedCaches} builds each {@code SpringCache}, with the defaults from {@code
+ *   <li>{@code NativeCacheManager} builds each {@code SpringCache}, with the defaults from {@code
  *       RedisCacheSettings}. A {@code CacheLoad} is one load.
- *   <li>{@code SpringKeys} and {@code PrefixedKeys} format keys, and {@code ValueTypes} encodes
- *       values. {@code CachedTypesProcessor} registers their types for native images.
- *   <li>{@code TransactionalReads} decides what a transaction may store, and {@code
- *       SubscriberContexts} carries the Reactor context.
+ *   <li>{@code SpringKeyFormat} and {@code PrefixedKeyFormat} format keys, and {@code
+ *       MultiTypeCodec} encodes values. {@code CachedTypesProcessor} registers their types for
+ *       native images.
+ *   <li>{@code TransactionPolicy} decides what a transaction may store, and {@code
+ *       ReactorContextInterceptor} carries the Reactor context.
  * </ul>
  */
 @NullMarked

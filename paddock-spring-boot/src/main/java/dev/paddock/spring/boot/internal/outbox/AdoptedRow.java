@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
@@ -16,7 +16,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
-import dev.paddock.spring.boot.internal.writer.StoreWriters;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -104,15 +104,15 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   void deliver(AdoptedStore store) {
-    StoreWriters writers = StoreWriters.of(store);
+    WriterRegistry writers = WriterRegistry.of(store);
     for (AdoptedWrites writes : writers.of(cacheName)) {
       if (!range.isPattern()) {
         if (keptDigests.isEmpty() || !isKeptValue(range, writes.readStoredValue(range.bytes()))) {
-          writes.deleteNow(range);
+          writes.evictAndConfirm(range);
         }
       } else if (keptDigests.isEmpty() || !writes.writer().allowsDirectAccess()) {
         // Clear everything: there is nothing to keep, or a custom writer's clear cannot skip keys.
-        writes.deleteNow(range);
+        writes.evictAndConfirm(range);
       } else {
         clearExcept(writers, store.route(), () -> keysHoldingKeptValues(writes, store.route()));
       }
@@ -120,11 +120,11 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   /** Delivers this row on a spare connection, without calling any custom cache writer. */
-  void deliver(StoreWriters writers, FactoryRoute spare) {
+  void deliver(WriterRegistry writers, FactoryRoute spare) {
     if (range.isPattern()) {
       clearExcept(writers, spare, Set::of);
     } else if (keptDigests.isEmpty() || !holdsKeptValue(spare, range).join()) {
-      writers.standardWriterDeleter(spare, cacheName).evict(range).toCompletableFuture().join();
+      writers.defaultWriterDeleter(spare, cacheName).evict(range).toCompletableFuture().join();
     }
   }
 
@@ -133,12 +133,12 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
    * those keys are determined, so that no earlier load can still overwrite them.
    */
   private void clearExcept(
-      StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
-    Deleter deleter = writers.standardWriterDeleter(route, cacheName);
+      WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
+    Deleter deleter = writers.defaultWriterDeleter(route, cacheName);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
     Set<KeyRange> spared = sparing.get();
-    Deleter.Sweep sweep =
-        new Deleter.Sweep() {
+    Deleter.ClearGuard sweep =
+        new Deleter.ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
             return found.stream().filter(key -> !spared.contains(KeyRange.key(key))).toList();
@@ -154,8 +154,8 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
       while (keys.hasNext() && reads.size() < READ_BATCH_SIZE) {
         KeyRange key = keys.next();
-        Writes.Pending pending = writes.cache().writes().pending(key.bytes());
-        if (pending == null || pending.settled().join()) {
+        WriteSequencer.Pending pending = writes.cache().writes().pending(key.bytes());
+        if (pending == null || pending.whenSettled().join()) {
           reads.put(key, holdsKeptValue(route, key));
         }
       }

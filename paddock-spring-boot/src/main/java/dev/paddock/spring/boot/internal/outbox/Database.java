@@ -28,7 +28,7 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  */
 record Database(
     String label,
-    DataSource source,
+    DataSource dataSource,
     String url,
     String user,
     String defaultSchema,
@@ -80,13 +80,13 @@ record Database(
             schemas.add(rows.getString(1));
           }
         }
-        String home = schemaOf(connection);
+        String home = currentSchemaOf(connection);
         if (schemas.size() == 1 && !schemas.contains(home) && canResolveTable(connection, table)) {
           home = schemas.iterator().next();
         }
         return new Database(label, source, urlOf(connection), userOf(connection), home, schemas);
       } finally {
-        endTransaction(connection);
+        rollBackUnlessAutoCommit(connection);
       }
     }
   }
@@ -110,7 +110,7 @@ record Database(
     return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
   }
 
-  boolean mayBeSameAs(Database other) {
+  boolean hasSameBaseUrl(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
   }
 
@@ -120,13 +120,13 @@ record Database(
   }
 
   /** Returns the current schema, or the catalog on MySQL. Costs a round trip on PostgreSQL. */
-  static String schemaOf(Connection connection) throws SQLException {
+  static String currentSchemaOf(Connection connection) throws SQLException {
     String schema = connection.getSchema();
     return String.valueOf(schema != null ? schema : connection.getCatalog());
   }
 
-  String tableSchemaOf(Connection connection) throws SQLException {
-    String schema = schemaOf(connection);
+  String outboxSchemaOf(Connection connection) throws SQLException {
+    String schema = currentSchemaOf(connection);
 
     return outboxSchemas.contains(schema) ? schema : defaultSchema;
   }
@@ -154,7 +154,7 @@ record Database(
    * connection fails.
    */
   private boolean statementSucceeds(String sql, @Nullable String parameter) throws SQLException {
-    try (Connection connection = source.getConnection()) {
+    try (Connection connection = dataSource.getConnection()) {
       try (PreparedStatement statement = connection.prepareStatement(sql)) {
         if (parameter != null) {
           statement.setString(1, parameter);
@@ -163,12 +163,12 @@ record Database(
       } catch (SQLException refused) {
         return false;
       } finally {
-        endTransaction(connection);
+        rollBackUnlessAutoCommit(connection);
       }
     }
   }
 
-  private static void endTransaction(Connection connection) throws SQLException {
+  private static void rollBackUnlessAutoCommit(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {
       connection.rollback();
     }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +38,7 @@ final class DeliveryGate {
 
   void stop() {
     stopped = true;
-    Workers.awaitQuietly(
+    ThreadUtils.awaitQuietly(
         CompletableFuture.allOf(runningBatches.values().toArray(CompletableFuture[]::new)),
         STOP_TIMEOUT);
   }

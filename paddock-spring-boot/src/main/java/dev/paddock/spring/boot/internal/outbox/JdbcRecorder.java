@@ -26,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
- * creates the {@linkplain ChangeTracker checks} that keep outdated values out of the cache.
+ * creates the {@linkplain ChangeLogClient checks} that keep outdated values out of the cache.
  *
  * <p>The checks assume that a loaded value is as old as its database snapshot or JPA session, and
  * that the value of a put is as old as its call, transaction or session, whichever began first.
@@ -43,32 +43,32 @@ final class JdbcRecorder implements OutboxRecorder {
 
   private final Relays relays;
   private final List<DataSource> sources;
-  private final ChangeTracker changeTracker;
+  private final ChangeLogClient changeTracker;
   private final long outboxStartNanos = System.nanoTime();
 
   /** Shared by all recorders, so that each transaction name causes only one warning. */
-  private final Set<String> warnedTransactions;
+  private final Set<String> warnedTransactionNames;
 
   JdbcRecorder(
       Relays relays,
       List<DataSource> sources,
-      ChangeTracker changeTracker,
-      Set<String> warnedTransactions) {
+      ChangeLogClient changeTracker,
+      Set<String> warnedTransactionNames) {
     this.relays = relays;
     this.sources = sources;
     this.changeTracker = changeTracker;
-    this.warnedTransactions = warnedTransactions;
+    this.warnedTransactionNames = warnedTransactionNames;
   }
 
   @Override
-  public void record(Row row) {
+  public void record(RowWriter row) {
     insert(row);
   }
 
   @Override
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   public void recordEviction(
-      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
+      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, RowWriter row) {
     boolean inserted = insert(row);
     boolean outboxOnly = WriteIntent.current() == WriteIntent.OUTBOX_ONLY;
     if (inserted != outboxOnly || !checksStaleness()) {
@@ -89,7 +89,7 @@ final class JdbcRecorder implements OutboxRecorder {
   }
 
   /** Adds the row to each database transaction of this thread. Returns whether any accepted it. */
-  private boolean insert(Row row) {
+  private boolean insert(RowWriter row) {
     if (relays.isClosedWithoutReplacement()) {
       return false;
     }
@@ -103,7 +103,8 @@ final class JdbcRecorder implements OutboxRecorder {
             .filter(Objects::nonNull)
             .distinct()
             .toList()) {
-      OutboxRows rows = OutboxRows.ownerOf(TransactionSynchronizationManager.getResource(source));
+      OutboxRows rows =
+          OutboxRows.writableOwnerOf(TransactionSynchronizationManager.getResource(source));
       if (rows == null) {
         readOnly = true;
         continue;
@@ -129,7 +130,7 @@ final class JdbcRecorder implements OutboxRecorder {
     String name =
         Objects.toString(
             TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
-    if (warnedTransactions.size() < MAX_WARNINGS && warnedTransactions.add(name)) {
+    if (warnedTransactionNames.size() < MAX_WARNINGS && warnedTransactionNames.add(name)) {
       log.warn(
           "The outbox has no row for transaction "
               + name

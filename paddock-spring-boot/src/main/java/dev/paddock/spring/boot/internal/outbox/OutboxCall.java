@@ -6,14 +6,14 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.intercept.CachedCall;
-import dev.paddock.spring.boot.internal.intercept.CallObserver;
+import dev.paddock.spring.boot.internal.intercept.CachedCallHooks;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
-import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.manager.SpringCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
@@ -55,8 +55,8 @@ final class OutboxCall {
   private static final int MAX_POSTPONED_CLEARS = 1_000;
   private static final Log log = Logs.of(OutboxCall.class);
 
-  static final CallObserver OBSERVER =
-      new CallObserver() {
+  static final CachedCallHooks OBSERVER =
+      new CachedCallHooks() {
         @Override
         public @Nullable Object aroundCall(CachedCall call, CacheOperationInvoker execution) {
           return OutboxCall.run(call, execution);
@@ -67,7 +67,7 @@ final class OutboxCall {
           OutboxRows rows = OutboxRows.currentIfWritable();
           int before = rows == null ? 0 : rows.rowCount();
           OutboxCall outer = CURRENT_CACHE_PUT_CALL.get();
-          CURRENT_CACHE_PUT_CALL.set((OutboxCall) call.observerState());
+          CURRENT_CACHE_PUT_CALL.set((OutboxCall) call.hookState());
           try {
             put.run();
           } finally {
@@ -88,7 +88,7 @@ final class OutboxCall {
   /** Committed clears that wait to be delivered together, at the latest when the call ends. */
   private final List<OutboxTransaction> postponedClears = new ArrayList<>();
 
-  private @Nullable Refill refill;
+  private @Nullable CacheRebuild rebuild;
 
   private boolean sawCommit;
   private boolean capturingResult;
@@ -104,7 +104,7 @@ final class OutboxCall {
     OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
-    call.observerState(frame);
+    call.hookState(frame);
     try {
       Object returned = execution.invoke();
       frame.afterReturning();
@@ -117,14 +117,14 @@ final class OutboxCall {
         OutboxRows.markCachesChanged();
       }
       OutboxDeliveries.start(frame.postponedClears);
-      if (frame.refill != null) {
-        frame.refill.runDeferredClears();
+      if (frame.rebuild != null) {
+        frame.rebuild.runDeferredClears();
       }
       OutboxRows.awaitDeliveriesIfNoConnectionHeld();
     }
   }
 
-  static boolean isRunning() {
+  static boolean isInsideCall() {
     return CURRENT.get() != null;
   }
 
@@ -140,11 +140,13 @@ final class OutboxCall {
     return !call.operations().stream().allMatch(Operation::isCacheable);
   }
 
-  /** Returns a {@link Refill} for each method on this thread's stack that began with a clear. */
-  static List<Refill> refillsOfThisThread() {
-    List<Refill> refills = new ArrayList<>(0);
+  /**
+   * Returns a {@link CacheRebuild} for each method on this thread's stack that began with a clear.
+   */
+  static List<CacheRebuild> rebuildsOfThisThread() {
+    List<CacheRebuild> refills = new ArrayList<>(0);
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
-      Refill refill = frame.getOrCreateRefill();
+      CacheRebuild refill = frame.getOrCreateRebuild();
       if (refill != null) {
         refills.add(refill);
       }
@@ -152,11 +154,12 @@ final class OutboxCall {
     return refills;
   }
 
-  private @Nullable Refill getOrCreateRefill() {
-    if (refill == null && call.operations().stream().anyMatch(OutboxCall::clearsBeforeInvocation)) {
-      refill = new Refill();
+  private @Nullable CacheRebuild getOrCreateRebuild() {
+    if (rebuild == null
+        && call.operations().stream().anyMatch(OutboxCall::clearsBeforeInvocation)) {
+      rebuild = new CacheRebuild();
     }
-    return refill;
+    return rebuild;
   }
 
   private static boolean clearsBeforeInvocation(Operation operation) {
@@ -165,10 +168,12 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Delivers a {@link Refill}'s postponed clears before its first put, so the put survives. */
+  /**
+   * Delivers a {@link CacheRebuild}'s postponed clears before its first put, so the put survives.
+   */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
-      Refill refill = frame.getOrCreateRefill();
+      CacheRebuild refill = frame.getOrCreateRebuild();
       if (refill != null && !refill.hasPutsIn(cache)) {
         frame.deliverPostponedClears();
       }
@@ -216,7 +221,7 @@ final class OutboxCall {
   }
 
   private boolean isBlocking() {
-    return ResultKind.of(call.method()) == ResultKind.BLOCKING;
+    return ReturnKind.of(call.method()) == ReturnKind.BLOCKING;
   }
 
   /** Runs inside the transaction interceptor, to capture the result before the commit. */
@@ -267,8 +272,8 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordingBeforeInvocationEviction = evict.isBeforeInvocation();
-        rows.refillRepeatingClear =
-            postponeClears && clearsBeforeInvocation(operation) ? getOrCreateRefill() : null;
+        rows.clearingRebuild =
+            postponeClears && clearsBeforeInvocation(operation) ? getOrCreateRebuild() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
             rows.recordWithPostponedDelivery(recording, this::postponeClear);
@@ -277,7 +282,7 @@ final class OutboxCall {
           }
         } finally {
           rows.recordingBeforeInvocationEviction = false;
-          rows.refillRepeatingClear = null;
+          rows.clearingRebuild = null;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);
@@ -342,7 +347,7 @@ final class OutboxCall {
   }
 
   private static boolean isCoveredByOutbox(Cache cache) {
-    Object backend = Protection.nativeCache(cache);
+    Object backend = ProtectionContext.nativeCache(cache);
     return backend instanceof dev.paddock.Cache
         || AdoptedWriter.isAdopted(backend)
         || new CacheGraph(cache)

@@ -58,7 +58,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       }
     }
     addTransactionListener(bean);
-    JpaSessions.trackSessions(bean);
+    JpaSessionTracker.trackSessions(bean);
     return bean;
   }
 
@@ -78,15 +78,15 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
   static void addTransactionListener(Object bean) {
     if (SpringInternals.unproxied(bean) instanceof ConfigurableTransactionManager manager
         && manager instanceof PlatformTransactionManager
-        && !manager.getTransactionExecutionListeners().contains(Listener.INSTANCE)) {
+        && !manager.getTransactionExecutionListeners().contains(TransactionListener.INSTANCE)) {
       List<TransactionExecutionListener> listeners =
           new ArrayList<>(manager.getTransactionExecutionListeners());
-      listeners.add(Listener.INSTANCE);
+      listeners.add(TransactionListener.INSTANCE);
       manager.setTransactionExecutionListeners(listeners);
     }
   }
 
-  private enum Listener implements TransactionExecutionListener {
+  private enum TransactionListener implements TransactionExecutionListener {
     INSTANCE;
 
     /** Registers {@link OutboxRows} early, so that it is the first callback after the commit. */

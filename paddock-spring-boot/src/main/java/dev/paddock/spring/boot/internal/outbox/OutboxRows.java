@@ -34,23 +34,23 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * those values. A rollback to a savepoint evicts only those cached after the savepoint. It does not
  * cancel recorded evictions, or the puts that a transaction-aware cache defers to the commit.
  */
-final class OutboxRows extends OncePerTransaction {
+final class OutboxRows extends UniqueSynchronization {
   private static final ThreadLocal<@Nullable OutboxRows> INNERMOST_SUSPENDED = new ThreadLocal<>();
 
   final TransactionStart transactionStart = new TransactionStart();
-  final OwnPuts puts = new OwnPuts();
+  final PutTracker puts = new PutTracker();
 
   boolean recordingBeforeInvocationEviction;
 
   /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
-  @Nullable Refill refillRepeatingClear;
+  @Nullable CacheRebuild clearingRebuild;
 
   private final Map<Destination, OutboxTransaction> rowsByDestination = new LinkedHashMap<>();
   private final List<PostponedRows> postponedRows = new ArrayList<>();
   private final List<Runnable> rollbackActions = new ArrayList<>();
 
   /** The number of rollback actions registered before each savepoint; absent means 0. */
-  private final Map<Object, Integer> actionCountBySavepoint = new WeakHashMap<>();
+  private final Map<Object, Integer> rollbackIndexBySavepoint = new WeakHashMap<>();
 
   private Map<Destination, OutboxTransaction> insertTargets = rowsByDestination;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
@@ -129,7 +129,7 @@ final class OutboxRows extends OncePerTransaction {
    * Returns the uncommitted read-write transaction that owns a bound resource, or null. It may be
    * suspended, because an inner transaction on another database leaves the outer connection bound.
    */
-  static @Nullable OutboxRows ownerOf(@Nullable Object resource) {
+  static @Nullable OutboxRows writableOwnerOf(@Nullable Object resource) {
     OutboxRows owner = null;
     for (OutboxRows each = INNERMOST_SUSPENDED.get();
         each != null && resource != null;
@@ -151,7 +151,8 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /** Adds a row. Returns false if the connection's database is known to reject inserts. */
-  boolean insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
+  boolean insert(
+      Relays relays, DataSource source, Connection connection, OutboxRecorder.RowWriter row)
       throws SQLException {
     Destination destination = new Destination(relays, source);
     OutboxTransaction transaction = insertTargets.get(destination);
@@ -187,14 +188,14 @@ final class OutboxRows extends OncePerTransaction {
   @Override
   public void savepoint(Object savepoint) {
     if (!rollbackActions.isEmpty()) {
-      actionCountBySavepoint.put(savepoint, rollbackActions.size());
+      rollbackIndexBySavepoint.put(savepoint, rollbackActions.size());
     }
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
     runRollbackActionsFrom(
-        Math.min(actionCountBySavepoint.getOrDefault(savepoint, 0), rollbackActions.size()));
+        Math.min(rollbackIndexBySavepoint.getOrDefault(savepoint, 0), rollbackActions.size()));
   }
 
   private void runRollbackActionsFrom(int fromIndex) {
@@ -205,7 +206,7 @@ final class OutboxRows extends OncePerTransaction {
 
   @Override
   public void afterCompletion(int status) {
-    if (status != STATUS_COMMITTED || !OutboxCall.isRunning()) {
+    if (status != STATUS_COMMITTED || !OutboxCall.isInsideCall()) {
       ExpectedEvictions.clear();
     }
     // Treat STATUS_UNKNOWN as a rollback, because Spring reports it for most failed commits, for

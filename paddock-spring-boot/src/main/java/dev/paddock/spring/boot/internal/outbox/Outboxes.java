@@ -12,22 +12,22 @@ import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxState;
 import dev.paddock.spring.boot.OutboxSettings;
 import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.GaugeBinder;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.SpareRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
-import dev.paddock.spring.boot.internal.intercept.Protection;
-import dev.paddock.spring.boot.internal.manager.ManagedCaches;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.manager.NativeCacheManager;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
-import dev.paddock.spring.boot.internal.writer.StoreWriters;
 import dev.paddock.spring.boot.internal.writer.WriteHooks;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private final ConfigurableListableBeanFactory beans;
-  private final Protection protection;
+  private final ProtectionContext protection;
   private final OutboxSettings settings;
   private final String baseName;
   private final Relays.TableSettings tables;
@@ -78,14 +78,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
   private final Map<String, OutboxResources> resourcesByOutboxName = new ConcurrentHashMap<>();
   private final List<AdoptedStore> replacedStores = new CopyOnWriteArrayList<>();
-  private final Set<String> warnedTransactions = ConcurrentHashMap.newKeySet();
+  private final Set<String> warnedTransactionNames = ConcurrentHashMap.newKeySet();
   private final DeliveryGate gate = new DeliveryGate();
   private volatile boolean running;
   private volatile boolean closed;
 
   public Outboxes(
       ConfigurableListableBeanFactory beans,
-      Protection protection,
+      ProtectionContext protection,
       OutboxSettings settings,
       String applicationName) {
     this.beans = beans;
@@ -161,12 +161,12 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               protection.adoption().adopt(manager);
             });
     nativeCacheManagers().forEach(own -> own.useOutbox(open(baseName, own.paddock(), null, null)));
-    protection.adoption().forEveryStore(this::outboxOpenerFor);
+    protection.adoption().setStoreListener(this::outboxOpenerFor);
     Beans.existingSingletons(beans, ConfigurableTransactionManager.class)
         .forEach(OutboxHooks::addTransactionListener);
     for (CacheAspectSupport aspect : Beans.existingSingletons(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
-        interceptor.setObserver(OutboxCall.OBSERVER);
+        interceptor.setCallHooks(OutboxCall.OBSERVER);
       } else {
         log.warn(
             "With "
@@ -179,9 +179,9 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  private Stream<ManagedCaches> nativeCacheManagers() {
+  private Stream<NativeCacheManager> nativeCacheManagers() {
     return Beans.existingSingletons(beans, CacheManager.class).stream()
-        .flatMap(manager -> new CacheGraph(manager).nodesOfType(ManagedCaches.class))
+        .flatMap(manager -> new CacheGraph(manager).nodesOfType(NativeCacheManager.class))
         .distinct();
   }
 
@@ -191,10 +191,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private void open(String name, AdoptedStore store) {
-    StoreWriters writers = StoreWriters.of(store);
+    WriterRegistry writers = WriterRegistry.of(store);
     SpareDelivery spare = SpareRoute.isSupported(store.factory()) ? new SpareDelivery(store) : null;
     closeReplacedOutbox(name, store);
-    writers.setWriteHooks(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
+    writers.setWriteHooks(new OutboxWriteHooks(open(name, store.paddock(), store, spare)));
     if (writers.hasCustomWriter()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
@@ -207,7 +207,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     AdoptedStore old = earlier == null ? null : earlier.store;
     if (earlier != null
         && old != null
-        && (FactoryStores.isStopped(old.factory()) || (running && store.readsOnePrimary()))) {
+        && (FactoryStores.isStopped(old.factory()) || (running && store.usesSingleServer()))) {
       resourcesByOutboxName.remove(name);
       earlier.relays.stopForReplacement();
       earlier.close();
@@ -216,7 +216,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     for (AdoptedStore each : List.copyOf(replacedStores)) {
       if (FactoryStores.isStopped(each.factory())) {
         // Detach the outbox, so that it does not keep the store of a stopped factory open.
-        StoreWriters.of(each).setWriteHooks(WriteHooks.NONE);
+        WriterRegistry.of(each).setWriteHooks(WriteHooks.NONE);
         replacedStores.remove(each);
       }
     }
@@ -244,10 +244,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       throw configurationError(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
-    ChangeTracker changes =
-        new ChangeTracker(
+    ChangeLogClient changes =
+        new ChangeLogClient(
             paddock, adopted == null ? null : new KeyDeleter(adopted, adopted.route()));
-    EngineDelivery route = new EngineDelivery(changes, adopted, spare, gate);
+    MainDeliveryRoute route = new MainDeliveryRoute(changes, adopted, spare, gate);
     Relays relays =
         new Relays(
             name,
@@ -268,7 +268,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     resourcesByOutboxName.put(name, new OutboxResources(relays, adopted, spare));
     changes.initializeLog();
     return new JdbcRecorder(
-        relays, List.copyOf(tables.sources().values()), changes, warnedTransactions);
+        relays, List.copyOf(tables.sources().values()), changes, warnedTransactionNames);
   }
 
   private Outbox build(Outbox.Builder builder, String table) {
@@ -284,7 +284,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     if (closed) {
       outbox.close();
     }
-    SpringMeters.registerGauges(
+    GaugeBinder.registerGauges(
         listeners, name, () -> openOutboxes.getOrDefault(name, outbox).state());
     return outbox;
   }
@@ -297,7 +297,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     return states;
   }
 
-  /** Stops the outboxes just before {@code ShutdownReplay} retries unconfirmed writes. */
+  /** Stops the outboxes just before {@code GracefulShutdown} retries unconfirmed writes. */
   @Override
   public int getPhase() {
     return 2;

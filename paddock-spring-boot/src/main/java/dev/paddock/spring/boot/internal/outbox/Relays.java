@@ -56,21 +56,21 @@ final class Relays {
   private final TableSettings tableSettings;
   private final Environment env;
   private final OutboxOpener opener;
-  private final Runnable periodicTask;
+  private final Runnable changeLogKeepAlive;
 
   /** Guards table discovery. That can be slow, so a transaction must never take this lock. */
   private final ReentrantLock discoveryLock = new ReentrantLock();
 
   private final Map<TableLocation, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
-  private final Set<List<Object>> unwritableTables = ConcurrentHashMap.newKeySet();
+  private final Set<List<Object>> skippedTables = ConcurrentHashMap.newKeySet();
   private final Set<TableLocation> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
   private final Set<TableLocation> writtenLocations = ConcurrentHashMap.newKeySet();
   private final Set<Object> warnedSubjects = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox firstOutbox;
 
-  private volatile @Nullable Outbox unqualifiedOutbox;
+  private volatile @Nullable Outbox unqualifiedTableOutbox;
 
   private volatile boolean closed;
   private volatile boolean replaced;
@@ -81,12 +81,12 @@ final class Relays {
       TableSettings tableSettings,
       Environment env,
       OutboxOpener opener,
-      Runnable periodicTask) {
+      Runnable changeLogKeepAlive) {
     this.outboxName = outboxName;
     this.tableSettings = tableSettings;
     this.env = env;
     this.opener = opener;
-    this.periodicTask = periodicTask;
+    this.changeLogKeepAlive = changeLogKeepAlive;
   }
 
   /** Starts the relays. Throws if there is no usable table. */
@@ -94,7 +94,7 @@ final class Relays {
     Map<String, DataSource> targets = Database.expandRoutingDataSources(tableSettings.sources);
     if (targets.size() == 1 && tableSettings.schemas.isEmpty()) {
       firstOutbox = opener.open(targets.values().iterator().next(), tableSettings.table, null);
-      unqualifiedOutbox = firstOutbox;
+      unqualifiedTableOutbox = firstOutbox;
     }
     discoverTables();
     if (firstOutbox == null) {
@@ -125,7 +125,7 @@ final class Relays {
       return null;
     }
     // Prefer the unqualified table name, which inserts into the connection's own schema.
-    Outbox unqualified = unqualifiedOutbox;
+    Outbox unqualified = unqualifiedTableOutbox;
     return unqualified != null ? unqualified : requireNonNull(firstOutbox);
   }
 
@@ -139,7 +139,7 @@ final class Relays {
             || database.outboxSchemas().stream()
                 .anyMatch(each -> !each.equals(database.defaultSchema()));
     return new TableLocation(
-        database, several ? database.tableSchemaOf(connection) : database.defaultSchema());
+        database, several ? database.outboxSchemaOf(connection) : database.defaultSchema());
   }
 
   private void onUnknownLocation(TableLocation written) {
@@ -160,7 +160,7 @@ final class Relays {
               () ->
                   runInBackground(
                       () -> {
-                        periodicTask.run();
+                        changeLogKeepAlive.run();
                         discoverTables();
                         scheduleDiscovery();
                       }),
@@ -225,14 +225,14 @@ final class Relays {
     Outbox opened = firstOutbox;
     if (onlyDatabase && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
-      relayedTables.put(List.of(database.source(), home), opened);
+      relayedTables.put(List.of(database.dataSource(), home), opened);
     }
-    databases.put(database.source(), database);
+    databases.put(database.dataSource(), database);
     startRelayIfWritable(database, home, tableSettings.table, database.label());
     for (String schema : database.outboxSchemas()) {
       TableLocation location = new TableLocation(database, schema);
       if (location.equals(home)
-          || relayedTables.containsKey(List.of(database.source(), location))) {
+          || relayedTables.containsKey(List.of(database.dataSource(), location))) {
         continue;
       }
       String label = database.label() + "." + schema;
@@ -270,7 +270,7 @@ final class Relays {
 
   private boolean isDefaultSchema(Database database, String schema) {
     return databases.values().stream()
-        .anyMatch(each -> each.mayBeSameAs(database) && each.defaultSchema().equals(schema));
+        .anyMatch(each -> each.hasSameBaseUrl(database) && each.defaultSchema().equals(schema));
   }
 
   /**
@@ -280,22 +280,22 @@ final class Relays {
   private void startRelayIfWritable(
       Database database, TableLocation location, String table, String label) throws SQLException {
     boolean written = writtenLocations.contains(location);
-    List<Object> id = List.of(database.source(), location);
-    if (relayedTables.containsKey(id) || (unwritableTables.contains(id) && !written)) {
+    List<Object> id = List.of(database.dataSource(), location);
+    if (relayedTables.containsKey(id) || (skippedTables.contains(id) && !written)) {
       return;
     }
     if (relayedTables.size() < MAX_TABLES && database.canUpdate(table)) {
-      Outbox outbox = opener.open(database.source(), table, firstOutbox == null ? null : label);
+      Outbox outbox = opener.open(database.dataSource(), table, firstOutbox == null ? null : label);
       relayedTables.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
       firstOutbox = firstOutbox == null ? outbox : firstOutbox;
-      unqualifiedOutbox =
-          unqualifiedOutbox == null && table.equals(tableSettings.table)
+      unqualifiedTableOutbox =
+          unqualifiedTableOutbox == null && table.equals(tableSettings.table)
               ? outbox
-              : unqualifiedOutbox;
+              : unqualifiedTableOutbox;
       return;
     }
-    unwritableTables.add(id);
+    skippedTables.add(id);
     if (!database.canInsert(table)) {
       locationsRejectingInserts.add(location);
       if (database.outboxSchemas().isEmpty() && !database.canRead(table)) {

@@ -33,7 +33,7 @@ final class ScriptlessDelivery {
     this.store = store;
   }
 
-  boolean isNeeded() {
+  boolean areScriptsRefused() {
     return scriptsRefused;
   }
 
@@ -58,7 +58,7 @@ final class ScriptlessDelivery {
 
   /** Reads the server's {@link Generation} with INFO. Concurrent deliveries share one command. */
   private CompletionStage<Generation> readGenerationFromInfo() {
-    if (latestGeneration.isDone() && store.readsOnePrimary()) {
+    if (latestGeneration.isDone() && store.usesSingleServer()) {
       latestGeneration =
           store
               .route()

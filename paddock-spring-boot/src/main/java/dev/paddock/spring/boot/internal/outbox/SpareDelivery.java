@@ -17,7 +17,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.SpareRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
-import dev.paddock.spring.boot.internal.writer.StoreWriters;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,7 +42,10 @@ final class SpareDelivery implements DeliveryRoute {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   private record SpareConnection(
-      SpareRoute connection, Paddock engine, ChangeTracker changeTracker, ConnectionProbe probe) {}
+      SpareRoute connection,
+      Paddock engine,
+      ChangeLogClient changeTracker,
+      ConnectionProbe probe) {}
 
   /** Checks whether a connection responds, with at most one command in flight. */
   private static final class ConnectionProbe {
@@ -100,7 +103,7 @@ final class SpareDelivery implements DeliveryRoute {
         // connection, so the relay must look for restarts and failovers on the same connection.
         boolean needed =
             !closed
-                && !StoreWriters.of(store).hasCustomWriter()
+                && !WriterRegistry.of(store).hasCustomWriter()
                 && applicationConnectionProbe.isUnresponsive();
         SpareConnection open = spareConnection;
         if (open != null && (!needed || open.probe.isUnresponsive())) {
@@ -140,7 +143,7 @@ final class SpareDelivery implements DeliveryRoute {
       return new SpareConnection(
           connection,
           engine,
-          new ChangeTracker(engine, new KeyDeleter(store, connection.route())),
+          new ChangeLogClient(engine, new KeyDeleter(store, connection.route())),
           new ConnectionProbe(connection.route()));
     } catch (StoreException e) {
       // No need to log this, because the relay logs its failed deliveries.
@@ -192,7 +195,7 @@ final class SpareDelivery implements DeliveryRoute {
   @Override
   public void deliver(String cache, byte[] payload) {
     AdoptedRow.fromPayload(payload)
-        .deliver(StoreWriters.of(store), requireSpareConnection().connection.route());
+        .deliver(WriterRegistry.of(store), requireSpareConnection().connection.route());
   }
 
   @Override

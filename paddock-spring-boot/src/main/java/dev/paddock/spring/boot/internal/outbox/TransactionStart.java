@@ -44,7 +44,7 @@ final class TransactionStart {
    * @param forLoad whether to leave out a transaction in which each query sees the latest commits
    */
   static @Nullable Long earliestStartNanos(long origin, boolean forLoad) {
-    Long earliest = JpaSessions.earliestOpenNanos();
+    Long earliest = JpaSessionTracker.earliestOpenNanos();
     List<OutboxRows> transactions = OutboxRows.boundTransactions();
     for (OutboxRows each : transactions) {
       if (!forLoad || !each.transactionStart.seesLatestCommits()) {

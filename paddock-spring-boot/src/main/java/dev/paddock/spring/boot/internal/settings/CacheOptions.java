@@ -14,7 +14,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.settings.NamedSettings.EnvironmentVariable;
+import dev.paddock.spring.boot.internal.settings.CacheSettingsMap.EnvironmentVariable;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -209,7 +209,7 @@ public final class CacheOptions {
    * Returns the name of the {@code dev.paddock.Cache} for a Spring cache name. It shortens long
    * names, and escapes colons so that cache "a:b" can't collide with key "b:1" of cache "a".
    */
-  public static String engineName(String name) {
+  public static String engineCacheName(String name) {
     String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
     if (escaped.length() <= MAX_NAME_LENGTH) {
       return escaped;
@@ -328,21 +328,21 @@ public final class CacheOptions {
       String cache,
       PaddockProperties properties,
       Function<CacheSettings, ? extends @Nullable Object> setting) {
-    return NamedSettings.environmentVariables(cache, properties).stream()
+    return CacheSettingsMap.environmentVariables(cache, properties).stream()
         .filter(each -> setting.apply(each.settings()) != null)
         .findFirst();
   }
 
   public static boolean isConfigured(String cache, PaddockProperties properties) {
     return properties.getCaches().containsKey(cache)
-        || !NamedSettings.environmentVariables(cache, properties).isEmpty();
+        || !CacheSettingsMap.environmentVariables(cache, properties).isEmpty();
   }
 
   /** Returns the names of the configured caches, preceded by "" for the defaults. */
   public static Set<String> cacheNames(PaddockProperties properties) {
     Set<String> names = new LinkedHashSet<>(List.of(""));
     names.addAll(properties.getCaches().keySet());
-    NamedSettings.environmentVariables(properties)
+    CacheSettingsMap.environmentVariables(properties)
         .forEach(each -> names.add(each.normalizedCacheName()));
     return names;
   }
@@ -379,8 +379,8 @@ public final class CacheOptions {
             reason);
     Optional<EnvironmentVariable> variable = findEnvironmentVariable(cache, properties, setting);
     if (variable.isPresent()) {
-      NamedSettings.environmentVariables(properties).remove(variable.get());
-    } else if (NamedSettings.of(properties).refreshedBySpringCloud) {
+      CacheSettingsMap.environmentVariables(properties).remove(variable.get());
+    } else if (CacheSettingsMap.of(properties).refreshedBySpringCloud) {
       CacheSettings holder =
           getIgnoringDefaults(cache, properties, setting).isPresent()
               ? requireNonNull(properties.getCaches().get(cache))

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
-import static dev.paddock.spring.boot.internal.settings.NamedSettings.normalize;
+import static dev.paddock.spring.boot.internal.settings.CacheSettingsMap.normalize;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
@@ -143,7 +143,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       var instance = context.getDepth() == 0 ? target.getValue() : null;
       if (instance != null && instance.get() instanceof PaddockProperties root) {
         properties = root;
-        NamedSettings.of(root).refreshedBySpringCloud = isSpringCloudRefresh();
+        CacheSettingsMap.of(root).refreshedBySpringCloud = isSpringCloudRefresh();
       }
       if (properties != null) {
         variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.UNIFORM));
@@ -210,7 +210,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         return super.onFailure(name, target, context, error);
       }
       warn(name + " is invalid, and will keep the application from starting. Correct it.");
-      markBound(name, target, context);
+      suppressUnboundError(name, target, context);
       return null;
     }
 
@@ -228,13 +228,13 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      */
     private void warn(String warning) {
       if (properties != null
-          && NamedSettings.of(properties).variablesRead
+          && CacheSettingsMap.of(properties).variablesRead
           && warnings.add(warning)) {
         log.accept(warning);
       }
     }
 
-    private void markBound(
+    private void suppressUnboundError(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
       super.onSuccess(name, target, context, "");
     }
@@ -252,7 +252,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           && property != null
           && name.equals(property.getName())
           && currentPropertyText(context).isBlank()) {
-        markBound(name, target, context);
+        suppressUnboundError(name, target, context);
       }
       try {
         super.onFinish(name, target, context, result);
@@ -268,7 +268,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
                             + " is unknown, and will keep the application from starting."));
       }
       if (properties != null && context.getDepth() == 0) {
-        NamedSettings caches = NamedSettings.of(properties);
+        CacheSettingsMap caches = CacheSettingsMap.of(properties);
         properties = null;
         if (!boundBefore.getAndSet(true)) {
           caches.variablesRead = true;
@@ -279,7 +279,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     }
 
     private void readEnvironmentVariables(
-        NamedSettings caches, Iterable<ConfigurationPropertySource> sources) {
+        CacheSettingsMap caches, Iterable<ConfigurationPropertySource> sources) {
       List<ConfigurationPropertySource> above = new ArrayList<>();
       for (ConfigurationPropertySource source : sources) {
         if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource system) {
@@ -306,7 +306,10 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      * invalid or overridden. Returns false for any other variable.
      */
     private boolean readCacheVariable(
-        String name, String value, NamedSettings caches, List<ConfigurationPropertySource> above) {
+        String name,
+        String value,
+        CacheSettingsMap caches,
+        List<ConfigurationPropertySource> above) {
       // Try each underscore as the end of the cache name. As in Spring, the shortest name wins.
       for (int end =
               name.startsWith(CACHE_VARIABLE_PREFIX)
@@ -328,7 +331,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           }
           if (!isOverridden(cache, property, caches, above)) {
             caches.environmentVariables.add(
-                new NamedSettings.EnvironmentVariable(name, cache, bound.get()));
+                new CacheSettingsMap.EnvironmentVariable(name, cache, bound.get()));
             warnings.addAll(variablesQueriedBySpring.contains(name) ? Set.of() : handler.warnings);
           }
         } catch (BindException e) {
@@ -342,7 +345,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private static boolean isOverridden(
         String cache,
         String property,
-        NamedSettings caches,
+        CacheSettingsMap caches,
         List<ConfigurationPropertySource> above) {
       return caches.keySet().stream()
           .filter(key -> normalize(key).equals(cache))

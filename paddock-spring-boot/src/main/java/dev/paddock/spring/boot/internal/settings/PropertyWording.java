@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
-import dev.paddock.internal.Wording;
+import dev.paddock.internal.OptionWording;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import java.util.Map;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
 /** Replaces the builder option names in a cache's messages with its Spring property names. */
-public class PropertyWording extends Wording {
+public class PropertyWording extends OptionWording {
   private static final Map<String, String> PROPERTY_BY_ENGINE_OPTION =
       Map.of(
           "commandTimeout", "paddock.command-timeout",
@@ -22,7 +22,7 @@ public class PropertyWording extends Wording {
           "readFrom", "spring.data.redis.lettuce.read-from");
 
   /** Uses property names in the messages of the {@code Paddock} and {@code LeaseLock} beans. */
-  public static class OfEngine extends Wording {
+  public static class OfEngine extends OptionWording {
     @Override
     protected String userFacingName(String term) {
       return PROPERTY_BY_ENGINE_OPTION.getOrDefault(term, term);

@@ -6,7 +6,7 @@
  * Reads the {@code paddock.*} properties, and reports mistakes in them.
  *
  * <ul>
- *   <li>{@code PropertyBinding} and {@code NamedSettings} bind the properties leniently.
+ *   <li>{@code PropertyBinding} and {@code CacheSettingsMap} bind the properties leniently.
  *   <li>{@code CacheOptions} and {@code LoadLimits} apply them, or throw an {@code
  *       InvalidPropertyException}.
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which

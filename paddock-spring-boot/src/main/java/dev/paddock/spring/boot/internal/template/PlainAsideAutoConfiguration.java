@@ -36,7 +36,7 @@ public final class PlainAsideAutoConfiguration {
   @ConditionalOnMissingBean
   CacheAsideFactory paddockPlainCacheAsideFactory(Environment environment) {
     try {
-      return TemplateAsides.unprotected(PropertyBinding.bind(environment));
+      return TemplateAsideFactory.unprotected(PropertyBinding.bind(environment));
     } catch (BindException e) {
       // With Paddock switched off, an invalid Paddock property must not prevent startup.
       Logs.of(PlainAsideAutoConfiguration.class)

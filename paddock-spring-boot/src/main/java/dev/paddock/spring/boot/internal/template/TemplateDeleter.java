@@ -61,7 +61,8 @@ class TemplateDeleter extends KeyDeleter {
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
     // Do not batch a DEL that may span shards, or a value could be deleted before its lease.
-    boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().isCrossSlotAtomic());
+    boolean alone =
+        isOffShard(keys[0]) || (keys.length > 1 && !route.serverState().isCrossSlotAtomic());
     if (alone || !Thread.currentThread().equals(batchingThread)) {
       return super.del(keys);
     }
@@ -70,10 +71,10 @@ class TemplateDeleter extends KeyDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
+  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep) {
     return scanAndDeleteMatching(
         pattern,
-        new Sweep() {
+        new ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
             return sweep.beginBatch(KeyWriter.withoutPaddockKeys(found));
@@ -88,7 +89,7 @@ class TemplateDeleter extends KeyDeleter {
 
   /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     return fallBackOnErrorReply(
         FactoryDeleter.deleteInBatches(
             route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),

@@ -58,7 +58,7 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public void deleteMatching() {
-    new TemplateSweep(template, serializedKey)
+    new PatternDeleter(template, serializedKey)
         .deleteMatching(() -> isTransactionManaged(connectionHolder(template)));
   }
 
@@ -81,7 +81,7 @@ record TemplateKeyWriter<K, V>(
     if (CacheTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().onCacheAsideWrite();
     }
-    CommitRevocations.revokeInBackground(revoker(), ranges);
+    CommitRevocations.revokeNowAndLater(revoker(), ranges);
   }
 
   @Override
@@ -111,7 +111,7 @@ record TemplateKeyWriter<K, V>(
           return deferred;
         };
     if (holder == null || !Boolean.TRUE.equals(template.execute(isDeferred, true))) {
-      revoker().revokeLeases(ranges).settled().join();
+      revoker().revokeLeases(ranges).whenSettled().join();
     }
     return true;
   }

@@ -8,9 +8,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes.Pending;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.connection.Pipelines;
+import dev.paddock.internal.claim.WriteSequencer.Pending;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.spring.boot.internal.connection.PipelinedDeletes;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
@@ -42,7 +42,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
 
   @Override
   public Pending revokeLeases(Collection<KeyRange> keys) {
-    return cache.writes().revokeLeases(keys, deleter(), OpenLoad.grantsOfCurrentThread());
+    return cache.writes().revokeLeases(keys, deleter(), ActiveLoad.grantsOfCurrentThread());
   }
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
@@ -50,7 +50,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
     Pending pending = revokeLeases(List.of(pattern));
     Duration pingTimeout = store.commandTimeout().dividedBy(2);
     while (!pending.isDone() && !store.isClosed() && store.route().answersPingWithin(pingTimeout)) {
-      pending.settled().join();
+      pending.whenSettled().join();
     }
   }
 
@@ -58,7 +58,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
   void revokeInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!plainTemplateAndFactory
         || connection.isQueueing()
-        || !Pipelines.areSupported(store.factory())) {
+        || !PipelinedDeletes.areSupported(store.factory())) {
       revokeLeases(keys);
       return;
     }
@@ -68,11 +68,11 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
           @Override
           protected CompletionStage<?> del(byte[]... leases) {
             for (byte[] lease : leases) {
-              Pipelines.delete(store.factory(), connection, lease);
+              PipelinedDeletes.delete(store.factory(), connection, lease);
             }
             return completedFuture(true);
           }
         };
-    cache.writes().revokeLeases(keys, pipelined, OpenLoad.grantsOfCurrentThread());
+    cache.writes().revokeLeases(keys, pipelined, ActiveLoad.grantsOfCurrentThread());
   }
 }

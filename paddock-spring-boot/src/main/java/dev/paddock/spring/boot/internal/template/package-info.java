@@ -5,7 +5,7 @@
 /**
  * Cache-aside on a {@code RedisTemplate}.
  *
- * <p>{@code TemplateAsides} is the factory, {@code TemplateKey} reads one value, {@code
+ * <p>{@code TemplateAsideFactory} is the factory, {@code TemplateKey} reads one value, {@code
  * TemplateKeyWriter} changes it, and {@code TemplateRevoker} revokes leases.
  */
 @NullMarked

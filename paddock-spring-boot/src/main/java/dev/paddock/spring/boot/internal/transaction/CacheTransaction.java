@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
-import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.internal.client.ActiveLoad;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -121,7 +121,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     hasCacheAsideWrites = true;
   }
 
-  public void fillAtCommit(Object id, OpenLoad load, Runnable store) {
+  public void fillAtCommit(Object id, ActiveLoad load, Runnable store) {
     dropFill(id);
     deferredFills.put(id, new DeferredFill(load, store));
   }
@@ -212,7 +212,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return Ordered.HIGHEST_PRECEDENCE + 1_000;
   }
 
-  private record DeferredFill(OpenLoad load, Runnable storeAction) {}
+  private record DeferredFill(ActiveLoad load, Runnable storeAction) {}
 
   private record WriteTarget(String cacheName, @Nullable Object key) {}
 }

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.transaction;
 
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes.Pending;
+import dev.paddock.internal.claim.WriteSequencer.Pending;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -47,7 +47,8 @@ public final class CommitRevocations {
   }
 
   /** Collects the {@code beforeInvocation} evictions of the current annotated method. */
-  private static final CallLocal<CommitRevocations> CURRENT_METHOD_REVOCATIONS = new CallLocal<>();
+  private static final ScopedThreadLocal<CommitRevocations> CURRENT_METHOD_REVOCATIONS =
+      new ScopedThreadLocal<>();
 
   private final Map<Revoker, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
@@ -66,7 +67,7 @@ public final class CommitRevocations {
   }
 
   /** Revokes leases now and again at the commit, without waiting either time. */
-  public static void revokeInBackground(Revoker revoker, List<KeyRange> ranges) {
+  public static void revokeNowAndLater(Revoker revoker, List<KeyRange> ranges) {
     Revoker unawaited = new BackgroundRevoker(revoker);
     unawaited.revokeLeases(ranges);
     ranges.forEach(range -> revokeAgainLater(unawaited, range));
@@ -131,7 +132,7 @@ public final class CommitRevocations {
     evictions.clear();
     for (Map.Entry<Revoker, @Nullable Pending> each : started.entrySet()) {
       Pending pending = each.getValue();
-      if (pending != null && pending.settled().join() && !pending.isDone()) {
+      if (pending != null && pending.whenSettled().join() && !pending.isDone()) {
         each.getKey().onRevocationTimeout();
         return;
       }

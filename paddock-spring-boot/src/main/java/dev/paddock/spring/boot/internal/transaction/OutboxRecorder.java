@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 public interface OutboxRecorder {
   OutboxRecorder NONE = row -> {};
 
-  interface Row {
+  interface RowWriter {
     void insert(OutboxTransaction rows) throws SQLException;
   }
 
-  void record(Row row);
+  void record(RowWriter row);
 
   /**
    * Records an eviction. It enters the change log even if no outbox row can be written.
@@ -26,7 +26,7 @@ public interface OutboxRecorder {
    * @param key supplies the key, or is null for a clear
    */
   default void recordEviction(
-      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
+      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, RowWriter row) {
     record(row);
   }
 

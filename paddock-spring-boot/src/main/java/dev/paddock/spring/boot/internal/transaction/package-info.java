@@ -11,7 +11,7 @@
  *       that Spring holds back until then.
  *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
  *       StalenessCheck}.
- *   <li>{@code WriteIntent} and {@code CallLocal} carry a call past the application's cache
+ *   <li>{@code WriteIntent} and {@code ScopedThreadLocal} carry a call past the application's cache
  *       decorators.
  * </ul>
  */

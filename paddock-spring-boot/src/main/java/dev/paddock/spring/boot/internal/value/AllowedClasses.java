@@ -34,7 +34,7 @@ public final class AllowedClasses {
   private final Set<Class<?>> declaredClasses = ConcurrentHashMap.newKeySet();
   private final Map<String, Class<?>> allowedByName = new ConcurrentHashMap<>();
   private volatile boolean hasDeclaredTypes;
-  private volatile boolean hasCatchAllType;
+  private volatile boolean declaresCatchAllType;
   private volatile List<String> applicationPackages = List.of();
   private volatile ClassLoader loader = AllowedClasses.class.getClassLoader();
 
@@ -76,7 +76,7 @@ public final class AllowedClasses {
       allowTypeRecursively(wildcard.getUpperBounds()[0], signature);
     } else if (type instanceof Class<?> raw) {
       if (CATCH_ALL_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
-        hasCatchAllType = true;
+        declaresCatchAllType = true;
       }
       allowClassAndFields(raw);
     } else if (signature) {
@@ -143,7 +143,7 @@ public final class AllowedClasses {
     if (hasDeclaredSupertype(type)
         || comparator
         || isAllowedLibraryClass(type)
-        || (own && data && (hasCatchAllType || !hasDeclaredTypes))) {
+        || (own && data && (declaresCatchAllType || !hasDeclaredTypes))) {
       allowClassAndFields(type);
       return type;
     }

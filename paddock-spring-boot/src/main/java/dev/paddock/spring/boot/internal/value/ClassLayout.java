@@ -49,9 +49,9 @@ final class ClassLayout {
   final Map<String, Field> fields = new LinkedHashMap<>();
 
   /** Static final fields that may hold an instance of the class, as in a Kotlin object. */
-  final Map<String, Field> constants = new HashMap<>();
+  final Map<String, Field> singletonFields = new HashMap<>();
 
-  final @Nullable Container collectionSuperclass;
+  final @Nullable CollectionKind collectionSuperclass;
 
   private final Class<?> type;
   private final @Nullable Constructor<?> constructor;
@@ -72,7 +72,7 @@ final class ClassLayout {
         addField(field);
       }
     }
-    collectionSuperclass = Container.ofClass(owner);
+    collectionSuperclass = CollectionKind.ofClass(owner);
     if (collectionSuperclass == null && !STATELESS_SUPERCLASSES.contains(owner)) {
       throw new UnsupportedValueException(type, "extends " + owner.getName());
     }
@@ -107,7 +107,7 @@ final class ClassLayout {
       if (Modifier.isFinal(field.getModifiers())
           && field.getType().isAssignableFrom(type)
           && field.trySetAccessible()) {
-        constants.putIfAbsent(field.getName(), field);
+        singletonFields.putIfAbsent(field.getName(), field);
       }
       return;
     }

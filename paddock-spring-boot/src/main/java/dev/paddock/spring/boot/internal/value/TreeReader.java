@@ -25,7 +25,7 @@ public final class TreeReader {
   private final List<@Nullable Object> objectsById = new ArrayList<>();
   private final BitSet completedIds = new BitSet();
   private final BitSet idsInCycle = new BitSet();
-  private final List<Runnable> deferredAdditions = new ArrayList<>();
+  private final List<Runnable> deferredCollectionAdds = new ArrayList<>();
 
   private TreeReader(AllowedClasses classes) {
     this.classes = classes;
@@ -34,7 +34,7 @@ public final class TreeReader {
   public static Object read(List<?> tree, AllowedClasses classes) {
     TreeReader reader = new TreeReader(classes);
     Object value = requireNonNull(reader.readNode(tree.get(0)));
-    reader.deferredAdditions.forEach(Runnable::run);
+    reader.deferredCollectionAdds.forEach(Runnable::run);
     return value;
   }
 
@@ -47,7 +47,7 @@ public final class TreeReader {
     }
     List<?> parts = (List<?>) node;
     String tag = (String) parts.get(0);
-    Scalar scalar = Scalar.named(tag);
+    ScalarType scalar = ScalarType.named(tag);
     if (scalar != null) {
       return scalar.parse().apply((String) parts.get(1));
     }
@@ -71,7 +71,7 @@ public final class TreeReader {
           case "array" ->
               readArray(id, classes.resolve((String) parts.get(1)), (List<?>) parts.get(2));
           case "object" -> readInstance(id, classes.resolve((String) parts.get(1)), parts);
-          default -> readContainer(id, Container.valueOf(tag), parts);
+          default -> readContainer(id, CollectionKind.valueOf(tag), parts);
         };
     objectsById.set(id, value);
     completedIds.set(id);
@@ -103,7 +103,7 @@ public final class TreeReader {
     return array;
   }
 
-  private Object readContainer(int id, Container kind, List<?> parts) {
+  private Object readContainer(int id, CollectionKind kind, List<?> parts) {
     Object backing = kind.createEmpty(readNode(parts.get(1)));
     Object view = kind.wrapIfReadOnly(backing);
     objectsById.set(id, view);
@@ -125,14 +125,14 @@ public final class TreeReader {
       if (key && item instanceof java.net.URL) {
         throw new UnsupportedValueException("it has a URL as a key, and hashing one queries DNS");
       }
-      objectKeys |= key && item != null && !(item instanceof Enum) && Scalar.of(item) == null;
+      objectKeys |= key && item != null && !(item instanceof Enum) && ScalarType.of(item) == null;
       items.add(item);
     }
     if (objectKeys && !idsInCycle.isEmpty()) {
-      deferredAdditions.add(() -> Container.fill(container, items));
+      deferredCollectionAdds.add(() -> CollectionKind.addItems(container, items));
       return false;
     }
-    Container.fill(container, items);
+    CollectionKind.addItems(container, items);
     return true;
   }
 
@@ -158,7 +158,7 @@ public final class TreeReader {
         ReflectionUtils.setField(field.getValue(), instance, fields.get(field.getKey()));
       }
     }
-    Field field = layout.constants.get((String) parts.get(4));
+    Field field = layout.singletonFields.get((String) parts.get(4));
     Object constant = field == null ? null : ReflectionUtils.getField(field, null);
     return constant != null && TreeWriter.sameContent(constant, instance) ? constant : instance;
   }

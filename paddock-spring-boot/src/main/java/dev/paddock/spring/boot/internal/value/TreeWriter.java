@@ -93,7 +93,7 @@ public final class TreeWriter {
         || value instanceof Integer) {
       return value;
     }
-    Scalar scalar = Scalar.of(value);
+    ScalarType scalar = ScalarType.of(value);
     if (scalar != null) {
       return list(scalar.name(), scalar.format().apply(value));
     }
@@ -103,7 +103,7 @@ public final class TreeWriter {
     if (++depth > MAX_DEPTH) {
       throw new UnsupportedValueException("it is nested more than " + MAX_DEPTH + " levels deep");
     }
-    Object node = writeComposite(HibernateValues.unwrap(value));
+    Object node = writeComposite(HibernateProxies.unwrap(value));
     depth--;
     return node;
   }
@@ -120,9 +120,9 @@ public final class TreeWriter {
           writeNode(entry.getKey()),
           writeNode(entry.getValue()));
     }
-    Container kind = Container.of(value);
+    CollectionKind kind = CollectionKind.of(value);
     // Ignore the identity of empty collections, which factories such as List.of() may share.
-    if (forComparison && kind != null && Container.items(value).isEmpty()) {
+    if (forComparison && kind != null && CollectionKind.items(value).isEmpty()) {
       return list(writeNode(kind.constructorArgument(value)));
     }
     Integer id = ids.putIfAbsent(value, ids.size());
@@ -166,7 +166,7 @@ public final class TreeWriter {
   }
 
   private static @Nullable String constantName(ClassLayout layout, Object value) {
-    for (Field field : layout.constants.values()) {
+    for (Field field : layout.singletonFields.values()) {
       if (ReflectionUtils.getField(field, null) == value) {
         return field.getName();
       }
@@ -175,13 +175,13 @@ public final class TreeWriter {
   }
 
   private Object writeItems(Object container) {
-    List<@Nullable Object> items = Container.items(container);
+    List<@Nullable Object> items = CollectionKind.items(container);
     for (int i = 0; i < items.size(); i++) {
       items.set(i, writeNode(items.get(i)));
     }
     // Ignore order when comparing these maps, because a copy of them cannot preserve it.
     boolean unordered = container instanceof ConcurrentHashMap || container instanceof Hashtable;
-    return forComparison && unordered ? Container.fill(new HashMap<>(), items) : items;
+    return forComparison && unordered ? CollectionKind.addItems(new HashMap<>(), items) : items;
   }
 
   private String reportClassAndGetName(Class<?> type) {

@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
-import dev.paddock.internal.claim.Writes.Change;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.claim.WriteSequencer.Change;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
@@ -22,7 +22,7 @@ public record AdoptedPut(
     byte[] key,
     byte[] value,
     @Nullable Duration ttl,
-    Writes.Command<Throwable> originalCommand) {
+    WriteSequencer.Command<Throwable> originalCommand) {
 
   public boolean isFill() {
     return WriteIntent.current() == WriteIntent.FILL;
@@ -34,7 +34,8 @@ public record AdoptedPut(
    */
   public boolean tryHandleAsFill() {
     WriterKey entry = new WriterKey(writes.writer(), writes.cache(), key);
-    return ExpectedPut.tryStoreAsFill(entry.id(), value, ttl) || (isFill() && entry.skipsFills());
+    return ExpectedPut.tryStoreAsFill(entry.id(), value, ttl)
+        || (isFill() && entry.circuitBlocksFills());
   }
 
   public void send() throws Throwable {
@@ -61,7 +62,7 @@ public record AdoptedPut(
           if (mayPut.join()) {
             return originalCommand.send();
           }
-          writes.writer().withoutStatistics().remove(writes.cache().name(), key);
+          writes.writer().writerWithoutStats().remove(writes.cache().name(), key);
           return null;
         });
   }
@@ -73,12 +74,13 @@ public record AdoptedPut(
 
   /** Sends this put's command in the background, after earlier writes of the key. */
   public void enqueue(Supplier<CompletionStage<?>> command) {
-    writes.startBackgroundWrite(() -> writes.cache().writes().put(toChange(), command));
+    writes.startBackgroundWrite(() -> writes.cache().writes().putInBackground(toChange(), command));
   }
 
   /** Evicts the key in the background, after its earlier writes. */
   public void enqueueEviction() {
-    writes.startBackgroundWrite(() -> writes.cache().writes().evict(revokingChange(null)));
+    writes.startBackgroundWrite(
+        () -> writes.cache().writes().evictInBackground(revokingChange(null)));
   }
 
   public CompletionStage<?> storeAsync() {
@@ -86,7 +88,7 @@ public record AdoptedPut(
     return writer
         .route()
         .withDeadline(
-            () -> writer.withoutStatistics().store(writes.cache().name(), key, value, ttl));
+            () -> writer.writerWithoutStats().store(writes.cache().name(), key, value, ttl));
   }
 
   Change toChange() {

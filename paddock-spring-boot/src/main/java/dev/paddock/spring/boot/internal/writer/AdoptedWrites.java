@@ -9,10 +9,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
-import dev.paddock.internal.claim.Writes.Change;
-import dev.paddock.internal.claim.Writes.Command;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.claim.WriteSequencer.Change;
+import dev.paddock.internal.claim.WriteSequencer.Command;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -33,7 +33,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   /** Sends a write's revocations on the calling thread where possible. */
   private record CallerThreadSender(WriterBinding writer, Duration maxWait)
-      implements Writes.Sender {
+      implements WriteSequencer.Sender {
     @Override
     public CompletableFuture<?> runStep(Supplier<CompletableFuture<?>> step) {
       CompletableFuture<?> started;
@@ -45,9 +45,9 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (route.hasPlainFactory()
           || maxWait.equals(REVOKE_TIMEOUT)
           || route.answersPingWithin(REVOKE_TIMEOUT)) {
-        Workers.awaitQuietly(started, maxWait);
+        ThreadUtils.awaitQuietly(started, maxWait);
       }
-      if (writer.revokesOnSameServer() || !started.isCompletedExceptionally()) {
+      if (writer.leaseAndValueShareServer() || !started.isCompletedExceptionally()) {
         return started;
       }
       // Warn of the failed revocation, but let the write proceed. The write may go to a different
@@ -63,12 +63,12 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
     @Override
     public void awaitEarlierCommands(CompletableFuture<?> earlier) {
-      Workers.awaitQuietly(earlier, SCAN_TIMEOUT);
+      ThreadUtils.awaitQuietly(earlier, SCAN_TIMEOUT);
     }
   }
 
   /** Throws unless Redis confirms that the values are gone. */
-  public void deleteNow(KeyRange range) {
+  public void evictAndConfirm(KeyRange range) {
     cache
         .writes()
         .<RuntimeException>run(newChange(range, null, deleter()), Supplier::get, null, false);
@@ -76,13 +76,16 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   /** Evicts without waiting, and revokes the calling thread's own leases too. */
   public void evictInBackground(byte[] key) {
-    cache.writes().evict(new Change(toEngineRange(KeyRange.key(key)), null, deleter(), List.of()));
+    cache
+        .writes()
+        .evictInBackground(
+            new Change(toEngineRange(KeyRange.key(key)), null, deleter(), List.of()));
   }
 
   /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
   public byte @Nullable [] readStoredValue(byte[] key) {
     WriterKey writerKey = new WriterKey(writer, cache, key);
-    return writerKey.awaitPendingWrites() ? writerKey.readAgain() : null;
+    return writerKey.awaitPendingWrites() ? writerKey.readValue() : null;
   }
 
   public boolean sendsWritesInBackground() {
@@ -107,17 +110,17 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   Change newChange(KeyRange range, byte @Nullable [] value, Deleter deleter) {
     KeyRange changed = toEngineRange(range);
-    return new Change(changed, value, deleter, ownGrants(List.of(changed)));
+    return new Change(changed, value, deleter, grantsToKeep(List.of(changed)));
   }
 
-  List<Grant> ownGrants(Collection<KeyRange> engineRanges) {
+  List<Grant> grantsToKeep(Collection<KeyRange> engineRanges) {
     return ExpectedPut.grantsExemptFromRevocation(writer.store(), engineRanges);
   }
 
   Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {
     Deleter deleter = deleter();
     KeyRange changed = toEngineRange(KeyRange.key(key));
-    List<Grant> own = ownGrants(List.of(changed));
+    List<Grant> own = grantsToKeep(List.of(changed));
     boolean revokes = cache.writes().putMustRevokeLeases(ttl, deleter, own);
     return new Change(changed, value, deleter, own, revokes);
   }

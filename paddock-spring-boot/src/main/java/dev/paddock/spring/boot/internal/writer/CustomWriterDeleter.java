@@ -24,7 +24,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   @Override
   public CompletionStage<?> delete(byte[] engineKey, @Nullable String keptDigest) {
     byte[] key = writer.applicationKey(engineKey);
-    RedisCacheWriter target = writer.withoutStatistics();
+    RedisCacheWriter target = writer.writerWithoutStats();
     return writer
         .route()
         .submitTask(
@@ -42,9 +42,9 @@ final class CustomWriterDeleter extends FactoryDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] enginePattern, Sweep sweep) {
+  public CompletionStage<?> deleteAll(byte[] enginePattern, ClearGuard sweep) {
     byte[] pattern = writer.applicationKey(enginePattern);
-    RedisCacheWriter target = writer.withoutStatistics();
+    RedisCacheWriter target = writer.writerWithoutStats();
     return writer
         .route()
         .submitTask(

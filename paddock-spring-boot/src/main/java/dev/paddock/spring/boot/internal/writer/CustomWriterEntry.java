@@ -8,11 +8,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
-import dev.paddock.spring.boot.internal.load.ClaimedEntry;
+import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;
 import java.util.Arrays;
@@ -24,7 +24,8 @@ import org.springframework.cache.Cache;
 
 /** A cache miss in an adopted cache that has a custom writer or connection factory. */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
-public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Signals<Object> {
+public final class CustomWriterEntry extends ClaimableEntry
+    implements AppKey.SignalledValue<Object> {
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(1);
 
   private final WriterKey writerKey;
@@ -36,7 +37,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   private boolean leaseRequestFailed;
 
   public CustomWriterEntry(
-      WriterRead.Reply miss,
+      ReadObserver.Reply miss,
       boolean defersPut,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder) {
     super(
@@ -66,7 +67,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  public Signals<Object> signals() {
+  public SignalledValue<Object> signalledValue() {
     return this;
   }
 
@@ -92,7 +93,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   public @Nullable Found<Object> decode(byte[] signal) {
     byte[] value;
     try {
-      value = writerKey.readAgain();
+      value = writerKey.readValue();
     } catch (RuntimeException e) {
       return null;
     }
@@ -111,7 +112,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
-  protected ResultStorer storerForGrantedLoad(OpenLoad load) {
+  protected ResultStorer storerForGrantedLoad(ActiveLoad load) {
     CompletableFuture<Boolean> current =
         leaseRequestFailed ? completedFuture(false) : writerKey.startStalenessCheck();
     ExpectedPut.FillAction fill =
@@ -129,7 +130,8 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
     WriterBinding writer = writerKey.writer();
     String name = writerKey.cache().name();
     if (writer.targetWritesInBackground()) {
-      Workers.awaitQuietly(writer.target().store(name, writerKey.key(), value, ttl), WRITE_TIMEOUT);
+      ThreadUtils.awaitQuietly(
+          writer.target().store(name, writerKey.key(), value, ttl), WRITE_TIMEOUT);
     } else {
       writer.target().put(name, writerKey.key(), value, ttl);
     }
@@ -140,6 +142,6 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public Runnable evictionTask() {
     WriterKey key = writerKey;
-    return () -> key.writer().withoutStatistics().remove(key.cache().name(), key.key());
+    return () -> key.writer().writerWithoutStats().remove(key.cache().name(), key.key());
   }
 }

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.claim.Refreshes;
+import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.client.AppKey;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A hit to refresh early. Its caller gets {@code value} if the refresh has nothing to store. */
 public record EarlyRefreshHit(
-    WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
+    ReadObserver.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
 
   /** Counts a hit, and returns whether its caller should refresh the value. */
   public static boolean shouldRefreshAfterHit(
-      WriterRead.Reply reply, @Nullable Object method, boolean inTransaction) {
-    Refreshes refreshes = reply.writerKey().earlyRefreshes();
+      ReadObserver.Reply reply, @Nullable Object method, boolean inTransaction) {
+    EarlyRefresher refreshes = reply.writerKey().earlyRefreshes();
     return refreshes != null
-        && reply.outcome() == WriterRead.ReadOutcome.ANSWERED
+        && reply.outcome() == ReadObserver.ReadOutcome.SUCCEEDED
         && reply.value() != null
         && refreshes.isDue(reply.writerKey().key(), method, inTransaction);
   }

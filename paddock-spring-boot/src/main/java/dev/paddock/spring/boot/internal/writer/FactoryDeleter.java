@@ -42,7 +42,7 @@ public class FactoryDeleter extends KeyDeleter {
    * leaves under its lease key. Loads can finish during a long scan, and a receipt without a value
    * would look as if another client had deleted that value.
    */
-  private record SweepWithReceipts(Sweep delegate) implements Sweep {
+  private record SweepWithReceipts(ClearGuard delegate) implements ClearGuard {
     @Override
     public List<byte[]> beginBatch(List<byte[]> found) {
       return delegate.beginBatch(found);
@@ -70,7 +70,7 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
+  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep) {
     return deleteInBatches(
         pattern,
         writer.scanBatchSize() == 0 ? sweep : new SweepWithReceipts(sweep),
@@ -78,12 +78,13 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, Sweep sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     return deleteInBatches(pattern, sweep, count -> {});
   }
 
   /** Deletes matching keys. If the writer's choice of SCAN or KEYS is refused, uses the other. */
-  private CompletionStage<?> deleteInBatches(byte[] pattern, Sweep sweep, IntConsumer deleted) {
+  private CompletionStage<?> deleteInBatches(
+      byte[] pattern, ClearGuard sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
     return fallBackOnErrorReply(
         deleteInBatches(route, pattern, scan, sweep, deleted),
@@ -91,7 +92,7 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   public static CompletionStage<?> deleteInBatches(
-      FactoryRoute route, byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
+      FactoryRoute route, byte[] pattern, int scan, ClearGuard sweep, IntConsumer deleted) {
     return route
         .sendScan(
             connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, sweep),
@@ -127,7 +128,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   /** Deletes keys in batches. Returns how many existed, or 0 in a pipeline or MULTI. */
   public static Long deleteInBatches(
-      Iterator<byte[]> keys, RedisConnection connection, Sweep sweep) {
+      Iterator<byte[]> keys, RedisConnection connection, ClearGuard sweep) {
     long count = 0;
     while (keys.hasNext()) {
       List<byte[]> found = new ArrayList<>();
@@ -147,7 +148,7 @@ public class FactoryDeleter extends KeyDeleter {
     return count;
   }
 
-  private static byte[][] receiptKeys(Sweep sweep, List<byte[]> values) {
+  private static byte[][] receiptKeys(ClearGuard sweep, List<byte[]> values) {
     return sweep instanceof SweepWithReceipts
         ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
@@ -177,7 +178,7 @@ public class FactoryDeleter extends KeyDeleter {
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class ReactiveDeleter {
     static Mono<Long> sweep(
-        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {
+        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, ClearGuard sweep) {
       Flux<ByteBuffer> keys =
           scan == null
               ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)

@@ -6,12 +6,12 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes;
-import dev.paddock.internal.claim.Writes.Change;
-import dev.paddock.internal.claim.Writes.Command;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.claim.WriteSequencer.Change;
+import dev.paddock.internal.claim.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 final class InterceptedWrites {
   private final WriterBinding writer;
   private final AdoptedCache cache;
-  private final StoreWriters storeWriters;
+  private final WriterRegistry storeWriters;
   private final AdoptedWrites writes;
 
-  InterceptedWrites(WriterBinding writer, AdoptedCache cache, StoreWriters storeWriters) {
+  InterceptedWrites(WriterBinding writer, AdoptedCache cache, WriterRegistry storeWriters) {
     this.writer = writer;
     this.cache = cache;
     this.storeWriters = storeWriters;
@@ -42,12 +42,16 @@ final class InterceptedWrites {
   }
 
   /** Revokes an eviction's leases again when its transaction commits. */
-  private record CommitRevoker(AdoptedWrites writes, StoreWriters storeWriters, boolean commitWaits)
+  private record CommitRevoker(
+      AdoptedWrites writes, WriterRegistry storeWriters, boolean commitWaits)
       implements CommitRevocations.Revoker {
     @Override
-    public Writes.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
-      Writes.Pending pending =
-          writes.cache().writes().revokeLeases(ranges, writes.deleter(), writes.ownGrants(ranges));
+    public WriteSequencer.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
+      WriteSequencer.Pending pending =
+          writes
+              .cache()
+              .writes()
+              .revokeLeases(ranges, writes.deleter(), writes.grantsToKeep(ranges));
       // With the outbox, do not make the commit wait for Redis: it holds a database connection.
       return commitWaits && !storeWriters.hasOutbox() ? pending : null;
     }
@@ -56,7 +60,7 @@ final class InterceptedWrites {
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> command)
       throws Throwable {
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, command);
-    Bypass bypass = bypassForPut(key);
+    BypassMode bypass = bypassForPut(key);
     if (bypass == null) {
       storeWriters.writeHooks().put(put);
     } else if (!put.tryHandleAsFill()) {
@@ -86,17 +90,17 @@ final class InterceptedWrites {
             () -> {
               if (!new WriterKey(writer, cache, key).awaitPendingWrites()) {
                 // Retry the failed delete first, so that an evicted value is never returned.
-                writes.deleteNow(KeyRange.key(key));
+                writes.evictAndConfirm(KeyRange.key(key));
               }
               return call.proceed();
             });
   }
 
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
-    Bypass bypass = bypassForWrite(range);
+    BypassMode bypass = bypassForWrite(range);
     if (bypass != null) {
       if (bypass.revokesLeases()) {
-        CommitRevocations.revokeInBackground(
+        CommitRevocations.revokeNowAndLater(
             new CommitRevoker(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
       }
       return call.proceed();
@@ -114,9 +118,9 @@ final class InterceptedWrites {
           new FactoryDeleter(
               writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
       writes.startBackgroundWrite(
-          () -> cache.writes().evict(writes.newChange(range, null, counting)));
+          () -> cache.writes().evictInBackground(writes.newChange(range, null, counting)));
       countEviction(range);
-    } else if (range.isPattern() && mayClearWithoutWriter(range)) {
+    } else if (range.isPattern() && mayClearDirectly(range)) {
       AtomicInteger deleted = new AtomicInteger();
       writes.runBlockingWrite(
           writes.newChange(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)),
@@ -146,11 +150,11 @@ final class InterceptedWrites {
    * lease keys too. The clear is left to the writer if the writer would take a lock, or if
    * Paddock's clear could delete the caller's own lease.
    */
-  private boolean mayClearWithoutWriter(KeyRange pattern) {
+  private boolean mayClearDirectly(KeyRange pattern) {
     return writer.allowsDirectAccess()
         && SpringInternals.clearsByScan(writer.target())
         && !SpringInternals.mayLockDuringLoad(writer.target())
-        && writes.ownGrants(List.of(pattern)).isEmpty();
+        && writes.grantsToKeep(List.of(pattern)).isEmpty();
   }
 
   /**
@@ -166,8 +170,8 @@ final class InterceptedWrites {
    * Returns non-null if a write may go straight to the application's writer: protection is off, no
    * background put of these keys is pending, and there is no outbox, which needs ordered writes.
    */
-  private @Nullable Bypass bypassForWrite(KeyRange range) {
-    Bypass bypass = cache.bypass();
+  private @Nullable BypassMode bypassForWrite(KeyRange range) {
+    BypassMode bypass = cache.bypass();
     return bypass == null
             || storeWriters.hasOutbox()
             || cache.writes().hasBackgroundPut(writes.toEngineRange(range))
@@ -175,8 +179,8 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  private @Nullable Bypass bypassForPut(byte[] key) {
-    Bypass bypass = bypassForWrite(KeyRange.key(key));
+  private @Nullable BypassMode bypassForPut(byte[] key) {
+    BypassMode bypass = bypassForWrite(KeyRange.key(key));
     return bypass == null
             || cache.writes().hasUnfinishedWrite(writes.toEngineRange(KeyRange.key(key)))
         ? null
@@ -186,7 +190,7 @@ final class InterceptedWrites {
   /** Returns whether to use {@link ProbingDeleter}, whose EXISTS cannot see pending writes. */
   private boolean mayUseProbingDeleter(KeyRange range) {
     return CacheTransaction.isActive()
-        && writer.store().readsOnePrimary()
+        && writer.store().usesSingleServer()
         && cache.writes().pending(range.bytes()) == null;
   }
 

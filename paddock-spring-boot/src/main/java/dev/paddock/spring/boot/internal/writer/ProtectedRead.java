@@ -12,9 +12,9 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.GuardedRead;
@@ -24,7 +24,7 @@ import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
-import dev.paddock.spring.boot.internal.writer.WriterRead.ReadOutcome;
+import dev.paddock.spring.boot.internal.writer.ReadObserver.ReadOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -38,26 +38,26 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
  * Serves one read of a protected cache. It sends the application's own command, which is usually
- * the only one, and reports the reply to the {@link WriterRead} that observes the lookup.
+ * the only one, and reports the reply to the {@link ReadObserver} that observes the lookup.
  */
 final class ProtectedRead {
   private final WriterBinding writer;
   private final AdoptedCache cache;
   private final byte[] key;
-  private final StoreWriters storeWriters;
+  private final WriterRegistry registry;
   private final WriterKey writerKey;
 
-  ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, StoreWriters storeWriters) {
+  ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, WriterRegistry registry) {
     this.writer = writer;
     this.cache = cache;
     this.key = key;
-    this.storeWriters = storeWriters;
+    this.registry = registry;
     this.writerKey = new WriterKey(writer, cache, key);
   }
 
-  private @Nullable WriterRead beginRead() {
+  private @Nullable ReadObserver awaitOutboxAndGetObserver() {
     OutboxDeliveries.await();
-    WriterRead read = WriterRead.current();
+    ReadObserver read = ReadObserver.current();
     if (read != null) {
       read.onCacheAccess(cache);
     }
@@ -65,12 +65,12 @@ final class ProtectedRead {
   }
 
   byte @Nullable [] get(MethodInvocation call) {
-    WriterRead read = beginRead();
-    byte[] replayed = read == null ? null : read.onRead(key);
+    ReadObserver read = awaitOutboxAndGetObserver();
+    byte[] replayed = read == null ? null : read.replayOrCountRead(key);
     if (replayed != null) {
       return replayed;
     }
-    if (OpenLoad.isReloadingKey(writerKey::id)) {
+    if (ActiveLoad.isReloadingKey(writerKey::id)) {
       return recordReply(read, newReply(null, true));
     }
     byte[] value =
@@ -79,28 +79,28 @@ final class ProtectedRead {
             withCircuitBreaker(read, false)
                 .read(() -> readAfterPendingWrites(() -> (byte[]) proceedUnchecked(call))));
     if (value == null) {
-      onMiss(read);
+      reportDeferredWrite(read);
     }
     return value;
   }
 
-  private void onMiss(@Nullable WriterRead read) {
+  private void reportDeferredWrite(@Nullable ReadObserver read) {
     if (read != null && read.hasDeferredWrite()) {
-      new InterceptedWrites(writer, cache, storeWriters).onDeferredWrite(key);
+      new InterceptedWrites(writer, cache, registry).onDeferredWrite(key);
     }
   }
 
-  private WriterRead.Reply readAfterPendingWrites(Supplier<byte @Nullable []> command) {
+  private ReadObserver.Reply readAfterPendingWrites(Supplier<byte @Nullable []> command) {
     boolean trusted = writerKey.awaitPendingWrites();
     return newReply(command.get(), trusted);
   }
 
-  private WriterRead.Reply newReply(byte @Nullable [] value, boolean trusted) {
-    return new WriterRead.Reply(
-        writerKey, value, trusted ? ReadOutcome.ANSWERED : ReadOutcome.UNTRUSTED);
+  private ReadObserver.Reply newReply(byte @Nullable [] value, boolean trusted) {
+    return new ReadObserver.Reply(
+        writerKey, value, trusted ? ReadOutcome.SUCCEEDED : ReadOutcome.MAYBE_STALE);
   }
 
-  private GuardedRead withCircuitBreaker(@Nullable WriterRead read, boolean sync) {
+  private GuardedRead withCircuitBreaker(@Nullable ReadObserver read, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
         writerKey.circuit(),
@@ -109,7 +109,7 @@ final class ProtectedRead {
         key,
         () -> {
           if (read != null) {
-            WriterRead.Reply failed = new WriterRead.Reply(writerKey, null, ReadOutcome.FAILED);
+            ReadObserver.Reply failed = new ReadObserver.Reply(writerKey, null, ReadOutcome.FAILED);
             if (sync) {
               read.recordSyncReply(failed);
             } else {
@@ -120,32 +120,32 @@ final class ProtectedRead {
   }
 
   CompletableFuture<?> retrieve(MethodInvocation call) {
-    WriterRead read = beginRead();
-    byte[] replayed = read == null ? null : read.onRead(key);
+    ReadObserver read = awaitOutboxAndGetObserver();
+    byte[] replayed = read == null ? null : read.replayOrCountRead(key);
     if (replayed != null) {
       return completedFuture(replayed);
     }
-    if (OpenLoad.isReloadingKey(writerKey::id)) {
+    if (ActiveLoad.isReloadingKey(writerKey::id)) {
       return CompletableFuture.<byte @Nullable []>completedFuture(
           recordReply(read, newReply(null, true)));
     }
     return withCircuitBreaker(read, false).readAsync(() -> retrieve(read, call));
   }
 
-  private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
-    Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
+  private CompletableFuture<?> retrieve(@Nullable ReadObserver read, MethodInvocation call) {
+    WriteSequencer.Pending pending = cache.writes().pending(writer.engineKey(key));
     // Do not defer a custom writer's read until pending writes end: it may need this thread.
     if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(read, call, pending == null);
     }
     return writerKey
-        .readAgainAsync()
-        .thenCompose(probed -> pending.settled())
+        .readValueAsync()
+        .thenCompose(probed -> pending.whenSettled())
         .thenCompose(trusted -> retrieve(read, call, trusted));
   }
 
   private CompletableFuture<?> retrieve(
-      @Nullable WriterRead read, MethodInvocation call, boolean trusted) {
+      @Nullable ReadObserver read, MethodInvocation call, boolean trusted) {
     return ((CompletableFuture<?>) requireNonNull(proceedUnchecked(call)))
         .thenApply(value -> recordReply(read, newReply((byte[]) value, trusted)));
   }
@@ -159,8 +159,8 @@ final class ProtectedRead {
   }
 
   /** Records a reply, and returns its value unless an unconfirmed write may have outdated it. */
-  private byte @Nullable [] recordReply(@Nullable WriterRead read, WriterRead.Reply reply) {
-    byte[] value = reply.outcome() == ReadOutcome.ANSWERED ? reply.value() : null;
+  private byte @Nullable [] recordReply(@Nullable ReadObserver read, ReadObserver.Reply reply) {
+    byte[] value = reply.outcome() == ReadOutcome.SUCCEEDED ? reply.value() : null;
     cache.coordinator().onRead(key, value != null);
     if (read != null) {
       read.onReply(reply);
@@ -170,12 +170,12 @@ final class ProtectedRead {
 
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
-    WriterRead read = beginRead();
-    WriterRead.Reply miss = read == null ? null : read.takeRejectedReply(key);
+    ReadObserver read = awaitOutboxAndGetObserver();
+    ReadObserver.Reply miss = read == null ? null : read.takeRejectedReply(key);
     EarlyRefreshHit refresh = null;
     if (miss != null) {
-      miss.onLoad();
-    } else if (OpenLoad.isReloadingKey(writerKey::id)) {
+      miss.reportIgnoredError();
+    } else if (ActiveLoad.isReloadingKey(writerKey::id)) {
       miss = newReply(null, true);
     } else {
       RedisCacheWriter target = writer.target();
@@ -188,7 +188,7 @@ final class ProtectedRead {
         }
         if (timeToIdle
             || writerKey.earlyRefreshes() == null
-            || OpenLoad.isDeeplyNested()
+            || ActiveLoad.isDeeplyNested()
             || !EarlyRefreshHit.shouldRefreshAfterHit(
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
           return miss.value();
@@ -196,17 +196,17 @@ final class ProtectedRead {
         refresh = new EarlyRefreshHit(miss, miss.value(), () -> ttl);
       }
     }
-    onMiss(read);
+    reportDeferredWrite(read);
     return load(miss, refresh, loader, ttl);
   }
 
   /** Loads a value that is missing or due for a refresh, or waits for another caller's load. */
   private byte @Nullable [] load(
-      WriterRead.Reply miss,
+      ReadObserver.Reply miss,
       @Nullable EarlyRefreshHit refresh,
       Supplier<byte[]> loader,
       @Nullable Duration ttl) {
-    WriterRead read = WriterRead.current();
+    ReadObserver read = ReadObserver.current();
     // Share the raw bytes, because each caller's cache deserializes its own copy from them.
     Function<byte[], @Nullable ValueWrapper> copy =
         bytes -> {
@@ -233,16 +233,16 @@ final class ProtectedRead {
         new SharedLoad(
             entry,
             Caller.current(loader),
-            OpenLoad.current(),
+            ActiveLoad.current(),
             value -> true,
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
-              storeWriters.writeHooks().beforeStore(new AdoptedWrites(writer, cache), key);
+              registry.writeHooks().beforePut(new AdoptedWrites(writer, cache), key);
               if (!ExpectedPut.tryStoreAsFill(writerKey.id(), bytes, ttl)) {
                 writerKey.putWithoutLease(bytes, ttl, false);
               }
             });
-    if (refresh == null && OpenLoad.skipsProtection(cache.engine())) {
+    if (refresh == null && ActiveLoad.skipsProtection(cache.engine())) {
       byte[] value = loader.get();
       load.storeWithoutLease(value);
       return value;

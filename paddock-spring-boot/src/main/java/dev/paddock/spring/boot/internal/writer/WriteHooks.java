@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Writes.Command;
+import dev.paddock.internal.claim.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import org.jspecify.annotations.Nullable;
 
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 public interface WriteHooks {
   WriteHooks NONE = new WriteHooks() {};
 
-  default OutboxRecorder recorder() {
+  default OutboxRecorder outboxRecorder() {
     return OutboxRecorder.NONE;
   }
 
   default boolean hasOutbox() {
-    return !OutboxRecorder.NONE.equals(recorder());
+    return !OutboxRecorder.NONE.equals(outboxRecorder());
   }
 
   default void put(AdoptedPut put) throws Throwable {
@@ -33,7 +33,7 @@ public interface WriteHooks {
     return put.send();
   }
 
-  default void beforeStore(AdoptedWrites writes, byte[] key) {}
+  default void beforePut(AdoptedWrites writes, byte[] key) {}
 
   default void beforeEviction(AdoptedWrites writes, KeyRange range) {}
 }

@@ -4,11 +4,11 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.Circuit;
-import dev.paddock.internal.claim.Refreshes;
-import dev.paddock.internal.client.Placement;
-import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.internal.claim.EarlyRefresher;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
+import dev.paddock.internal.client.ValueAccess;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -35,39 +35,39 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
-  private final RedisCacheWriter withoutStatistics;
+  private final RedisCacheWriter writerWithoutStats;
   private final CacheStatisticsCollector statistics;
   private final AdoptedStore store;
-  private final StoreContext storeContext;
-  private final Placement placement;
+  private final SharedState sharedState;
+  private final ValueAccess placement;
   private final Function<String, @Nullable String> keyPrefixOfCache;
   private final boolean targetWritesInBackground;
   private final int scanBatchSize;
 
-  record StoreContext(
+  record SharedState(
       AdoptedStore store,
-      Supplier<OutboxRecorder> recorder,
+      Supplier<OutboxRecorder> outboxRecorder,
       AtomicBoolean warnedOfFailedRevocation) {}
 
   static WriterBinding of(
-      RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
+      RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
     return SpringInternals.isDefaultWriter(target) && shared.store().route().hasPlainFactory()
-        ? new Direct(target, shared, prefixes)
-        : new Indirect(target, shared, prefixes);
+        ? new DefaultBinding(target, shared, prefixes)
+        : new CustomBinding(target, shared, prefixes);
   }
 
   private WriterBinding(
       RedisCacheWriter target,
-      StoreContext storeContext,
+      SharedState sharedState,
       Function<String, @Nullable String> keyPrefixOfCache,
-      Placement placement) {
+      ValueAccess placement) {
     boolean standard = SpringInternals.isDefaultWriter(target);
     this.target = target;
-    this.withoutStatistics =
+    this.writerWithoutStats =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;
     this.statistics = SpringInternals.statistics(target);
-    this.store = storeContext.store();
-    this.storeContext = storeContext;
+    this.store = sharedState.store();
+    this.sharedState = sharedState;
     this.placement = placement;
     this.keyPrefixOfCache = keyPrefixOfCache;
     this.targetWritesInBackground = SpringInternals.writesInBackground(target);
@@ -79,8 +79,8 @@ public abstract sealed class WriterBinding {
   }
 
   /** Returns a copy of Spring's writer that keeps no statistics, or a custom writer as it is. */
-  RedisCacheWriter withoutStatistics() {
-    return withoutStatistics;
+  RedisCacheWriter writerWithoutStats() {
+    return writerWithoutStats;
   }
 
   CacheStatisticsCollector statistics() {
@@ -92,7 +92,7 @@ public abstract sealed class WriterBinding {
   }
 
   void warnOfFailedRevocation() {
-    if (!storeContext.warnedOfFailedRevocation().getAndSet(true)) {
+    if (!sharedState.warnedOfFailedRevocation().getAndSet(true)) {
       Logs.of(WriterBinding.class)
           .warn(
               "Paddock could not revoke a lease. Its shard may be down, or a custom connection factory"
@@ -101,8 +101,8 @@ public abstract sealed class WriterBinding {
     }
   }
 
-  OutboxRecorder recorder() {
-    return storeContext.recorder().get();
+  OutboxRecorder outboxRecorder() {
+    return sharedState.outboxRecorder().get();
   }
 
   FactoryRoute route() {
@@ -110,7 +110,7 @@ public abstract sealed class WriterBinding {
   }
 
   public boolean allowsDirectAccess() {
-    return placement == Placement.DIRECT;
+    return placement == ValueAccess.DIRECT;
   }
 
   boolean targetWritesInBackground() {
@@ -119,13 +119,13 @@ public abstract sealed class WriterBinding {
 
   abstract boolean sendsWritesInBackground();
 
-  abstract boolean revokesOnSameServer();
+  abstract boolean leaseAndValueShareServer();
 
   /** Returns the cache's early refresh state, or null if this writer does not refresh early. */
-  abstract @Nullable Refreshes earlyRefreshes(AdoptedCache cache);
+  abstract @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
-  abstract @Nullable Circuit circuit(AdoptedCache cache, byte[] key);
+  abstract @Nullable ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key);
 
   int scanBatchSize() {
     return scanBatchSize;
@@ -147,10 +147,10 @@ public abstract sealed class WriterBinding {
   }
 
   /** Spring's own writer on a plain connection factory. The engine reads and writes its values. */
-  private static final class Direct extends WriterBinding {
-    Direct(
-        RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
-      super(target, shared, prefixes, Placement.DIRECT);
+  private static final class DefaultBinding extends WriterBinding {
+    DefaultBinding(
+        RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
+      super(target, shared, prefixes, ValueAccess.DIRECT);
     }
 
     @Override
@@ -159,28 +159,28 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    boolean revokesOnSameServer() {
+    boolean leaseAndValueShareServer() {
       return true;
     }
 
     @Override
-    @Nullable Refreshes earlyRefreshes(AdoptedCache cache) {
-      return cache.coordinator().refreshes();
+    @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache) {
+      return cache.coordinator().earlyRefresher();
     }
 
     @Override
-    Circuit circuit(AdoptedCache cache, byte[] key) {
+    ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key) {
       return cache.coordinator().circuit(key, store().shardOf(key));
     }
   }
 
   /** A custom writer or factory. The engine knows neither the server nor the TTL of its values. */
-  private static final class Indirect extends WriterBinding {
-    Indirect(
-        RedisCacheWriter target, StoreContext shared, Function<String, @Nullable String> prefixes) {
-      super(target, shared, prefixes, Placement.SIGNALLED);
+  private static final class CustomBinding extends WriterBinding {
+    CustomBinding(
+        RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
+      super(target, shared, prefixes, ValueAccess.SIGNALLED);
       route().expectSignalledLoads();
-      Capabilities.describeMissingMethod(RedisCacheWriter.class, "remove", "clean")
+      SpringFeatures.describeMissingMethod(RedisCacheWriter.class, "remove", "clean")
           .ifPresent(
               reason -> {
                 throw new IllegalStateException(reason);
@@ -193,17 +193,17 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    boolean revokesOnSameServer() {
-      return route().hasPlainFactory() && route().server().isCrossSlotAtomic();
+    boolean leaseAndValueShareServer() {
+      return route().hasPlainFactory() && route().serverState().isCrossSlotAtomic();
     }
 
     @Override
-    @Nullable Refreshes earlyRefreshes(AdoptedCache cache) {
+    @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache) {
       return null;
     }
 
     @Override
-    @Nullable Circuit circuit(AdoptedCache cache, byte[] key) {
+    @Nullable ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key) {
       return null;
     }
   }

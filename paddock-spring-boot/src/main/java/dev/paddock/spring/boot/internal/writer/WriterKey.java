@@ -6,12 +6,12 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Circuit;
-import dev.paddock.internal.claim.Refreshes;
-import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.EarlyRefresher;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
+import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
-import dev.paddock.spring.boot.internal.load.ClaimedEntry;
+import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.transaction.StalenessCheck;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,30 +25,30 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
    * prefix share their Redis keys.
    */
   Object id() {
-    return ClaimedEntry.idOf(writer.store(), writer.engineKey(key));
+    return ClaimableEntry.idOf(writer.store(), writer.engineKey(key));
   }
 
-  @Nullable Refreshes earlyRefreshes() {
+  @Nullable EarlyRefresher earlyRefreshes() {
     return writer.earlyRefreshes(cache);
   }
 
-  @Nullable Circuit circuit() {
+  @Nullable ReadCircuitBreaker circuit() {
     return writer.circuit(cache, key);
   }
 
   /** Returns whether a loaded value may be stored only under a lease, as the outbox requires. */
   boolean needsLeaseToStore() {
-    return writer.recorder().checksStaleness();
+    return writer.outboxRecorder().checksStaleness();
   }
 
   /** Starts checking that no commit has outdated the data that this thread's load will read. */
   CompletableFuture<Boolean> startStalenessCheck() {
-    StalenessCheck check = writer.recorder().newLoadCheck(cache.name(), cache.engine(), key);
+    StalenessCheck check = writer.outboxRecorder().newLoadCheck(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  boolean skipsFills() {
-    Circuit circuit = circuit();
+  boolean circuitBlocksFills() {
+    ReadCircuitBreaker circuit = circuit();
     return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
   }
 
@@ -60,7 +60,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     if (cache.writes().isIdle()) {
       return true;
     }
-    Writes.Pending pending;
+    WriteSequencer.Pending pending;
     try (CallerThreadScope thread = writer.route().openCallerThreadScope()) {
       pending = cache.writes().pending(writer.engineKey(key));
       if (pending == null) {
@@ -75,17 +75,17 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     }
     if (!pending.isDone()) {
       // Read first. If Redis is down, the read throws, so we don't also wait for the write.
-      readAgain();
+      readValue();
     }
-    return pending.settled().join();
+    return pending.whenSettled().join();
   }
 
-  byte @Nullable [] readAgain() {
-    return writer.withoutStatistics().get(cache.name(), key);
+  byte @Nullable [] readValue() {
+    return writer.writerWithoutStats().get(cache.name(), key);
   }
 
-  CompletableFuture<?> readAgainAsync() {
-    return writer.withoutStatistics().retrieve(cache.name(), key);
+  CompletableFuture<?> readValueAsync() {
+    return writer.writerWithoutStats().retrieve(cache.name(), key);
   }
 
   /**
@@ -93,13 +93,13 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
    * false, this method calls the writer's get-or-load instead, which waits for the write.
    */
   void putWithoutLease(byte[] value, @Nullable Duration ttl, boolean background) {
-    if (skipsFills()) {
+    if (circuitBlocksFills()) {
       return;
     }
     if (background || !writer.sendsWritesInBackground()) {
       writer.target().put(cache.name(), key, value, ttl);
     } else {
-      writer.withoutStatistics().get(cache.name(), key, () -> value, ttl, false);
+      writer.writerWithoutStats().get(cache.name(), key, () -> value, ttl, false);
       writer.statistics().incPuts(cache.name());
     }
   }

@@ -6,13 +6,13 @@
  * Serves the reads and writes of adopted caches. Each class uses only the classes listed after it.
  *
  * <ol>
- *   <li>{@code WriterCalls} receives the calls of a cache writer.
- *   <li>{@code ProtectedRead} serves reads, and {@code UnprotectedKey} does so while protection is
+ *   <li>{@code WriterDispatcher} receives the calls of a cache writer.
+ *   <li>{@code ProtectedRead} serves reads, and {@code UnprotectedRead} does so while protection is
  *       off. {@code InterceptedWrites} serves puts, evictions and clears.
  *   <li>A miss becomes an {@code AdoptedEntry} or a {@code CustomWriterEntry}, and a hit that needs
- *       an early refresh becomes an {@code EarlyRefreshHit}. {@code WriterRead} reports the lookup
- *       to the interceptor.
- *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
+ *       an early refresh becomes an {@code EarlyRefreshHit}. {@code ReadObserver} reports the
+ *       lookup to the interceptor.
+ *   <li>{@code WriterRegistry} has the writers of one connection factory, and the outbox's {@code
  *       WriteHooks}.
  *   <li>{@code AdoptedPut} and {@code AdoptedWrites} send writes through the engine. {@code
  *       ProbingDeleter}, {@code CustomWriterDeleter} and {@code FactoryDeleter} delete keys.

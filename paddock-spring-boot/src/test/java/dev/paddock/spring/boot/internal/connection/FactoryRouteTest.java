@@ -51,7 +51,7 @@ final class FactoryRouteTest {
     route.submitTask(() -> {}).join();
 
     connected.complete(null);
-    route.whenIdle().join();
+    route.whenCommandsFinish().join();
     assertThat(sendOffShard().join()).isEqualTo("reply");
   }
 }

@@ -47,9 +47,9 @@ final class SentinelConnectionsIT {
               settings(group),
               LettuceClientConfiguration.builder().clientResources(resources).build());
       try (Paddock paddock =
-              Paddock.newBuilder().store(PaddockConnections.cacheStoreFactory(factory)).build();
+              Paddock.newBuilder().store(OwnLettuceStores.cacheStoreFactory(factory)).build();
           LeaseLock lock =
-              LeaseLock.newBuilder().store(PaddockConnections.leaseStoreFactory(factory)).build()) {
+              LeaseLock.newBuilder().store(OwnLettuceStores.leaseStoreFactory(factory)).build()) {
         Cache<String, String> cache = paddock.<String, String>cache("c", Codecs.string()).build();
         // It is never demoted, so only the Sentinels can lead a client away.
         group.primary().console().command("ACL", "SETUSER", "default", "-slaveof", "-replicaof");

@@ -1,0 +1,528 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.adopt.KeyWrite.ReadPolicy;
+import dev.paddock.internal.adopt.PendingClear.State;
+import dev.paddock.internal.adopt.UnconfirmedWrites.SendDecision;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.load.CacheContext;
+import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.load.GrantedLoad;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
+ *
+ * <p>An eviction is usually one command. It takes two steps if it cannot be sent immediately, is a
+ * replay, comes from the key's own loader, or goes through a custom cache writer. Step one revokes
+ * the lease, so that earlier loads can no longer store a value. Later writes do not wait for this
+ * step, which may hang on a stalled store. Step two deletes the value. The delete is skipped if a
+ * put has begun in the meantime. Once the delete is sent, later writes wait for it.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // UnconfirmedWrites records the failures.
+final class DefaultWriteSequencer implements WriteSequencer {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final CompletableFuture<Boolean> COMPLETED_FUTURE = completedFuture(true);
+
+  private final CacheContext<?, ?> cache;
+  private final Executor executor;
+  private final UnconfirmedWrites unconfirmedWrites;
+  private final LoadRevoker loadRevoker;
+
+  /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
+  private final Duration maxTimeUntilFill;
+
+  DefaultWriteSequencer(CacheContext<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
+    this.cache = cache;
+    this.executor = executor;
+    this.maxTimeUntilFill = cache.config().maxLoadTime().multipliedBy(2);
+    this.unconfirmedWrites = new UnconfirmedWrites(cache, this::replay);
+    this.loadRevoker = new LoadRevoker(cache, flights, unconfirmedWrites);
+  }
+
+  @Override
+  public boolean putMustRevokeLeases(
+      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
+    boolean shortLived =
+        timeToLive != null
+            && timeToLive.compareTo(Duration.ZERO) > 0
+            && timeToLive.compareTo(maxTimeUntilFill) < 0;
+    return shortLived || !own.isEmpty() || deleter.hasSignalledLoads();
+  }
+
+  @Override
+  public void stopSharingLoads(KeyRange key) {
+    loadRevoker.detachInProcessLoads(key);
+    loadRevoker.detachLoads(key);
+  }
+
+  @Override
+  public Write begin(Change change) {
+    loadRevoker.detachInProcessLoads(change.range());
+    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
+  }
+
+  @Override
+  public <E extends Throwable> @Nullable Object run(
+      Change change, Sender sender, @Nullable Command<E> command, boolean quiet) throws E {
+    Write write = begin(change);
+    Object result = null;
+    try {
+      if (command == null) {
+        awaitCommand(sender.runStep(write::revokeAndDelete));
+      } else {
+        CompletableFuture<?> revoked = sender.runStep(write::revoke);
+        awaitCommand(revoked.isDone() ? revoked : COMPLETED_FUTURE);
+        sender.awaitEarlierCommands(write.whenReadyToSend());
+        result = command.send();
+      }
+    } catch (Throwable e) {
+      if (e instanceof UnsupportedOperationException || !sender.allowsReplay()) {
+        write.failedWithoutReplay();
+      } else if (write.failed(e) && quiet) {
+        return null;
+      }
+      throw e;
+    }
+    write.succeeded();
+    return result;
+  }
+
+  /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
+  private static void awaitCommand(CompletableFuture<?> step) {
+    try {
+      step.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause
+          ? cause
+          : new StoreException("a write failed", e.getCause(), true);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StoreException("interrupted during a write", e, true);
+    }
+  }
+
+  private final class ForegroundWrite implements Write {
+    private final Change change;
+    private final KeyWrite write;
+
+    ForegroundWrite(Change change) {
+      this.change = change;
+      this.write =
+          unconfirmedWrites.add(change.range(), change.deleter(), change.value() != null, false);
+    }
+
+    @Override
+    public CompletableFuture<?> revoke() {
+      return loadRevoker.revoke(change);
+    }
+
+    @Override
+    public CompletableFuture<?> whenReadyToSend() {
+      CompletableFuture<?> busy = unconfirmedWrites.whenRunningCommandsEnd(write.key);
+      return busy.isDone() ? busy : new WriteAttempt(cache.engine(), busy).whenSettled();
+    }
+
+    @Override
+    public CompletableFuture<?> revokeAndDelete() {
+      return loadRevoker.canEvictInOneCommand(change) && whenReadyToSend().isDone()
+          ? loadRevoker.evictInOneCommand(change)
+          : revoke()
+              .thenCompose(revoked -> whenReadyToSend())
+              .thenCompose(ready -> write.deleter.delete(write.key.bytes(), null));
+    }
+
+    @Override
+    public void succeeded() {
+      recordOutcome(write, null, null);
+    }
+
+    @Override
+    public boolean failed(Throwable failure) {
+      return recordOutcome(write, change.value(), failure);
+    }
+  }
+
+  private final class ForegroundClear implements Write {
+    private final Change change;
+    private final PendingClear clear;
+    private final CompletableFuture<?> earlierPutsEvicted;
+
+    ForegroundClear(Change change) {
+      this.change = change;
+      List<Runnable> steps = new ArrayList<>();
+      List<CompletableFuture<?>> evictions = new ArrayList<>();
+      this.clear = registerClear(change, State.FOREGROUND, steps, evictions);
+      this.earlierPutsEvicted =
+          CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
+      steps.forEach(Runnable::run);
+    }
+
+    @Override
+    public CompletableFuture<?> revoke() {
+      return loadRevoker.revoke(change, clear);
+    }
+
+    @Override
+    public CompletableFuture<?> whenReadyToSend() {
+      return new WriteAttempt(cache.engine(), earlierPutsEvicted).whenSettled();
+    }
+
+    @Override
+    public CompletableFuture<?> revokeAndDelete() {
+      return revoke()
+          .thenCompose(revoked -> whenReadyToSend())
+          .thenCompose(
+              ready -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.ClearGuard() {}));
+    }
+
+    @Override
+    public void succeeded() {
+      recordOutcome(clear, null);
+    }
+
+    @Override
+    public void failedWithoutReplay() {
+      unconfirmedWrites.forget(clear);
+      clear.attemptSucceeded.complete(false);
+    }
+
+    @Override
+    public boolean failed(Throwable failure) {
+      return recordOutcome(clear, failure);
+    }
+  }
+
+  @Override
+  public void putInBackground(Change change, Supplier<CompletionStage<?>> send) {
+    loadRevoker.detachInProcessLoads(change.range());
+    revokeThenSend(
+        unconfirmedWrites.add(change.range(), change.deleter(), true, true), change, send);
+  }
+
+  @Override
+  public void evictInBackground(Change change) {
+    loadRevoker.detachInProcessLoads(change.range());
+    if (!change.range().isPattern()) {
+      KeyWrite write = unconfirmedWrites.add(change.range(), change.deleter(), false, true);
+      if (loadRevoker.canEvictInOneCommand(change)
+          && unconfirmedWrites.decideSend(write) instanceof SendDecision.Send) {
+        sendNow(write, null, () -> loadRevoker.evictInOneCommand(change));
+      } else {
+        startEviction(write, change.ownGrants());
+      }
+      return;
+    }
+    List<Runnable> steps = new ArrayList<>();
+    PendingClear clear = registerClear(change, State.BACKGROUND, steps, new ArrayList<>());
+    steps.forEach(Runnable::run);
+    runClear(clear, loadRevoker.revokeAll(clear));
+  }
+
+  /**
+   * Records a clear, and a separate eviction for each key whose earlier put may reach Redis after
+   * the clear. A background clear also gets a separate eviction for each key its caller is loading.
+   */
+  private PendingClear registerClear(
+      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
+    return unconfirmedWrites.withLock(
+        () -> {
+          PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
+          Set<KeyRange> keys =
+              new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
+          if (state == State.BACKGROUND) {
+            keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
+          }
+          for (KeyRange key : keys) {
+            KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
+            evictions.add(write.attemptSucceeded);
+            steps.add(() -> startEviction(write, change.ownGrants()));
+          }
+          return clear;
+        });
+  }
+
+  private void startEviction(KeyWrite write, List<Grant> own) {
+    startEviction(write, write.deleter, own);
+  }
+
+  private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
+    revokeThenSend(
+        write,
+        new Change(write.key, null, revoker, own),
+        () -> write.deleter.delete(write.key.bytes(), write.failedPutDigest));
+  }
+
+  private void revokeThenSend(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
+    List<GrantedLoad<?, ?>> own = loadRevoker.callerLoadsOfKey(change);
+    own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
+    CompletableFuture<?> revoked = loadRevoker.revoke(change);
+    // Send a put on the executor, because connecting could block the Redis client's I/O thread.
+    Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
+    revoked.whenCompleteAsync(
+        (ignored, failure) -> {
+          // Send a put even if the revocation failed, because another load's fill never overwrites
+          // a put (although a result that the application stores itself can). If the put comes from
+          // the key's own loader, a failed revocation fails the put too.
+          if (failure == null || (change.value() != null && own.isEmpty())) {
+            sendUnlessSuperseded(write, change.value(), command);
+          } else {
+            recordOutcome(write, change.value(), failure);
+          }
+        },
+        next);
+  }
+
+  private void sendUnlessSuperseded(
+      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    SendDecision decision = unconfirmedWrites.decideSend(write);
+    if (decision instanceof SendDecision.Skip skip) {
+      skip.laterWriteSucceeded().thenAccept(write.attemptSucceeded::complete);
+    } else if (decision instanceof SendDecision.Wait wait) {
+      wait.commandsEnded()
+          .thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
+    } else {
+      sendNow(write, value, command);
+    }
+  }
+
+  private void sendNow(
+      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    WriteAttempt.startCommand(command)
+        .whenComplete(
+            (ignored, failure) -> {
+              unconfirmedWrites.onCommandEnded(write);
+              recordOutcome(write, value, failure);
+            });
+  }
+
+  /** Records an outcome. Returns true for a failure that a replay or another write will repair. */
+  private boolean recordOutcome(
+      KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
+    boolean queued = false;
+    if (failure == null) {
+      unconfirmedWrites.recordSuccess(write);
+    } else {
+      queued =
+          unconfirmedWrites.recordFailure(
+                  write, value == null ? null : RawValues.digest(value), failure)
+              || onReplayOverflow(write.key, write.deleter, () -> unconfirmedWrites.forget(write));
+    }
+    write.attemptSucceeded.complete(failure == null);
+    return queued;
+  }
+
+  private Deleter.ClearGuard newBatchTracker(PendingClear clear) {
+    return new Deleter.ClearGuard() {
+      @Override
+      public List<byte[]> beginBatch(List<byte[]> found) {
+        return unconfirmedWrites
+            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
+            .stream()
+            .map(KeyRange::bytes)
+            .toList();
+      }
+
+      @Override
+      public void endBatch() {
+        unconfirmedWrites.endDeleteBatch(clear);
+      }
+    };
+  }
+
+  private void runClear(PendingClear clear, CompletableFuture<?> revoked) {
+    Deleter.ClearGuard sweep = newBatchTracker(clear);
+    revoked
+        .thenCompose(
+            ignored ->
+                clear.deleter.storesUnderEngineKeys()
+                        || unconfirmedWrites.tryBeginUnfilteredClear(clear)
+                    ? WriteAttempt.startCommand(
+                            () -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
+                        .thenApply(deleted -> true)
+                    : COMPLETED_FUTURE)
+        .whenComplete(
+            (ignored, failure) -> {
+              sweep.endBatch();
+              recordOutcome(clear, failure);
+            });
+  }
+
+  private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
+    boolean queued = false;
+    if (failure == null) {
+      unconfirmedWrites.recordSuccess(clear);
+    } else {
+      queued =
+          unconfirmedWrites.recordFailure(clear, failure)
+              || onReplayOverflow(
+                  clear.range, clear.deleter, () -> unconfirmedWrites.forget(clear));
+    }
+    clear.attemptSucceeded.complete(failure == null);
+    return queued;
+  }
+
+  private boolean onReplayOverflow(KeyRange range, Deleter deleter, Runnable forget) {
+    return !cache.engine().isClosed()
+        && unconfirmedWrites.onReplayOverflow(
+            range, deleter, deleter.cachePatternOf(range), forget);
+  }
+
+  @Override
+  public Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
+    return loadRevoker.revokeRanges(ranges, deleter, own);
+  }
+
+  @Override
+  public boolean isIdle() {
+    return unconfirmedWrites.isEmpty() && loadRevoker.isIdle();
+  }
+
+  @Override
+  public boolean hasBackgroundPut(KeyRange range) {
+    return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasBackgroundPut(range);
+  }
+
+  @Override
+  public boolean hasUnfinishedWrite(KeyRange key) {
+    return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasUnfinishedWrite(key);
+  }
+
+  @Override
+  public @Nullable Pending pending(byte[] bytes) {
+    if (isIdle()) {
+      return null;
+    }
+    KeyRange key = KeyRange.key(bytes);
+    WriteAttempt revocation = loadRevoker.revocationToAwait(key);
+    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
+    if (repair != null) {
+      startEviction(repair, List.of());
+    }
+    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
+    if (write == null || unconfirmedWrites.withLock(() -> write.readPolicy == ReadPolicy.NO_WAIT)) {
+      return revocation;
+    }
+    WriteAttempt attempt = retryIfFailed(write, write.deleter);
+    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
+  }
+
+  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
+    if (unconfirmedWrites.tryBeginRetry(write)) {
+      startEviction(write, revoker, List.of());
+    }
+    // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
+    return unconfirmedWrites.withLock(
+        () ->
+            new WriteAttempt(
+                cache.engine(),
+                write.attemptSucceeded,
+                write.attemptStartNanos,
+                write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED));
+  }
+
+  private CompletionStage<?> replay(KeyRange range) {
+    CompletableFuture<?> attempt;
+    if (range.isPattern()) {
+      attempt = replayClear(range);
+    } else {
+      KeyWrite write = unconfirmedWrites.latestWrite(range);
+      attempt =
+          write == null
+              ? COMPLETED_FUTURE
+              : retryIfFailed(write, write.deleter.forReplay()).outcome();
+    }
+    // Fail if a write is still pending, so that the replay queue tries again.
+    return attempt.thenCompose(
+        ignored ->
+            (range.isPattern()
+                        ? unconfirmedWrites.queuedClear(range)
+                        : unconfirmedWrites.latestWrite(range))
+                    == null
+                ? COMPLETED_FUTURE
+                : CompletableFuture.failedFuture(new CancellationException()));
+  }
+
+  private CompletableFuture<?> replayClear(KeyRange range) {
+    PendingClear clear = unconfirmedWrites.queuedClear(range);
+    if (clear == null) {
+      return COMPLETED_FUTURE;
+    }
+    if (unconfirmedWrites.tryBeginRetry(clear)) {
+      runClear(
+          clear,
+          WriteAttempt.startCommand(clear.deleter::failIfShardDown)
+              .thenCompose(up -> loadRevoker.revokeAll(clear)));
+    }
+    return clear.attemptSucceeded;
+  }
+
+  @Override
+  public CompletableFuture<?> resendUnconfirmed(Deleter spare) {
+    List<CompletionStage<?>> all = new ArrayList<>();
+    for (KeyWrite write : unconfirmedWrites.resendableWrites()) {
+      byte[] key = write.key.bytes();
+      all.add(
+          spare
+              .revoke(List.of(write.key, write.key.toggleSignalPrefix()))
+              .thenCompose(revoked -> spare.delete(key, write.failedPutDigest))
+              .thenRun(() -> recordOutcome(write, null, null)));
+    }
+    for (PendingClear clear : unconfirmedWrites.resendableClears()) {
+      byte[] pattern = clear.range.bytes();
+      all.add(
+          spare
+              .revokeAll(pattern, key -> false)
+              .thenCompose(revoked -> spare.deleteAll(pattern, newBatchTracker(clear)))
+              .thenRun(() -> recordOutcome(clear, null)));
+    }
+    return CompletableFuture.allOf(
+        all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
+  }
+
+  int queuedReplayCount() {
+    return unconfirmedWrites.replayQueue.size();
+  }
+
+  /** Replays the queue now, and again when the running writes have ended, as they may fail too. */
+  CompletableFuture<?> drain() {
+    return CompletableFuture.allOf(
+            unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenAttemptsEnd())
+        .thenCompose(ended -> unconfirmedWrites.replayQueue.flush());
+  }
+
+  void close() {
+    int lost = unconfirmedWrites.replayQueue.close();
+    if (lost > 0) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "Cache "
+              + cache.config().name()
+              + " closed with "
+              + lost
+              + " evictions not replayed. Old values may be served until they expire.");
+    }
+  }
+}

@@ -1,0 +1,105 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.cache;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.Generation;
+import dev.paddock.spi.ShortLock;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Caches each shard's {@link Generation} for a second, to save a command per invalidation. */
+final class GenerationCache {
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_SHARDS = 1024;
+
+  private static final Object ALL_SHARDS = new Object();
+
+  private final Environment env;
+  private final Map<Object, Shard> shards = new ConcurrentHashMap<>();
+
+  GenerationCache(Environment env) {
+    this.env = env;
+  }
+
+  private record GenerationRead(CompletableFuture<Generation> reply, long sentNanos) {}
+
+  private static final class Shard {
+    volatile @Nullable GenerationRead latestRead;
+    volatile boolean needsReadPerKey;
+    private final ShortLock lock = new ShortLock();
+    private final Set<Long> seenGenerationIds = new HashSet<>();
+    private long currentGenerationId;
+
+    /** Records a generation. If an old one reappears, this shard is a proxy for several servers. */
+    Generation observe(Generation generation) {
+      lock.lock();
+      try {
+        if (seenGenerationIds.size() >= MAX_SHARDS) {
+          seenGenerationIds.clear();
+        }
+        boolean cameBack =
+            !seenGenerationIds.add(generation.id()) && generation.id() != currentGenerationId;
+        currentGenerationId = generation.id();
+        if (cameBack || !generation.coversShard()) {
+          needsReadPerKey = true;
+        }
+        return generation;
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  CompletableFuture<Generation> getOrRead(Object id, Supplier<CompletableFuture<Generation>> read) {
+    Shard shard = shard(id);
+    GenerationRead latest = shard.latestRead;
+    if (latest == null
+        || shard.needsReadPerKey
+        || latest.reply.isCompletedExceptionally()
+        || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
+      return refresh(id, read);
+    }
+    return shareOrReread(shard, latest, read);
+  }
+
+  /** Reads the current generation of all shards. Concurrent callers may share one read. */
+  CompletableFuture<Generation> readAllShards(Supplier<CompletableFuture<Generation>> read) {
+    Shard all = shard(ALL_SHARDS);
+    GenerationRead latest = all.latestRead;
+    return latest == null || all.needsReadPerKey || latest.reply.isDone()
+        ? refresh(ALL_SHARDS, read)
+        : shareOrReread(all, latest, read);
+  }
+
+  private static CompletableFuture<Generation> shareOrReread(
+      Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
+    // Read again if the shared read fails: an ACL may deny only the key that its sender used.
+    return latest
+        .reply
+        .handle((generation, error) -> error == null && !shard.needsReadPerKey)
+        .thenCompose(usable -> usable ? latest.reply : read.get());
+  }
+
+  CompletableFuture<Generation> refresh(Object id, Supplier<CompletableFuture<Generation>> read) {
+    Shard shard = shard(id);
+    CompletableFuture<Generation> reply = read.get().thenApply(shard::observe);
+    shard.latestRead = new GenerationRead(reply, env.nanoTime());
+    return reply;
+  }
+
+  private Shard shard(Object id) {
+    if (shards.size() > MAX_SHARDS) {
+      shards.clear();
+    }
+    return shards.computeIfAbsent(id, unused -> new Shard());
+  }
+}

@@ -1,0 +1,161 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders the application's puts, evictions and clears of one cache, and replays failed ones as
+ * evictions. Of two writes to a key, the one that began later wins, and no replay removes it.
+ */
+public interface WriteSequencer {
+  /**
+   * A put or, if the value is null, an eviction or clear.
+   *
+   * @param ownGrants the loads that are making this change themselves, and so keep their leases
+   * @param revokesLeases false for a put that does not have to revoke leases; see {@link
+   *     #putMustRevokeLeases}
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  record Change(
+      KeyRange range,
+      byte @Nullable [] value,
+      Deleter deleter,
+      List<Grant> ownGrants,
+      boolean revokesLeases) {
+    public Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> ownGrants) {
+      this(range, value, deleter, ownGrants, true);
+    }
+  }
+
+  /** The steps of {@link #run}, for a caller that cannot block. */
+  interface Write {
+    /** Revokes the leases of running loads. Fails if the store is unreachable. */
+    CompletableFuture<?> revoke();
+
+    /**
+     * Completes when earlier commands on the same keys have finished, so that none can undo this
+     * change, or after a short timeout.
+     */
+    CompletableFuture<?> whenReadyToSend();
+
+    /** Runs {@link #revoke} and {@link #whenReadyToSend}, and then deletes the values. */
+    CompletableFuture<?> revokeAndDelete();
+
+    void succeeded();
+
+    default void failedWithoutReplay() {
+      succeeded();
+    }
+
+    /** Records a failure, and returns whether the change will be replayed. */
+    boolean failed(Throwable failure);
+  }
+
+  /** Defines how the calling thread sends and awaits the steps of a write. */
+  interface Sender {
+    /**
+     * Starts one step of a write and waits for it, possibly sending its commands on this thread. If
+     * the step revokes leases, the wait may end early, and the write then goes ahead.
+     */
+    CompletableFuture<?> runStep(Supplier<CompletableFuture<?>> step);
+
+    /** Waits for earlier commands on the same keys, if this thread may block. */
+    default void awaitEarlierCommands(CompletableFuture<?> turn) {
+      turn.join();
+    }
+
+    /** Returns whether a failed write may be replayed later on another thread. */
+    default boolean allowsReplay() {
+      return true;
+    }
+  }
+
+  /** The application's own put, eviction or clear. */
+  interface Command<E extends Throwable> {
+    @Nullable Object send() throws E;
+  }
+
+  /** Unconfirmed writes or revocations that a read has to wait for. */
+  interface Pending {
+    boolean isDone();
+
+    /** Waits briefly for the writes, and completes with true if the stored value can be trusted. */
+    CompletableFuture<Boolean> whenSettled();
+  }
+
+  /** Returns whether the store has confirmed all writes and lease revocations. */
+  boolean isIdle();
+
+  /** Returns whether a range has an unconfirmed background put, which a write could overtake. */
+  boolean hasBackgroundPut(KeyRange range);
+
+  /**
+   * Returns whether a background or failed write could still change a key. If so, a put must go
+   * through this interface even while protection is off, or that write could undo it.
+   */
+  boolean hasUnfinishedWrite(KeyRange key);
+
+  /**
+   * Returns whether a put has to revoke leases. It need not if its value outlives the loads in
+   * progress, because their fills find that value and give up.
+   *
+   * @param timeToLive null, zero or negative for no expiry
+   */
+  boolean putMustRevokeLeases(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
+
+  /** Stops new callers in this process from joining the key's running loads. Sends no command. */
+  void stopSharingLoads(KeyRange key);
+
+  Write begin(Change change);
+
+  /**
+   * Revokes the leases of a change, sends it, and queues it for replay if it fails. If the
+   * revocation cannot reach the store, the change fails without being sent, so the caller waits for
+   * only one timeout.
+   *
+   * @param command null to let the change's deleter remove the values
+   * @param quiet whether to return null in place of a failure that will be replayed
+   */
+  <E extends Throwable> @Nullable Object run(
+      Change change, Sender sender, @Nullable Command<E> command, boolean quiet) throws E;
+
+  /** Sends a put in the background, unless a later write makes it obsolete first. */
+  void putInBackground(Change change, Supplier<CompletionStage<?>> send);
+
+  /** Evicts or clears in the background. */
+  void evictInBackground(Change change);
+
+  /**
+   * Resends unconfirmed writes as evictions on a spare connection, if the usual one is stuck at
+   * shutdown. It skips values that only the application can write, and does not wait for the
+   * commands in progress.
+   */
+  CompletableFuture<?> resendUnconfirmed(Deleter spare);
+
+  /** Revokes leases in the background, except for the caller's {@code own}. Deletes no values. */
+  Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
+
+  default Pending revokeLeases(Change change) {
+    return revokeLeases(List.of(change.range()), change.deleter(), change.ownGrants());
+  }
+
+  /** Retries a key's failed writes, and returns its unconfirmed writes, or null if it has none. */
+  @Nullable Pending pending(byte[] key);
+
+  /** Blocks until a key's {@link #pending} writes end, or half the command timeout has passed. */
+  default void awaitPending(byte[] key) {
+    Pending pending = pending(key);
+    if (pending != null) {
+      pending.whenSettled().join();
+    }
+  }
+}

@@ -1,0 +1,215 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.spi.ChangeLogRequest;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.Invalidation;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Bypasses the change log while Redis refuses it, or while only the log's shard is down. */
+public final class FailOpenChangeLog implements ChangeLog {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final long REPLY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  /** The store operations that the change log needs. Their stages always complete. */
+  public interface Store {
+    CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
+
+    boolean mayBeOnOtherShard(Invalidation target);
+
+    /** Sends a read to the target's server, to find out whether it responds. */
+    CompletionStage<?> ping(Invalidation target);
+
+    boolean isClosed();
+  }
+
+  private final Environment env;
+  private final Store store;
+  private final Predicate<Throwable> isRefusal;
+  private final BatchedChangeLog log;
+  private final AtomicBoolean bypassed = new AtomicBoolean();
+  private final AtomicBoolean probeScheduled = new AtomicBoolean();
+
+  public FailOpenChangeLog(Environment env, Store store, Predicate<Throwable> isRefusal) {
+    this.env = env;
+    this.store = store;
+    this.isRefusal = isRefusal;
+    this.log = new BatchedChangeLog(env, store::send);
+  }
+
+  @Override
+  public CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target) {
+    return sendUnlessBypassed(() -> log.record(subject, writer), target);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> isUnchanged(
+      List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target) {
+    return sendUnlessBypassed(() -> log.isUnchanged(subjects, sinceNanos, writer), target)
+        .exceptionally(outage -> false);
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return !bypassed.get();
+  }
+
+  private CompletableFuture<Boolean> sendUnlessBypassed(
+      Supplier<CompletableFuture<Boolean>> command, @Nullable Invalidation target) {
+    if (bypassed.get()) {
+      return completedFuture(true);
+    }
+    Supplier<CompletableFuture<Boolean>> unlessRefused =
+        () -> command.get().exceptionallyCompose(this::bypassIfRefused);
+    if (target == null || !store.mayBeOnOtherShard(target)) {
+      return unlessRefused.get();
+    }
+    ReplyWatchdog watch = new ReplyWatchdog(unlessRefused, target);
+    watch.await(unlessRefused.get(), false);
+    return watch.result;
+  }
+
+  private CompletableFuture<Boolean> bypassIfRefused(Throwable failure) {
+    Throwable cause = FutureErrors.unwrap(failure);
+    if (!(cause instanceof BatchedChangeLog.LogUnsupportedException) && !isRefusal.test(cause)) {
+      if (log.replyCount() == 0) {
+        scheduleProbe();
+      }
+      return CompletableFuture.failedFuture(cause);
+    }
+    bypass("Redis refuses it. Check that it allows scripts, that key, HGET, HSET and HDEL.");
+    return completedFuture(true);
+  }
+
+  /**
+   * Waits for the log's reply to one request, and bypasses the log if the key's shard answers two
+   * pings first. One ping is not enough, because an outage of both shards may have just ended.
+   */
+  private final class ReplyWatchdog {
+    final CompletableFuture<Boolean> result = new CompletableFuture<>();
+    private final Supplier<CompletableFuture<Boolean>> command;
+    private final Invalidation target;
+
+    ReplyWatchdog(Supplier<CompletableFuture<Boolean>> command, Invalidation target) {
+      this.command = command;
+      this.target = target;
+    }
+
+    void await(CompletableFuture<Boolean> reply, boolean shardAnswered) {
+      long replies = log.replyCount();
+      CompletableFuture<Boolean> overdue = new CompletableFuture<>();
+      Environment.Timer timer = schedule(() -> overdue.complete(true), REPLY_TIMEOUT_NANOS);
+      var unused =
+          reply.whenComplete(
+              (answer, failure) -> {
+                timer.cancel();
+                if (failure == null) {
+                  result.complete(answer);
+                } else {
+                  overdue.complete(true);
+                }
+              });
+      unused = overdue.whenComplete((due, never) -> onReplyOverdue(reply, replies, shardAnswered));
+    }
+
+    private void onReplyOverdue(
+        CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
+      if (log.replyCount() != replies && !reply.isDone()) {
+        // Keep waiting: the log is responding, and this request is only queued behind others.
+        await(reply, false);
+        return;
+      }
+      store
+          .ping(target)
+          .whenComplete(
+              (pong, outage) -> {
+                if (result.isDone()) {
+                  return;
+                }
+                if (outage == null && !shardAnswered) {
+                  await(reply.isCompletedExceptionally() ? command.get() : reply, true);
+                } else if (outage == null && log.replyCount() == replies) {
+                  bypass("its shard does not answer.");
+                  result.complete(true);
+                } else {
+                  var unused = reply.exceptionally(result::completeExceptionally);
+                }
+              });
+    }
+  }
+
+  /**
+   * Schedules another request to a log that has never answered, to find out whether Redis denies
+   * access to it. Until the log answers or is bypassed, no load that checks it can store its value.
+   */
+  private void scheduleProbe() {
+    if (!store.isClosed() && probeScheduled.compareAndSet(false, true)) {
+      schedule(
+          () -> {
+            probeScheduled.set(false);
+            var unused = isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER, null);
+          },
+          FIRST_RETRY_NANOS);
+    }
+  }
+
+  private void bypass(String reason) {
+    if (!bypassed.getAndSet(true)) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "The outbox cannot use the hash "
+              + REDIS_KEY
+              + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
+              + reason);
+      log.markChangesLost();
+      retryUntilAnswered(FIRST_RETRY_NANOS, this::resume);
+    }
+  }
+
+  /** Starts using the log again, and marks all keys as changed because changes went unrecorded. */
+  private void resume() {
+    bypassed.set(false);
+    log.markChangesLost();
+    retryUntilAnswered(FIRST_RETRY_NANOS, () -> {});
+    LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + REDIS_KEY + " again.");
+  }
+
+  private void retryUntilAnswered(long pauseNanos, Runnable then) {
+    var unused =
+        log.isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER)
+            .whenComplete(
+                (answer, failure) -> {
+                  if (failure == null) {
+                    then.run();
+                  } else if (!store.isClosed()) {
+                    long next = Math.min(2 * pauseNanos, MAX_RETRY_NANOS);
+                    schedule(() -> retryUntilAnswered(next, then), pauseNanos);
+                  }
+                });
+  }
+
+  private Environment.Timer schedule(Runnable task, long delayNanos) {
+    try {
+      return env.schedule(task, delayNanos);
+    } catch (RejectedExecutionException engineClosed) {
+      return () -> {};
+    }
+  }
+}

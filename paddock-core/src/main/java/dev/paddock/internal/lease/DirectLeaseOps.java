@@ -1,0 +1,45 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.lease;
+
+import dev.paddock.ExtensionOutcome;
+import dev.paddock.Lease;
+import dev.paddock.LeaseOutcome;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Operations on a lease that skip the executor, so that Paddock's own blocking callers need no
+ * thread switch. These futures complete on a store's I/O thread, and must never reach an
+ * application. For other {@link Lease} implementations, such as mocks, the public methods are used.
+ */
+public final class DirectLeaseOps {
+  private DirectLeaseOps() {}
+
+  public static CompletableFuture<ExtensionOutcome> extend(Lease lease) {
+    return lease instanceof HeldLease held ? held.sendExtension() : lease.extendAsync();
+  }
+
+  public static CompletableFuture<ExtensionOutcome> extend(Lease lease, Duration duration) {
+    return lease instanceof HeldLease held
+        ? held.sendExtension(duration)
+        : lease.extendAsync(duration);
+  }
+
+  public static CompletableFuture<LeaseOutcome> releaseAfter(Lease lease, Duration delay) {
+    return lease instanceof HeldLease held ? held.sendRelease(delay) : lease.releaseAfter(delay);
+  }
+
+  /** Frees a lease under which no work ran, so its minimum hold does not apply. */
+  public static void releaseUnused(Lease lease) {
+    var unused = lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
+  }
+
+  /** Returns the executor on which to pass a result on to the application. */
+  public static Executor executor(Lease lease) {
+    return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;
+  }
+}

@@ -1,0 +1,245 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.limit;
+
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.ShortLock;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bulkhead that limits the concurrent loads of this process and of each of its caches. Loads
+ * without a permit wait in a bounded FIFO queue, where those of a cache at its own limit are
+ * skipped. Thread-safe.
+ */
+public final class Bulkhead {
+  public static final int NO_LIMIT = Integer.MAX_VALUE;
+
+  private final int maxRunning;
+  private final int maxQueued;
+  private final ShortLock lock = new ShortLock();
+  private final ArrayDeque<Ticket> queue = new ArrayDeque<>();
+  private int running;
+  private int runningWithoutConnection;
+  private boolean hasReservedPermit;
+
+  public Bulkhead(int maxRunning, int maxQueued) {
+    this.maxRunning = maxRunning;
+    this.maxQueued = maxQueued;
+  }
+
+  public final class CacheLimit {
+    private final int cacheMaxRunning;
+    private final int cacheMaxQueued;
+    private int cacheRunning;
+    private int cacheRunningWithoutConnection;
+    private int cacheQueued;
+    private boolean cacheHasReservedPermit;
+
+    private CacheLimit(int maxRunning, int maxQueued) {
+      this.cacheMaxRunning = maxRunning;
+      this.cacheMaxQueued = maxQueued;
+    }
+
+    public boolean hasProcessLimit() {
+      return maxRunning != NO_LIMIT;
+    }
+
+    public boolean isLimited() {
+      return maxRunning != NO_LIMIT || cacheMaxRunning != NO_LIMIT;
+    }
+
+    /**
+     * Reserves one permit of the cache's limit and one of the process's for loads that have a
+     * database connection. A limit of 1 reserves nothing.
+     */
+    public void reservePermit() {
+      lock.lock();
+      try {
+        hasReservedPermit = maxRunning > 1;
+        cacheHasReservedPermit = cacheMaxRunning > 1;
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    private boolean canAdmit(Ticket ticket) {
+      boolean onlyReserve =
+          (hasReservedPermit && runningWithoutConnection >= maxRunning - 1)
+              || (cacheHasReservedPermit && cacheRunningWithoutConnection >= cacheMaxRunning - 1);
+      return running < maxRunning
+          && cacheRunning < cacheMaxRunning
+          && (ticket.hasDbConnection || !onlyReserve);
+    }
+
+    public @Nullable Ticket enter(Runnable onAdmitted) {
+      return enter(false, onAdmitted);
+    }
+
+    /**
+     * Requests a permit.
+     *
+     * @param onAdmitted runs when a queued request gets its permit, possibly before this method
+     *     returns
+     * @return a ticket that the caller must give back, or null if the queue is full
+     */
+    public @Nullable Ticket enter(boolean hasDbConnection, Runnable onAdmitted) {
+      Ticket ticket = new Ticket(this, onAdmitted);
+      ticket.hasDbConnection = hasDbConnection;
+      if (!isLimited()) {
+        ticket.state = State.UNCOUNTED;
+        return ticket;
+      }
+      lock.lock();
+      try {
+        if (canAdmit(ticket)) {
+          ticket.admit();
+        } else if (queue.size() < maxQueued && cacheQueued < cacheMaxQueued) {
+          ticket.state = State.QUEUED;
+          cacheQueued++;
+          queue.add(ticket);
+        } else {
+          return null;
+        }
+      } finally {
+        lock.unlock();
+      }
+      return ticket;
+    }
+
+    /** Admits a nested or bulk load without a permit, because queueing it could deadlock. */
+    public Ticket enterUncounted() {
+      Ticket ticket = new Ticket(this, () -> {});
+      ticket.state = State.UNCOUNTED;
+      return ticket;
+    }
+  }
+
+  private enum State {
+    QUEUED,
+    ADMITTED,
+    UNCOUNTED,
+    RELEASED
+  }
+
+  /** A request for a permit, either granted or queued. */
+  public final class Ticket {
+    private final CacheLimit partition;
+    private final Runnable onAdmitted;
+    private volatile State state = State.RELEASED;
+    private boolean hasDbConnection;
+
+    private Ticket(CacheLimit partition, Runnable onAdmitted) {
+      this.partition = partition;
+      this.onAdmitted = onAdmitted;
+    }
+
+    private void admit() {
+      state = State.ADMITTED;
+      adjustRunning(1);
+    }
+
+    private void adjustRunning(int change) {
+      running += change;
+      partition.cacheRunning += change;
+      if (!hasDbConnection) {
+        runningWithoutConnection += change;
+        partition.cacheRunningWithoutConnection += change;
+      }
+    }
+
+    /** Lets a queued load use the permit that is reserved for loads with a database connection. */
+    public void markHasDbConnection() {
+      List<Ticket> next = List.of();
+      lock.lock();
+      try {
+        if (state == State.QUEUED) {
+          hasDbConnection = true;
+          next = admitNext();
+        }
+      } finally {
+        lock.unlock();
+      }
+      next.forEach(ticket -> ticket.onAdmitted.run());
+    }
+
+    public boolean isAdmitted() {
+      State now = state;
+      return now == State.ADMITTED || now == State.UNCOUNTED;
+    }
+
+    /** Returns the permit or leaves the queue. Idempotent. */
+    public void leave() {
+      if (state == State.UNCOUNTED) {
+        return;
+      }
+      List<Ticket> next = List.of();
+      lock.lock();
+      try {
+        if (state == State.ADMITTED) {
+          adjustRunning(-1);
+          next = admitNext();
+        } else if (state == State.QUEUED) {
+          partition.cacheQueued--;
+          queue.remove(this);
+        }
+        state = State.RELEASED;
+      } finally {
+        lock.unlock();
+      }
+      next.forEach(ticket -> ticket.onAdmitted.run());
+    }
+  }
+
+  private List<Ticket> admitNext() {
+    List<Ticket> admitted = new ArrayList<>();
+    Iterator<Ticket> waiting = queue.iterator();
+    while (waiting.hasNext() && running < maxRunning) {
+      Ticket ticket = waiting.next();
+      if (ticket.partition.canAdmit(ticket)) {
+        waiting.remove();
+        ticket.partition.cacheQueued--;
+        ticket.admit();
+        admitted.add(ticket);
+      }
+    }
+    return admitted;
+  }
+
+  public CacheLimit partition(int maxRunning, int maxQueued) {
+    return new CacheLimit(maxRunning, maxQueued);
+  }
+
+  /**
+   * Runs a task on the executor once a permit is free. The task must run its argument to release
+   * the permit. Returns false if the queue is full.
+   */
+  public boolean submit(EngineContext engine, Consumer<Runnable> task) {
+    CompletableFuture<Ticket> issued = new CompletableFuture<>();
+    AtomicBoolean started = new AtomicBoolean();
+    Runnable start =
+        () -> {
+          if (started.compareAndSet(false, true)) {
+            var unused =
+                issued.thenAccept(ticket -> engine.execute(() -> task.accept(ticket::leave)));
+          }
+        };
+    Ticket ticket = partition(NO_LIMIT, NO_LIMIT).enter(start);
+    if (ticket == null) {
+      return false;
+    }
+    issued.complete(ticket);
+    if (ticket.isAdmitted()) {
+      start.run();
+    }
+    return true;
+  }
+}

@@ -1,0 +1,73 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.limit;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Detects that the loads of a cache or load limit keep timing out. A load that times out raises a
+ * balance, and any other load lowers it, each weighted by its duration. It counts time instead of
+ * loads, because a timeout holds a permit for a long time and a refused connection does not.
+ * Thread-safe.
+ */
+public final class TimeoutTracker {
+  private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Caps {@link #netTimeouts}, so that a recovery is noticed quickly. */
+  public static final int MAX_NET_TIMEOUTS = 3;
+
+  /** If no further load ends, the balance expires after this multiple of the last timeout. */
+  private static final int IDLE_EXPIRY_FACTOR = 10;
+
+  private static final int RECOVERY_EXPIRY_FACTOR = 2;
+
+  private final Environment env;
+  private final ShortLock lock = new ShortLock();
+  private volatile long lastTimeoutDurationNanos;
+  private volatile long lastTimeoutAtNanos;
+  private volatile int expiryFactor;
+
+  /** Recent timeouts minus other loads, weighted by duration. One timeout adds at most 1. */
+  private volatile double netTimeouts;
+
+  public TimeoutTracker(Environment env) {
+    this.env = env;
+  }
+
+  public void recordLoad(long loadNanos, boolean timedOut) {
+    if (!timedOut && netTimeouts == 0) {
+      return;
+    }
+    lock.lock();
+    try {
+      double before = isLastTimeoutRecent() ? netTimeouts : 0;
+      if (timedOut) {
+        lastTimeoutDurationNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
+        lastTimeoutAtNanos = env.nanoTime();
+      }
+      expiryFactor = timedOut ? IDLE_EXPIRY_FACTOR : RECOVERY_EXPIRY_FACTOR;
+      double share = (double) loadNanos / lastTimeoutDurationNanos;
+      netTimeouts = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_NET_TIMEOUTS));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether {@link #netTimeouts} has not expired, and rounds to at least this number. */
+  public boolean hasRecentTimeouts(int timeouts) {
+    return Math.round(netTimeouts) >= timeouts && isLastTimeoutRecent();
+  }
+
+  private boolean isLastTimeoutRecent() {
+    return env.nanoTime() - lastTimeoutAtNanos < expiryFactor * lastTimeoutDurationNanos;
+  }
+
+  /** Returns whether a call has lasted {@code timeouts} times as long as the latest timeout. */
+  public boolean hasOutlastedTimeouts(long startNanos, int timeouts) {
+    return env.nanoTime() - startNanos >= timeouts * lastTimeoutDurationNanos;
+  }
+}

@@ -1,0 +1,422 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.entry.LocalCaches;
+import dev.paddock.internal.load.FallbackHandler.Reason;
+import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first stage of a {@link Flight}: asks the store for the value or the lease, and asks again
+ * while another flight loads. After each reply, it tells the flight to serve a hit, wait, load,
+ * back off or fail. Confined to the flight's serialized tasks.
+ */
+final class AcquireStage<K, V> {
+  private final Flight<K, V> flight;
+  private final FlightContext<K, V> parts;
+  private final CacheContext<K, V> cache;
+  private final StoreKey key;
+  private final FlightMode mode;
+  private final FlightCallers<K, V> callers;
+  private final CallerResponder<K, V> responder;
+  private final Hedging<K, V> hedging;
+  private final LeaseRequests<K, V> requests;
+  private final KeyPoller holderWatch;
+
+  private StoreCondition storeCondition = StoreCondition.HEALTHY;
+
+  /** The stale value that the store returned with the lease. */
+  private @Nullable StoredEntry staleEntry;
+
+  private volatile boolean lastReadMissed;
+
+  AcquireStage(Flight<K, V> flight, FlightContext<K, V> parts, boolean lastReadMissed) {
+    this.flight = flight;
+    this.parts = parts;
+    this.cache = parts.table().cache;
+    this.key = parts.key();
+    this.mode = parts.mode();
+    this.callers = parts.callers();
+    this.responder = parts.responder();
+    this.hedging = parts.hedger();
+    this.lastReadMissed = lastReadMissed;
+    this.requests = new LeaseRequests<>(parts.table(), key);
+    this.holderWatch =
+        new KeyPoller(
+            cache.engine(),
+            cache.events(),
+            key,
+            parts.serial()::execute,
+            flight::poll,
+            this::tryServeNotifiedEntry);
+  }
+
+  boolean lastReadMissed() {
+    return lastReadMissed;
+  }
+
+  StoreCondition storeCondition() {
+    return storeCondition;
+  }
+
+  /** Sets whether the next attempt skips the store, because it has failed for every caller. */
+  void setSkipStore(boolean skip) {
+    storeCondition = skip ? StoreCondition.FAILED : StoreCondition.HEALTHY;
+  }
+
+  LoadAttempt.StartConditions startConditions() {
+    return new LoadAttempt.StartConditions(storeCondition, staleEntry, requests.tagVersions);
+  }
+
+  /** Returns the owner ID that this flight's lease requests use until one is granted, or null. */
+  @Nullable String pendingOwner() {
+    return requests.ownerId;
+  }
+
+  long holderLeftNanos() {
+    return requests.nanosUntilHolderExpiry();
+  }
+
+  /** Requests the value or the lease, unless the load is private or the store has failed. */
+  void requestValueOrLease() {
+    holderWatch.onPollSent();
+    staleEntry = null;
+    setSkipStore(storeCondition == StoreCondition.FAILED && mode != FlightMode.UNCACHED);
+    Hedging.AcquireArgs terms = hedging.nextAcquireArgs(flight.backgroundLoad());
+    if (mode == FlightMode.UNCACHED) {
+      flight.queueLoad();
+    } else if (storeCondition == StoreCondition.FAILED) {
+      loadWithoutStore();
+    } else {
+      requests.mayBorrowLease =
+          mode.skipsWaiting()
+              || !callers.earlyArrivals().stream().allMatch(hedging::mayAwaitAnotherLoad);
+      requests.send(
+          callers.earlyArrivals(),
+          parts.entryToRefresh(),
+          mode == FlightMode.DEGRADED,
+          terms,
+          reply -> parts.serial().execute(() -> onReply(reply)));
+    }
+  }
+
+  private void onReply(@Nullable AcquireReply reply) {
+    if (flight.state() != FlightState.ACQUIRING) {
+      // Ignore the reply, because the flight was closed and has already released the lease.
+      return;
+    }
+    if (mode == FlightMode.REFRESH) {
+      if (reply != null && reply.granted()) {
+        onGranted(reply);
+      } else {
+        flight.finish().forEach(call -> call.onNotGranted(reply));
+      }
+      return;
+    }
+    if (reply == null) {
+      onStoreFailed();
+      return;
+    }
+    if (requests.shouldResend(reply)) {
+      flight.acquire();
+      return;
+    }
+    callers.earlyArrivals().forEach(call -> call.nextAttempt.stopForcingLoad());
+    long tally = requests.takeUnstoredCounterDelta(reply);
+    requests.recordHolder(reply);
+    lastReadMissed =
+        reply.status() == AcquireReply.Status.GRANTED || reply.status() == AcquireReply.Status.WAIT;
+    if (reply.status() != AcquireReply.Status.DEGRADED) {
+      keepStaleFallbacks(reply.entry());
+    }
+    parts.table().keysInDoubt.recordIfUnseenDelete(key, reply.reason());
+    if (splitOffTransactions() && !reply.granted() && flight.finishIfUnneeded()) {
+      return;
+    }
+    if (mode != FlightMode.IN_DOUBT) {
+      responder.onOtherLoadsStoredNothing(tally, hedging.holderElapsedNanos(), reply.granted());
+    }
+    actOn(reply);
+  }
+
+  /**
+   * Gives callers in read-write transactions their own loads if the key has come into {@linkplain
+   * KeysInDoubt doubt} since they joined. Returns whether there were any.
+   */
+  private boolean splitOffTransactions() {
+    List<Call<K, V>> own = callers.all();
+    own.removeIf(
+        call -> mode == FlightMode.IN_DOUBT || !parts.table().keysInDoubt.needsOwnLoad(call));
+    for (Call<K, V> call : own) {
+      callers.remove(call);
+      responder.redirect(call, WaitPolicy.WaiterAction.LOAD_ALONE, UnstoredOutcome.NOT_CACHEABLE);
+    }
+    return !own.isEmpty();
+  }
+
+  private void actOn(AcquireReply reply) {
+    StoredEntry entry = reply.entry();
+    switch (reply.status()) {
+      case HIT -> flight.onHit(entry);
+      case FRESH -> {
+        if (cache.config().refreshOnCaller()) {
+          serveStale(entry, false, false);
+        }
+        if (parts.entryToRefresh() != null && callers.isEmpty()) {
+          // Back off, because another load is already refreshing the value.
+          flight.backOff(reply.leftMillis());
+        } else {
+          flight.onHit(entry);
+        }
+      }
+      case GRANTED, STALE_GRANTED, MINE -> {
+        staleEntry = entry;
+        serveStale(entry, false, true);
+        onGranted(reply);
+      }
+      case DEGRADED -> onGranted(reply);
+      case STALE -> {
+        serveStale(entry, true, false);
+        waitForHolder(reply);
+      }
+      case WAIT -> waitForHolder(reply);
+      case COOLDOWN -> {
+        serveStale(entry, true, false);
+        onCoolDown(reply.leftMillis());
+      }
+      case HOLDOFF -> {
+        serveStale(entry, false, false);
+        loadUnstored("in the hold-off after an invalidation", reply.leftMillis());
+      }
+      case NO_LEASE -> {
+        serveStale(entry, false, false);
+        responder.serveOutageValues();
+        storeCondition = StoreCondition.OUT_OF_MEMORY;
+        cache.local().subscribeWhileStoreIsFull();
+        loadUnstored(Coordinator.STORE_FULL_REASON, storeTimeoutMillis());
+      }
+      case TOO_LATE -> onStoreFailed();
+    }
+  }
+
+  private void onGranted(AcquireReply reply) {
+    parts.lease().set(requests.acceptGrant(reply));
+    if (!flight.finishIfUnneeded()) {
+      hedging.onLeaseGranted(reply);
+      flight.onGranted();
+    }
+  }
+
+  /** Replaces the callers' stale fallback values with the entry from the latest reply. */
+  private void keepStaleFallbacks(@Nullable StoredEntry entry) {
+    for (Call<K, V> call : callers.earlyArrivals()) {
+      call.keepStaleFallback(cache.policy(), entry);
+      parts.timeouts().startSoftTimeout(call);
+    }
+  }
+
+  /**
+   * Serves a stale value to the callers that accept one.
+   *
+   * @param toRefresh whether to serve callers of {@code Cache.refresh} too, as they cannot load now
+   * @param granted whether this flight loads next, for which it needs one caller's loader
+   */
+  private void serveStale(@Nullable StoredEntry entry, boolean toRefresh, boolean granted) {
+    if (entry == null) {
+      return;
+    }
+    List<Call<K, V>> covered = callers.earlyArrivals();
+    for (Call<K, V> call : covered) {
+      boolean leads = granted && cache.config().refreshOnCaller() && call == covered.get(0);
+      boolean accepts =
+          call.explicitRefresh
+              ? toRefresh && call.canUse(cache.policy(), entry)
+              : call.acceptsStale(cache.policy(), entry);
+      if (accepts && !leads) {
+        callers.remove(call);
+        callers.endWait(call, WaitEnd.ANSWERED);
+        if (granted) {
+          flight.keepLoaderForRefresh(call);
+        }
+        call.execute(() -> parts.table().readCallbacks.serveStaleEntry(call, entry));
+      }
+    }
+  }
+
+  /** Waits for the lease holder's load, unless no caller needs it or the callers may not wait. */
+  private void waitForHolder(AcquireReply reply) {
+    long leftMillis = reply.leftMillis();
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+      return;
+    }
+    if (mode.skipsWaiting() && !callers.isEmpty()) {
+      if (mode == FlightMode.IN_DOUBT && hedging.tryScheduleTakeover(reply)) {
+        flight.acquire();
+      } else {
+        loadWithoutWaiting(reply);
+      }
+      return;
+    }
+    requests.onHeldByAnother(reply);
+    if (LoadStatus.decode(reply.note()).phase() == LoadStatus.Phase.QUEUED) {
+      responder.refuseFutilePermitWaits();
+    }
+    if (callers.isEmpty()) {
+      flight.backOff(leftMillis);
+      return;
+    }
+    hedging.onHeldByAnother(reply);
+    if (callers.isEmpty() && flight.finishIfUnneeded()) {
+      return;
+    }
+    if (requests.mayBorrowLease && hedging.awaitedTooManyLoads()) {
+      loadWithoutWaiting(reply);
+      return;
+    }
+    String reason = requests.reasonToStopWaiting(callers);
+    if (reason != null) {
+      loadUnstored(reason, leftMillis);
+      return;
+    }
+    flight.startWaiting();
+    callers.reportWaitToLimiter();
+    long untilTakeover = hedging.nanosUntilTakeover();
+    if (untilTakeover <= 0 || hedging.awaitedTooManyLoads()) {
+      flight.acquire();
+    } else {
+      holderWatch.scheduleNextPoll(leftMillis * 1_000_000L);
+      holderWatch.pollWithin(untilTakeover);
+    }
+  }
+
+  void addWaiter(Call<K, V> call) {
+    callers.reportWaitToLimiter(call);
+    hedging.onCallerJoined(call);
+    holderWatch.pollWithin(
+        hedging.mayAwaitAnotherLoad(call) ? hedging.nanosUntilTakeover(call) : 0);
+  }
+
+  /**
+   * Answers with the value in a notification, which saves a poll. Returns false if it cannot.
+   *
+   * <p>The value must be from the epoch of the last reply. An invalidation changes the epoch, so
+   * this proves that there was none between the start of the load and that reply. The value is
+   * therefore current for all callers that arrived before that request was sent.
+   */
+  private boolean tryServeNotifiedEntry(StoredEntry entry) {
+    if (flight.state() != FlightState.WAITING
+        || !requests.isFromCurrentEpoch(entry)
+        || !cache.policy().isFresh(key, entry)) {
+      return false;
+    }
+    if (callers.lateArrivals().isEmpty()) {
+      flight.onHit(entry);
+      return true;
+    }
+    // Poll again for callers that joined after the last poll, as the value may be too old for them.
+    List<Call<K, V>> served = callers.earlyArrivals();
+    served.forEach(callers::remove);
+    responder.serve(served, entry);
+    flight.acquire();
+    return true;
+  }
+
+  /** Borrows the holder's lease instead of waiting, so that the value can still be stored. */
+  private void loadWithoutWaiting(AcquireReply held) {
+    Call<K, V> call = callers.all().get(0);
+    if (mode == FlightMode.IN_DOUBT || call.claimant().hasDeferredPuts()) {
+      parts.table().waitPolicy.warnings.reportExpectedExtraLoad(call);
+    } else {
+      parts.table().waitPolicy.warnings.reportBypass(call);
+    }
+    parts.lease().set(requests.borrowLease(held));
+    requests.reset();
+    flight.queueLoad();
+  }
+
+  private void onStoreFailed() {
+    storeCondition = StoreCondition.FAILED;
+    for (Call<K, V> call : callers.earlyArrivals()) {
+      call.nextAttempt.onStoreFailed();
+    }
+    loadWithoutStore();
+  }
+
+  /** Serves values that were loaded earlier in the outage, or else loads without a lease. */
+  private void loadWithoutStore() {
+    responder.serveOutageValues();
+    loadWithoutLease(storeTimeoutMillis());
+  }
+
+  /** Loads a value that will not be stored, although the store is reachable. */
+  private void loadUnstored(String reason, long leftMillis) {
+    if (!callers.isEmpty()) {
+      cache.events().notStored(key, reason);
+    }
+    loadWithoutLease(leftMillis);
+  }
+
+  private void loadWithoutLease(long backoffMillis) {
+    requests.reset();
+    LocalCaches.Failure failure = storeCondition.isOutage() ? cache.local().failure(key) : null;
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+    } else if (callers.isEmpty()) {
+      // Skip the background refresh, because its value could not be stored.
+      flight.backOff(backoffMillis);
+    } else if (failure != null) {
+      onCoolDown(
+          Math.max(1, (failure.backoffEndNanos() - cache.engine().env().nanoTime()) / 1_000_000L));
+    } else {
+      flight.queueLoad();
+    }
+  }
+
+  /** Gives callers a stale value, a fallback or an exception during a failure backoff. */
+  private void onCoolDown(long leftMillis) {
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+      return;
+    }
+    List<Call<K, V>> all = callers.all();
+    if (flight.backgroundLoad() == null && !all.isEmpty()) {
+      flight.finish();
+    } else {
+      callers.clear();
+      flight.backOff(leftMillis);
+    }
+    LocalCaches.Failure failure = cache.local().failure(key);
+    responder.failAll(
+        all,
+        Reason.COOL_DOWN,
+        Duration.ofMillis(leftMillis),
+        failure == null ? null : failure.cause());
+  }
+
+  /** Serves a stale value or fails if a {@link FlightMode#DEGRADED} load cannot run. */
+  private void failDegraded() {
+    responder.failAll(flight.finish(), Reason.MAX_WAIT, flight.retryAfter(), null);
+  }
+
+  private long storeTimeoutMillis() {
+    return cache.engine().gateway().timeoutMillis();
+  }
+
+  void reset() {
+    requests.reset();
+  }
+
+  void stopWatching() {
+    holderWatch.close();
+  }
+}

@@ -1,0 +1,241 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.WaitObserver;
+import dev.paddock.internal.claim.WaitCounter;
+import dev.paddock.internal.limit.LoadLimiter;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.Environment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The callers that share a flight, and their timeouts. Confined to the flight's serialized tasks.
+ *
+ * <p>A caller is <em>early</em> if it arrived before the latest lease request or load began, so the
+ * result is new enough for it. Any other caller is <em>late</em>.
+ */
+final class FlightCallers<K, V> {
+  private static final long NOT_WAITING = Long.MIN_VALUE;
+
+  /** The timers of one caller, which its {@link Call} keeps when it moves to another load. */
+  static final class Timers {
+    private long waitingSinceNanos = NOT_WAITING;
+    private WaitTimer.@Nullable Wait maxWait;
+    private @Nullable Consumer<WaitEnd> onWaitEnd;
+    private Environment.@Nullable Timer loadTimer;
+    private long queuedNanos;
+  }
+
+  private final EngineContext engine;
+  private final String cacheName;
+  private final @Nullable LoadLimiter limiter;
+  private final Consumer<Runnable> serial;
+  private final Consumer<Call<K, V>> onMaxWait;
+  private final WaitTimer timer;
+  private final WaitCounter waitCounter;
+  private final Set<Call<K, V>> earlyArrivals = new LinkedHashSet<>();
+  private final Set<Call<K, V>> lateArrivals = new LinkedHashSet<>();
+
+  FlightCallers(
+      CacheContext<K, V> parts,
+      WaitCounter waitCounter,
+      Consumer<Runnable> serial,
+      Consumer<Call<K, V>> onMaxWait) {
+    this.waitCounter = waitCounter;
+    this.engine = parts.engine();
+    this.cacheName = parts.config().name();
+    this.limiter = parts.limiter();
+    this.serial = serial;
+    this.timer = new WaitTimer(engine.env(), serial);
+    this.onMaxWait = onMaxWait;
+  }
+
+  void addLate(Call<K, V> call) {
+    lateArrivals.add(call);
+  }
+
+  /** Marks all callers as having arrived before the lease request or load that starts next. */
+  void markAllArrivedEarly() {
+    earlyArrivals.addAll(lateArrivals);
+    lateArrivals.clear();
+  }
+
+  /** Moves a caller to the head of the list, so that it is the first to be asked to load. */
+  void putFirst(Call<K, V> leader) {
+    List<Call<K, V>> before = earlyArrivals();
+    earlyArrivals.clear();
+    earlyArrivals.add(leader);
+    earlyArrivals.addAll(before);
+  }
+
+  boolean isEmpty() {
+    return earlyArrivals.isEmpty() && lateArrivals.isEmpty();
+  }
+
+  List<Call<K, V>> earlyArrivals() {
+    return List.copyOf(earlyArrivals);
+  }
+
+  List<Call<K, V>> lateArrivals() {
+    return List.copyOf(lateArrivals);
+  }
+
+  List<Call<K, V>> all() {
+    List<Call<K, V>> all = new ArrayList<>(earlyArrivals.size() + lateArrivals.size());
+    earlyArrivals.forEach(all::add);
+    lateArrivals.forEach(all::add);
+    return all;
+  }
+
+  boolean arrivedEarly(Call<K, V> call) {
+    return earlyArrivals.contains(call);
+  }
+
+  /** Reports the waiters to the load limit, because the lease holder may be queued for a permit. */
+  void reportWaitToLimiter() {
+    if (limiter != null) {
+      all().forEach(this::reportWaitToLimiter);
+    }
+  }
+
+  void reportWaitToLimiter(Call<K, V> call) {
+    if (limiter != null) {
+      call.registerKeyWait(limiter);
+    }
+  }
+
+  boolean remove(Call<K, V> call) {
+    return earlyArrivals.remove(call) || lateArrivals.remove(call);
+  }
+
+  void clear() {
+    earlyArrivals.clear();
+    lateArrivals.clear();
+  }
+
+  void removeEnded() {
+    for (Call<K, V> call : all()) {
+      if (call.hasEnded()) {
+        remove(call);
+        endWait(call, WaitEnd.CANCELLED);
+      }
+    }
+  }
+
+  void startWaits(@Nullable Call<K, V> leader) {
+    for (Call<K, V> call : all()) {
+      if (call != leader) {
+        startWait(call);
+      }
+    }
+  }
+
+  /** Starts a caller's wait if it has not begun. {@code maxWait} counts from the call's start. */
+  void startWait(Call<K, V> call) {
+    Timers timers = call.timers();
+    if (timers.waitingSinceNanos != NOT_WAITING) {
+      return;
+    }
+    call.waited = true;
+    call.onCallerLeft = () -> serial.accept(() -> endWaitIfPresent(call));
+    call.onWaitStarted();
+    call.registerWaitWithOtherLimits(limiter);
+    long now = engine.env().nanoTime();
+    timers.waitingSinceNanos = now;
+    waitCounter.onStart();
+    WaitObserver observer =
+        call.loader instanceof WaitObserver own ? own : call.claimant().observer();
+    if (observer != null) {
+      engine.events().invokeListener(observer, () -> timers.onWaitEnd = observer.waitBegins());
+    }
+    long left =
+        call.isFromBulkLoader()
+            ? 0
+            : call.options.maxWait().toNanos()
+                - (now - call.firstStartNanos() - timers.queuedNanos);
+    // Use the timer even if no time is left, so that no caller is removed during an iteration.
+    timers.maxWait = timer.start(() -> timeOutWait(call), left);
+  }
+
+  /** Excludes the time spent queued for a loader thread from each caller's {@code maxWait}. */
+  void excludeQueueTime() {
+    all().forEach(call -> call.timers().queuedNanos = engine.env().nanoTime() - call.startNanos);
+  }
+
+  boolean anyHasUsedHalfOfMaxWait() {
+    long now = engine.env().nanoTime();
+    return all().stream()
+        .anyMatch(call -> now - call.startNanos >= call.options.maxWait().toNanos() / 2);
+  }
+
+  private void endWaitIfPresent(Call<K, V> call) {
+    if (earlyArrivals.contains(call) || lateArrivals.contains(call)) {
+      endWait(call, WaitEnd.CANCELLED);
+    }
+  }
+
+  private void timeOutWait(Call<K, V> call) {
+    if (call.timers().waitingSinceNanos != NOT_WAITING && remove(call)) {
+      endWait(call, WaitEnd.TIMED_OUT);
+      onMaxWait.accept(call);
+    }
+  }
+
+  void startLoadTimer(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
+    cancelLoadTimer(call);
+    Runnable expire =
+        () -> {
+          if (earlyArrivals.contains(call) || lateArrivals.contains(call)) {
+            onTimeout.accept(call);
+          }
+        };
+    call.timers().loadTimer = engine.env().schedule(() -> serial.accept(expire), nanos);
+  }
+
+  private static void cancelLoadTimer(Call<?, ?> call) {
+    Timers timers = call.timers();
+    if (timers.loadTimer != null) {
+      timers.loadTimer.cancel();
+      timers.loadTimer = null;
+    }
+  }
+
+  /** Cancels a caller's timers, and reports the end of its wait. */
+  void endWait(Call<K, V> call, WaitEnd end) {
+    Timers timers = call.timers();
+    call.unregisterWaits();
+    cancelLoadTimer(call);
+    if (timers.maxWait != null) {
+      timers.maxWait.cancel();
+      timers.maxWait = null;
+    }
+    if (timers.waitingSinceNanos == NOT_WAITING) {
+      return;
+    }
+    long nanos = engine.env().nanoTime() - timers.waitingSinceNanos;
+    timers.waitingSinceNanos = NOT_WAITING;
+    waitCounter.onEnd();
+    Consumer<WaitEnd> listener = timers.onWaitEnd;
+    if (listener != null) {
+      timers.onWaitEnd = null;
+      engine.events().invokeListener(listener, () -> listener.accept(end));
+    }
+    if (engine.events().hasListeners()) {
+      Duration waited = Duration.ofNanos(nanos);
+      engine
+          .events()
+          .emit(new CacheEvent.WaitEnded(cacheName, call.storeKey.toString(), waited, end));
+    }
+  }
+}

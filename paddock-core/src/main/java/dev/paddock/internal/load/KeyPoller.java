@@ -1,0 +1,162 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.internal.store.CacheEvents;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when to poll a key that another flight is loading. Confined to the flight's serialized
+ * tasks.
+ *
+ * <p>A pub/sub notification is the fast path, but it can be lost. The key is therefore also polled
+ * at jittered intervals, just after the holder's lease expires, and when the subscription becomes
+ * active.
+ */
+final class KeyPoller {
+  private static final long INITIAL_POLL_INTERVAL_NANOS = 50_000_000L;
+  private static final long SUBSCRIBED_POLL_INTERVAL_NANOS = 500_000_000L;
+  static final long MAX_POLL_INTERVAL_NANOS = 1_000_000_000L;
+  private static final long TAKEOVER_JITTER_NANOS = 20_000_000L;
+
+  private final EngineContext engine;
+  private final CacheEvents events;
+  private final StoreKey key;
+  private final Consumer<Runnable> serialExecutor;
+  private final Runnable poll;
+  private final Predicate<StoredEntry> tryServeValue;
+
+  private boolean awaitingNextPoll;
+  private boolean notifiedDuringPoll;
+  private @Nullable StoredEntry publishedEntry;
+  private @Nullable HintSubscription subscription;
+  private long pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
+  private Environment.@Nullable Timer timer;
+  private long nextPollNanos;
+
+  /**
+   * Creates an idle watch. Both callbacks run in the flight's serialized tasks.
+   *
+   * @param tryServeValue serves the value in a notification, or returns false if it can't be used
+   */
+  KeyPoller(
+      EngineContext engine,
+      CacheEvents events,
+      StoreKey key,
+      Consumer<Runnable> serialExecutor,
+      Runnable poll,
+      Predicate<StoredEntry> tryServeValue) {
+    this.engine = engine;
+    this.events = events;
+    this.key = key;
+    this.serialExecutor = serialExecutor;
+    this.poll = poll;
+    this.tryServeValue = tryServeValue;
+  }
+
+  /** Buffers notifications until the poll is answered, because its reply may predate them. */
+  void onPollSent() {
+    awaitingNextPoll = false;
+    notifiedDuringPoll = false;
+    publishedEntry = null;
+    cancelTimer();
+  }
+
+  /** Schedules the next poll, given the time that is left on the holder's lease. */
+  void scheduleNextPoll(long leftNanos) {
+    awaitingNextPoll = true;
+    if (notifiedDuringPoll) {
+      serveOrPoll(publishedEntry);
+      return;
+    }
+    if (subscription == null) {
+      HintSubscription opened =
+          engine
+              .gateway()
+              .store()
+              .subscribe(key, entry -> serialExecutor.accept(() -> onNotification(entry)));
+      subscription = opened;
+      opened
+          .ready()
+          .whenComplete(
+              (ready, error) -> serialExecutor.accept(() -> onSubscribeResult(opened, ready)));
+    }
+    long delay = (long) (pollIntervalNanos * (0.75 + 0.5 * engine.randomDouble()));
+    pollIntervalNanos = Math.min(pollIntervalNanos * 2, MAX_POLL_INTERVAL_NANOS);
+    // Add jitter, so that the waiting processes do not all poll at the same moment.
+    long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_JITTER_NANOS * engine.randomDouble());
+    schedulePoll(Math.min(delay, takeover));
+  }
+
+  /** Reschedules the next poll if it is due later than the given delay. */
+  void pollWithin(long nanos) {
+    if (awaitingNextPoll && nanos < nextPollNanos - engine.env().nanoTime()) {
+      schedulePoll(Math.max(0, nanos));
+    }
+  }
+
+  private void schedulePoll(long nanos) {
+    cancelTimer();
+    nextPollNanos = engine.env().nanoTime() + nanos;
+    timer = engine.env().schedule(() -> serialExecutor.accept(this::onTimer), nanos);
+  }
+
+  private void onTimer() {
+    if (awaitingNextPoll) {
+      poll.run();
+    }
+  }
+
+  private void onNotification(@Nullable StoredEntry entry) {
+    if (awaitingNextPoll) {
+      serveOrPoll(entry);
+    } else {
+      notifiedDuringPoll = true;
+      publishedEntry = entry == null ? publishedEntry : entry;
+    }
+  }
+
+  private void serveOrPoll(@Nullable StoredEntry entry) {
+    if (entry == null || !tryServeValue.test(entry)) {
+      poll.run();
+    }
+  }
+
+  // Compared by identity, to ignore a subscription that has since been closed.
+  @SuppressWarnings("ReferenceEquality")
+  private void onSubscribeResult(HintSubscription opened, @Nullable Boolean ready) {
+    if (opened == subscription) {
+      events.subscribeCompleted(Boolean.TRUE.equals(ready));
+    }
+    if (opened == subscription && Boolean.TRUE.equals(ready)) {
+      pollIntervalNanos = SUBSCRIBED_POLL_INTERVAL_NANOS;
+      onNotification(null);
+    }
+  }
+
+  /** Stops watching. Idempotent; a new wait may follow. */
+  void close() {
+    onPollSent();
+    if (subscription != null) {
+      subscription.close();
+      subscription = null;
+    }
+    pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+}

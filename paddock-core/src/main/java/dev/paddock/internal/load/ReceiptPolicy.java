@@ -1,0 +1,112 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.ConfirmLoads;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.AcquireReply.Reason;
+import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.FillRequest.Receipt;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * Applies {@link ConfirmLoads} to one cache's fills. A <em>receipt</em> is a small key that expires
+ * just before its value, so a receipt without a value reveals a delete. Thread-safe.
+ *
+ * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch the
+ * receipt, so Redis may evict it, and it may expire while hits keep its value alive (time to idle).
+ *
+ * <p>A value with a TTL of 100 ms or less gets no receipt. A receipt is also gone a minute after a
+ * load that stored nothing. If a transaction evicts a key and the key is reloaded before the
+ * commit, the commit removes the new receipt. Callers then accept that value without a confirming
+ * load.
+ */
+final class ReceiptPolicy {
+  /** The most receipts that this process keeps at a time for loads that nobody waited for. */
+  private static final int MAX_UNCONTENDED_RECEIPTS = 1_000;
+
+  /** A receipt expires this long before its value, so an expiry never looks like a delete. */
+  private static final long EXPIRY_MARGIN_MILLIS = 100;
+
+  private static final long MAX_LIFETIME_MILLIS = TimeUnit.DAYS.toMillis(30);
+
+  private final EngineContext engine;
+  private final ConfirmLoads confirmLoads;
+  private final KeysInDoubt keysInDoubt;
+  private final long startNanos;
+
+  /** When each slot of {@link #tryReserveReceipt} becomes free, relative to {@link #startNanos}. */
+  private final AtomicLongArray slotExpiryNanos;
+
+  private final AtomicInteger nextSlot = new AtomicInteger();
+
+  ReceiptPolicy(CacheContext<?, ?> cache, KeysInDoubt keysInDoubt) {
+    this.keysInDoubt = keysInDoubt;
+    this.engine = cache.engine();
+    this.confirmLoads = RawValues.confirmLoads(cache.config());
+    this.startNanos = engine.env().nanoTime();
+    this.slotExpiryNanos =
+        new AtomicLongArray(confirmLoads == ConfirmLoads.AUTO ? MAX_UNCONTENDED_RECEIPTS : 0);
+  }
+
+  /**
+   * Returns the fill with a request for a {@linkplain ReceiptPolicy receipt}, if it needs one.
+   *
+   * @param awaited whether callers in this process wait for the load
+   */
+  FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
+    if (confirmLoads == ConfirmLoads.NEVER
+        || fill.entry().negative()
+        || KeyRange.key((byte[]) load.currentRun().key()).hasSignalPrefix()) {
+      return fill;
+    }
+    long millis = lifetimeMillis(RawValues.ttlMillis(fill.entry().payload()));
+    if (millis < 1) {
+      return fill;
+    }
+    Receipt receipt;
+    if (needsConfirmation(load)) {
+      receipt = Receipt.UNCONFIRMED;
+    } else if (confirmLoads == ConfirmLoads.AUTO && (awaited || tryReserveReceipt(millis))) {
+      receipt = Receipt.ALWAYS;
+    } else {
+      receipt = Receipt.IF_AWAITED;
+    }
+    return new FillRequest(
+        fill.key(), fill.owner(), fill.entry(), fill.ttlMillis(), receipt, millis);
+  }
+
+  /** Returns whether waiters must reload, as another client may have deleted the key mid-load. */
+  private boolean needsConfirmation(LoadAttempt<?, ?> load) {
+    return load.flight.mode == FlightMode.IN_DOUBT
+        || load.loadReason == Reason.UNSEEN_DELETE
+        || (load.loadReason == Reason.USUAL
+            && keysInDoubt.isInDoubt(load.flight.key())
+            && !load.isRefresh());
+  }
+
+  private long lifetimeMillis(long ttlMillis) {
+    // With ConfirmLoads.ALWAYS, keep the receipt only until the waiters have polled again.
+    long longest =
+        confirmLoads == ConfirmLoads.ALWAYS
+            ? 2
+                * (KeyPoller.MAX_POLL_INTERVAL_NANOS / 1_000_000L
+                    + engine.gateway().timeoutMillis())
+            : MAX_LIFETIME_MILLIS;
+    return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);
+  }
+
+  /** Counts a receipt towards {@link #MAX_UNCONTENDED_RECEIPTS}, if the next slot is free. */
+  private boolean tryReserveReceipt(long millis) {
+    int slot = nextSlot.getAndUpdate(last -> (last + 1) % MAX_UNCONTENDED_RECEIPTS);
+    long now = engine.env().nanoTime() - startNanos;
+    long expiry = slotExpiryNanos.get(slot);
+    return expiry <= now && slotExpiryNanos.compareAndSet(slot, expiry, now + millis * 1_000_000L);
+  }
+}

@@ -1,0 +1,138 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.spi.Environment;
+import io.etcd.jetcd.Client;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends commands with a deadline. A command whose etcd member is unavailable or slow is also sent
+ * to the next member, and the first answer wins, so every command must be safe to execute twice.
+ */
+final class CommandSender {
+  private static final int MAX_HEDGED_ATTEMPTS = 5;
+
+  private final EtcdClients members;
+  private final Environment environment;
+  private final Duration timeout;
+
+  CommandSender(EtcdClients members, Environment environment, Duration timeout) {
+    this.members = members;
+    this.environment = environment;
+    this.timeout = timeout;
+  }
+
+  /** Sends a command. Every failure is reported as a {@link dev.paddock.StoreException}. */
+  <T> CompletableFuture<T> send(
+      String operation, String name, Function<Client, ? extends CompletionStage<T>> command) {
+    return send(operation, name, command, unused -> {});
+  }
+
+  /** Sends a command, and passes duplicate or late replies to {@code onExtraReply}. */
+  <T> CompletableFuture<T> send(
+      String operation,
+      String name,
+      Function<Client, ? extends CompletionStage<T>> command,
+      Consumer<T> onExtraReply) {
+    Command<T> sent = new Command<>(operation, name, command, onExtraReply);
+    sent.hedgeOrTimeOut(0);
+    CompletionStage<T> done = sent.result;
+    done.whenComplete((reply, error) -> sent.timer.cancel());
+    return sent.result;
+  }
+
+  private final class Command<T> {
+    final CompletableFuture<T> result = new CompletableFuture<>();
+    volatile Environment.Timer timer = () -> {};
+    private final String operation;
+    private final String lockName;
+    private final Function<Client, ? extends CompletionStage<T>> command;
+    private final Consumer<T> onExtraReply;
+    private final int firstMember = members.preferredIndex();
+    private final AtomicInteger attempts = new AtomicInteger();
+    private final Set<Integer> membersWithTlsFailure = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Throwable lastError;
+
+    Command(
+        String operation,
+        String lockName,
+        Function<Client, ? extends CompletionStage<T>> command,
+        Consumer<T> onExtraReply) {
+      this.operation = operation;
+      this.lockName = lockName;
+      this.command = command;
+      this.onExtraReply = onExtraReply;
+    }
+
+    void hedgeOrTimeOut(int count) {
+      if (result.isDone()) {
+        return;
+      }
+      if (count == MAX_HEDGED_ATTEMPTS) {
+        result.completeExceptionally(EtcdErrors.timedOut(operation, lockName, timeout, lastError));
+        return;
+      }
+      try {
+        timer =
+            environment.schedule(
+                () -> hedgeOrTimeOut(count + 1), timeout.toNanos() / MAX_HEDGED_ATTEMPTS);
+      } catch (RejectedExecutionException e) {
+        result.completeExceptionally(EtcdErrors.closed(operation, lockName));
+        return;
+      }
+      sendToNextMember(members.size() - 1);
+    }
+
+    private void sendToNextMember(int failoversLeft) {
+      int member = firstMember + attempts.getAndIncrement();
+      CompletionStage<T> sent;
+      try {
+        sent = command.apply(members.client(member));
+      } catch (RuntimeException e) {
+        sent = CompletableFuture.failedFuture(e);
+      }
+      sent.whenComplete(
+          (reply, error) -> {
+            if (error != null) {
+              onError(member, FutureErrors.unwrapAll(error), failoversLeft);
+              return;
+            }
+            if (!result.isDone()) {
+              members.recordFailover(firstMember, member);
+            }
+            if (!result.complete(reply)) {
+              onExtraReply.accept(reply);
+            }
+          });
+      if (member != firstMember) {
+        members.resetReconnectBackoff();
+      }
+    }
+
+    private void onError(int member, Throwable error, int failoversLeft) {
+      lastError = error;
+      if (EtcdErrors.tlsCause(error) != null) {
+        membersWithTlsFailure.add(member % members.size());
+      }
+      if (!EtcdErrors.isUnavailable(error) || membersWithTlsFailure.size() == members.size()) {
+        members.resetReconnectBackoff();
+        result.completeExceptionally(EtcdErrors.of(operation, lockName, error));
+      } else if (failoversLeft > 0 && !result.isDone()) {
+        sendToNextMember(failoversLeft - 1);
+      }
+    }
+  }
+}

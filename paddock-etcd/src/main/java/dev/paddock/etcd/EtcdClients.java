@@ -1,0 +1,104 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spi.Environment;
+import io.etcd.jetcd.Client;
+import io.grpc.ManagedChannel;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a store's etcd clients, and tracks which one to try first. There is one client per member,
+ * or a single client if the application supplies it or overrides its endpoints.
+ */
+final class EtcdClients {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final long BACKOFF_RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private final List<Client> clients;
+  private final Environment environment;
+  private final AtomicInteger preferredIndex = new AtomicInteger();
+  private final AtomicLong nextBackoffResetNanos;
+  private volatile boolean canResetBackoff = true;
+
+  EtcdClients(List<Client> clients, Environment environment) {
+    this.clients = clients;
+    this.environment = environment;
+    this.nextBackoffResetNanos = new AtomicLong(environment.nanoTime());
+  }
+
+  int size() {
+    return clients.size();
+  }
+
+  int preferredIndex() {
+    return preferredIndex.get();
+  }
+
+  Client client(int index) {
+    return clients.get(index % size());
+  }
+
+  /** Makes member {@code to} the preferred one if it answered instead of member {@code from}. */
+  void recordFailover(int from, int to) {
+    if (from != to % size() && preferredIndex.compareAndSet(from, to % size())) {
+      LOGGER.log(
+          System.Logger.Level.INFO,
+          "etcd endpoint {0} of {1} is slow or unavailable; switching to endpoint {2}",
+          from + 1,
+          size(),
+          to % size() + 1);
+    }
+  }
+
+  /** Resets gRPC's reconnect backoff, which grows to two minutes. Runs at most twice a second. */
+  void resetReconnectBackoff() {
+    long now = environment.nanoTime();
+    long due = nextBackoffResetNanos.get();
+    if (!canResetBackoff
+        || now - due < 0
+        || !nextBackoffResetNanos.compareAndSet(due, now + BACKOFF_RESET_INTERVAL_NANOS)) {
+      return;
+    }
+    try {
+      for (int i = 0; i < size(); i++) {
+        channel(i).resetConnectBackoff();
+      }
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      canResetBackoff = false;
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "Cannot reset the backoff of this etcd client; reconnecting may take up to two minutes",
+          e);
+    }
+  }
+
+  /** Returns a client's gRPC channel by reflection, because jetcd does not expose it. */
+  ManagedChannel channel(int index) throws ReflectiveOperationException {
+    Client client = client(index);
+    // Request the KV client first, which makes jetcd create the channel.
+    client.getKVClient();
+    Object connections = requireNonNull(readPrivateField(client, "connectionManager"));
+    return (ManagedChannel) requireNonNull(readPrivateField(connections, "managedChannel"));
+  }
+
+  private static @Nullable Object readPrivateField(Object target, String name)
+      throws ReflectiveOperationException {
+    Field field = target.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(target);
+  }
+
+  void close() {
+    clients.forEach(Client::close);
+  }
+}

@@ -1,0 +1,126 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.async.FutureErrors;
+import io.etcd.jetcd.common.exception.ErrorCode;
+import io.etcd.jetcd.common.exception.EtcdException;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Set;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Converts errors to {@link StoreException}s, which say whether the command may have run. */
+final class EtcdErrors {
+  /** The status codes that mean that the server rejected a request without executing it. */
+  private static final Set<String> REJECTION_CODES =
+      Set.of(
+          "INVALID_ARGUMENT",
+          "NOT_FOUND",
+          "PERMISSION_DENIED",
+          "UNAUTHENTICATED",
+          "RESOURCE_EXHAUSTED",
+          "FAILED_PRECONDITION",
+          "UNIMPLEMENTED");
+
+  private EtcdErrors() {}
+
+  private static String statusCodeName(Throwable error) {
+    // Also handle plain gRPC errors, because jetcd does not wrap all of them.
+    return error instanceof EtcdException known
+        ? known.getErrorCode().name()
+        : Status.fromThrowable(error).getCode().name();
+  }
+
+  static boolean isNotFound(Throwable error) {
+    return statusCodeName(FutureErrors.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
+  }
+
+  static String message(Throwable error) {
+    Throwable tls = tlsCause(error);
+    return tls == null
+        ? String.valueOf(FutureErrors.unwrapAll(error).getMessage())
+        : "TLS failed ("
+            + tls.getMessage()
+            + "); check the certificates, the trust store and the URI scheme";
+  }
+
+  static @Nullable Throwable tlsCause(Throwable error) {
+    for (Throwable each = error; each != null; each = each.getCause()) {
+      if (each instanceof SSLException) {
+        return each;
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether the member was unavailable or timed out, so that a retry may succeed. */
+  static boolean isUnavailable(Throwable error) {
+    // Check the causes too, because jetcd wraps any login failure in UNAUTHENTICATED.
+    for (Throwable each = error; each != null; each = each.getCause()) {
+      if (statusCodeName(each).equals("UNAVAILABLE")
+          || statusCodeName(each).equals("DEADLINE_EXCEEDED")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  static StoreException timedOut(
+      String operation, String name, Duration timeout, @Nullable Throwable lastError) {
+    return new StoreException(
+        operation
+            + " of the lease "
+            + name
+            + ": etcd did not answer within "
+            + timeout.toMillis()
+            + " ms: "
+            + (lastError == null
+                ? "it is slow, unreachable or has no quorum, or commandTimeout is too short"
+                : message(lastError)),
+        lastError,
+        true);
+  }
+
+  static StoreException of(String operation, String name, Throwable error) {
+    Throwable cause = FutureErrors.unwrapAll(error);
+    if (cause instanceof StoreException known) {
+      return known;
+    }
+    return new StoreException(
+        operation + " of the lease " + name + ": etcd answered " + message(cause),
+        cause,
+        !REJECTION_CODES.contains(statusCodeName(cause)));
+  }
+
+  static StoreException closed(String operation, String name) {
+    return new StoreException(
+        operation + " of the lease " + name + ": the store is closed", null, false);
+  }
+
+  static StoreException abandoned(String name) {
+    return new StoreException("ACQUIRE of the lease " + name + " was abandoned", null, false);
+  }
+
+  static StoreException leaderChanged(String name) {
+    return new StoreException(
+        "EXTEND of the lease "
+            + name
+            + ": etcd has a new leader, which may have missed the extension; extend it again",
+        null,
+        true);
+  }
+
+  static StoreException unknownLeaseId(String name) {
+    return new StoreException(
+        "EXTEND of the lease "
+            + name
+            + ": the key exists, but etcd does not recognize its lease ID; extend it again",
+        null,
+        true);
+  }
+}

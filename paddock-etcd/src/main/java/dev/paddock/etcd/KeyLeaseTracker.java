@@ -1,0 +1,122 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.spi.Environment;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks which etcd lease a held key is on, and how long the key must live. Thread-safe. */
+final class KeyLeaseTracker {
+  /*
+   * A keep-alive always restores the full TTL of an etcd lease. For any other duration the key moves to
+   * a new etcd lease, which could cut short what a concurrent extension promises. Two rules prevent it:
+   *
+   * - Every extension is recorded before it is sent, and a move covers all recorded ones. A move reads
+   *   the key first and applies only to that revision, so it cannot undo a move that began later.
+   * - Until the latest move is known to have succeeded, extensions move too, since a keep-alive might go
+   *   to an etcd lease that the key is about to leave.
+   */
+
+  record LeaseMove(long id, long ttlMillis) {}
+
+  private final Environment environment;
+  private final ReentrantLock lock = new ReentrantLock();
+  private long etcdLeaseId;
+  private long requestedSeconds;
+  private long minExpiryNanos;
+  private long lastStartedMoveId;
+  private long lastCompletedMoveId;
+  private boolean movesForbidden;
+
+  KeyLeaseTracker(Environment environment, long etcdLeaseId, long leaseMillis) {
+    this.environment = environment;
+    this.etcdLeaseId = etcdLeaseId;
+    this.requestedSeconds = ceilSeconds(leaseMillis);
+    this.minExpiryNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
+  }
+
+  static long ceilSeconds(long millis) {
+    return (millis + 999) / 1000;
+  }
+
+  /** Returns the etcd lease that the key was last known to be on. */
+  long etcdLeaseId() {
+    lock.lock();
+    try {
+      return etcdLeaseId;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Records an extension, and returns how many more milliseconds the key must live. */
+  long recordExtension(long leaseMillis) {
+    lock.lock();
+    try {
+      long now = environment.nanoTime();
+      long nanos = Math.max(minExpiryNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+      minExpiryNanos = now + nanos;
+      return (nanos + 999_999) / 1_000_000;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the etcd lease to keep alive, or 0 if the key must move to a new etcd lease. */
+  long leaseToKeepAlive(long leaseMillis) {
+    lock.lock();
+    try {
+      return lastCompletedMoveId == lastStartedMoveId
+              && ceilSeconds(leaseMillis) == requestedSeconds
+          ? etcdLeaseId
+          : 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Begins moving the key to a new etcd lease, or returns null after {@link #forbidMoves}. The
+   * caller must read the key first.
+   */
+  @Nullable LeaseMove beginMove(long leaseMillis) {
+    lock.lock();
+    try {
+      return movesForbidden
+          ? null
+          : new LeaseMove(++lastStartedMoveId, recordExtension(leaseMillis));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void completeMove(LeaseMove move, long newLease) {
+    lock.lock();
+    try {
+      if (move.id() == lastStartedMoveId) {
+        lastCompletedMoveId = lastStartedMoveId;
+        etcdLeaseId = newLease;
+        requestedSeconds = ceilSeconds(move.ttlMillis());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Forbids further moves to a new etcd lease, so that an extension in progress cannot overwrite
+   * the TTL that a release sets for {@code holdAtLeast}.
+   */
+  void forbidMoves() {
+    lock.lock();
+    try {
+      movesForbidden = true;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

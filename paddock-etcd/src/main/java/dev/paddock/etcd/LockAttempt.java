@@ -1,0 +1,120 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.LeaseReply;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** The in-memory state of one attempt to acquire a lock, from its request to its release. */
+final class LockAttempt {
+  enum State {
+    AWAITING_LEASE,
+    /** The put has been sent. It can take effect for as long as the etcd lease lives. */
+    WRITING_KEY,
+    HELD,
+    /** The attempt ended while it awaited its etcd lease, so no put is sent. */
+    ABANDONED
+  }
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private State state = State.AWAITING_LEASE;
+  private @Nullable KeyLeaseTracker leaseTracker;
+  private long initialTtlSeconds;
+  private long fencingToken;
+  private final String holderLabel;
+  private final AtomicReference<Environment.Timer> removalTimer = new AtomicReference<>(() -> {});
+
+  LockAttempt(String holderLabel) {
+    this.holderLabel = holderLabel;
+  }
+
+  String holderLabel() {
+    return holderLabel;
+  }
+
+  void replaceRemovalTimer(Environment.Timer timer) {
+    removalTimer.getAndSet(timer).cancel();
+  }
+
+  /** Records the new etcd lease. Returns false if the attempt was already abandoned. */
+  boolean tryBeginKeyWrite(KeyLeaseTracker granted, long seconds) {
+    lock.lock();
+    try {
+      leaseTracker = granted;
+      initialTtlSeconds = seconds;
+      if (state != State.AWAITING_LEASE) {
+        return false;
+      }
+      state = State.WRITING_KEY;
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  LeaseReply markHeld(long createRevision, long validMillis) {
+    lock.lock();
+    try {
+      fencingToken = createRevision;
+      if (state == State.WRITING_KEY) {
+        state = State.HELD;
+      }
+      return new LeaseReply(LeaseReply.Status.GRANTED, createRevision, validMillis);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Cancels the write of the lock's key if it is still unsent. Returns the previous state. */
+  State abandonIfUnsent() {
+    lock.lock();
+    try {
+      State before = state;
+      if (before == State.AWAITING_LEASE) {
+        state = State.ABANDONED;
+      }
+      return before;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the ID of the key's etcd lease, or 0 if etcd has not granted one yet. */
+  long etcdLeaseId() {
+    KeyLeaseTracker known = leaseTracker();
+    return known == null ? 0 : known.etcdLeaseId();
+  }
+
+  @Nullable KeyLeaseTracker leaseTracker() {
+    lock.lock();
+    try {
+      return leaseTracker;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the TTL of the first etcd lease, which is part of the key's value. */
+  long initialTtlSeconds() {
+    lock.lock();
+    try {
+      return initialTtlSeconds;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  long fencingToken() {
+    lock.lock();
+    try {
+      return fencingToken;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,159 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.micrometer;
+
+import static java.util.Objects.requireNonNull;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.DoubleSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+final class MeterFactory {
+  /** The catch-all tag value for unlisted operations and for locks without a tag value. */
+  static final String OTHER_TAG_VALUE = "other";
+
+  private static final Duration[] TIMER_BUCKETS = {
+    Duration.ofMillis(1),
+    Duration.ofMillis(5),
+    Duration.ofMillis(10),
+    Duration.ofMillis(25),
+    Duration.ofMillis(50),
+    Duration.ofMillis(100),
+    Duration.ofMillis(250),
+    Duration.ofMillis(500),
+    Duration.ofSeconds(1),
+    Duration.ofMillis(2_500),
+    Duration.ofSeconds(5),
+    Duration.ofSeconds(10),
+    Duration.ofSeconds(30),
+    Duration.ofMinutes(2)
+  };
+
+  private final MeterRegistry registry;
+  private final Tags tags;
+  private final boolean publishesHistograms;
+
+  MeterFactory(MeterRegistry registry, Tags tags, boolean publishesHistograms) {
+    this.registry = registry;
+    this.tags = tags;
+    this.publishesHistograms = publishesHistograms;
+  }
+
+  MeterFactory withTag(String key, String value) {
+    return new MeterFactory(registry, tags.and(key, value), publishesHistograms);
+  }
+
+  Counter counter(String name, String description) {
+    return Counter.builder(name).description(description).tags(tags).register(registry);
+  }
+
+  Counter counter(String name, String description, String key, String value) {
+    return withTag(key, value).counter(name, description);
+  }
+
+  Counter counter(String name, String description, String key, Enum<?> value) {
+    return counter(name, description, key, lowerCase(value.name()));
+  }
+
+  Timer timer(String name, String description) {
+    Timer.Builder builder = Timer.builder(name).description(description).tags(tags);
+    if (publishesHistograms) {
+      builder.serviceLevelObjectives(TIMER_BUCKETS);
+    }
+    return builder.register(registry);
+  }
+
+  Timer timer(String name, String description, String key, String value) {
+    return withTag(key, value).timer(name, description);
+  }
+
+  Timer timer(String name, String description, String key, Enum<?> value) {
+    return timer(name, description, key, lowerCase(value.name()));
+  }
+
+  DistributionSummary summary(String name, String description, String unit, double... buckets) {
+    DistributionSummary.Builder builder =
+        DistributionSummary.builder(name).description(description).baseUnit(unit).tags(tags);
+    if (publishesHistograms) {
+      builder.serviceLevelObjectives(buckets);
+    }
+    return builder.register(registry);
+  }
+
+  void gauge(String name, String description, AtomicInteger value) {
+    Gauge.builder(name, value, AtomicInteger::get)
+        .description(description)
+        .tags(tags)
+        .strongReference(true)
+        .register(registry);
+  }
+
+  void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
+    Gauge.builder(name, value::getAsDouble)
+        .description(description)
+        .baseUnit(unit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  void functionCounter(String name, String description, DoubleSupplier value) {
+    // Micrometer holds the observed object weakly, so pass the registry, which stays reachable.
+    FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
+        .description(description)
+        .tags(tags)
+        .register(registry);
+  }
+
+  static <E extends Enum<E>, M> Map<E, M> meterPerEnumConstant(
+      Class<E> values, Function<E, M> meter) {
+    Map<E, M> all = new EnumMap<>(values);
+    for (E value : values.getEnumConstants()) {
+      all.put(value, meter.apply(value));
+    }
+    return all;
+  }
+
+  /** Maps each name, in upper case, to a new meter. */
+  static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
+    Map<String, M> all = new HashMap<>();
+    for (String name : names) {
+      all.put(name.toUpperCase(Locale.ROOT), meter.apply(name));
+    }
+    return all;
+  }
+
+  static <E extends Enum<E>, M> M meterFor(Map<E, M> meters, E value) {
+    return requireNonNull(meters.get(value));
+  }
+
+  static <M> M meterForNameOrOther(Map<String, M> meters, String name) {
+    @Nullable M meter = meters.get(name);
+    return meter != null
+        ? meter
+        : requireNonNull(meters.get(OTHER_TAG_VALUE.toUpperCase(Locale.ROOT)));
+  }
+
+  /** Replaces a negative duration with zero, because timers drop negative values. */
+  static Duration atLeastZero(Duration duration) {
+    return duration.isNegative() ? Duration.ZERO : duration;
+  }
+
+  static String lowerCase(String name) {
+    return name.toLowerCase(Locale.ROOT);
+  }
+}

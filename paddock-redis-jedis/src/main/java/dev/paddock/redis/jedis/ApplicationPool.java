@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.jedis;
+
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.util.Pool;
+
+/** The application's pool. A connection has Paddock's timeout only while Paddock borrows it. */
+final class ApplicationPool extends NodePool {
+  static final String SERVER_DESCRIPTION = "the application's RedisClient";
+
+  private final Pool<Connection> pool;
+  private final int commandTimeoutMillis;
+  private final AtomicInteger activeReads = new AtomicInteger();
+  private volatile int applicationTimeoutMillis;
+  private volatile boolean lastReadSucceeded = true;
+
+  ApplicationPool(StoreContext context, Pool<Connection> pool) {
+    super(context);
+    this.pool = pool;
+    this.commandTimeoutMillis = context.commandTimeoutMillis();
+    this.applicationTimeoutMillis = commandTimeoutMillis;
+  }
+
+  @Override
+  HostAndPort address() {
+    throw new IllegalStateException("the pool's address is unknown");
+  }
+
+  @Override
+  String serverName() {
+    return SERVER_DESCRIPTION;
+  }
+
+  @Override
+  Pool<Connection> jedisPool() {
+    return pool;
+  }
+
+  @Override
+  Connection openForPubSub() {
+    return pool.getResource();
+  }
+
+  @Override
+  Connection borrow(Duration wait) throws Exception {
+    Connection connection = super.borrow(wait);
+    if (connection.getSoTimeout() != commandTimeoutMillis) {
+      applicationTimeoutMillis = connection.getSoTimeout();
+      connection.setSoTimeout(commandTimeoutMillis);
+    }
+    return connection;
+  }
+
+  @Override
+  void giveBack(Connection connection) {
+    if (!connection.isBroken()) {
+      connection.setSoTimeout(applicationTimeoutMillis);
+    }
+    super.giveBack(connection);
+  }
+
+  @Override
+  @Nullable Object readReply(Connection connection) {
+    activeReads.incrementAndGet();
+    try {
+      connection.setSoTimeout(
+          (int)
+              Math.min(
+                  Integer.MAX_VALUE,
+                  commandTimeoutMillis * (1L + silenceTracker.extraTimeoutsAllowed())));
+      Object reply = super.readReply(connection);
+      silenceTracker.recordProgress();
+      return reply;
+    } finally {
+      lastReadSucceeded = !connection.isBroken();
+      activeReads.decrementAndGet();
+    }
+  }
+
+  /**
+   * Treats the server as responsive while a read is pending, because Paddock cannot see bytes
+   * arrive on the application's sockets. If the last read broke its connection, returns the
+   * measured silence instead.
+   */
+  @Override
+  long silentNanos() {
+    return lastReadSucceeded && activeReads.get() > 0 ? 0 : super.silentNanos();
+  }
+}

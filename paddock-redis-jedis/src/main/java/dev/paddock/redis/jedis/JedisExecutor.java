@@ -1,0 +1,109 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.jedis;
+
+import dev.paddock.spi.Environment;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/** A bounded thread pool for blocking Jedis calls. Idle threads end. Thread-safe. */
+final class JedisExecutor {
+  private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
+
+  private final ThreadPoolExecutor threadPool;
+  private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
+
+  private static final class Worker extends Thread {
+    Worker(Runnable task, String name) {
+      super(task, name);
+      setDaemon(true);
+    }
+  }
+
+  JedisExecutor(int threadsMax) {
+    AtomicInteger number = new AtomicInteger();
+    threadPool =
+        new ThreadPoolExecutor(
+            threadsMax,
+            threadsMax,
+            THREAD_KEEP_ALIVE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            task -> new Worker(task, "paddock-jedis-" + number.incrementAndGet()));
+    threadPool.allowCoreThreadTimeOut(true);
+  }
+
+  static boolean isWorker(Thread thread) {
+    return thread instanceof Worker;
+  }
+
+  /** Submits a task, or returns false if closed. Callers must bound the number of tasks. */
+  boolean trySubmit(Runnable task) {
+    try {
+      threadPool.execute(task);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false;
+    }
+  }
+
+  <T> CompletionStage<T> supplyAsync(Supplier<T> task) {
+    try {
+      return CompletableFuture.supplyAsync(task, threadPool);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Submits a task after a delay. Returns false if the timer is closed. */
+  boolean trySchedule(Environment environment, Runnable task, long nanos) {
+    try {
+      environment.schedule(() -> trySubmit(task), nanos);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false;
+    }
+  }
+
+  /** Runs a long task on a dedicated thread, which {@link #close} does not interrupt. */
+  void runOnNewThread(String name, Runnable task) {
+    Thread thread =
+        new Worker(
+            () -> {
+              try {
+                task.run();
+              } finally {
+                dedicatedThreads.remove(Thread.currentThread());
+              }
+            },
+            name);
+    dedicatedThreads.add(thread);
+    thread.start();
+  }
+
+  boolean hasBacklog() {
+    return !threadPool.getQueue().isEmpty();
+  }
+
+  void close() {
+    threadPool.shutdownNow();
+  }
+
+  /** Waits up to the given time for the pool to end, and as long for each dedicated thread. */
+  void awaitTermination(long millis) throws InterruptedException {
+    threadPool.awaitTermination(millis, TimeUnit.MILLISECONDS);
+    for (Thread thread : dedicatedThreads) {
+      thread.join(millis);
+    }
+  }
+}

@@ -1,0 +1,300 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.StoreException;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.testkit.VirtualEnvironment;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.codec.ByteArrayCodec;
+import io.lettuce.core.output.ValueOutput;
+import io.lettuce.core.protocol.CommandType;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+final class CommandGateTest {
+  private static final Duration BRIDGE = Duration.ofSeconds(1);
+  private static final int MAX_PENDING = 3;
+
+  private final VirtualEnvironment environment = new VirtualEnvironment(1);
+  private final List<RedisCall<?>> wired = new ArrayList<>();
+  private final AtomicInteger readOnly = new AtomicInteger();
+  private Consumer<RedisCall<?>> wire = wired::add;
+  private final CommandGate link =
+      new CommandGate(
+          environment,
+          "h:1",
+          RedisUris.secrets(RedisUris.parse("redis://:hunter22@h:1")),
+          BRIDGE.toNanos(),
+          MAX_PENDING,
+          call -> wire.accept(call),
+          readOnly::incrementAndGet);
+
+  private RedisCall<byte[]> call() {
+    return new RedisCall<>(
+        link,
+        CommandType.GET,
+        new ValueOutput<>(ByteArrayCodec.INSTANCE),
+        RedisCall.newArgs().add("k"));
+  }
+
+  private RedisCall<byte[]> send() {
+    return link.send(call());
+  }
+
+  private static void encode(RedisCall<?> call) {
+    call.encode(Unpooled.buffer());
+  }
+
+  private static Throwable failure(RedisCall<?> call) {
+    assertThat(call).isCompletedExceptionally();
+    return call.handle((value, thrown) -> thrown).join();
+  }
+
+  private static StoreException storeFailure(RedisCall<?> call) {
+    assertThat(failure(call)).isInstanceOf(StoreException.class);
+    return (StoreException) failure(call);
+  }
+
+  @Test
+  void command_whileUp_isSentAtOnce() {
+    RedisCall<byte[]> call = send();
+
+    assertThat(wired).containsExactly(call);
+    assertThat(environment.pendingTimers()).isZero();
+  }
+
+  @Test
+  void command_soonAfterTheLoss_isSentAfterTheReconnect() {
+    link.onDisconnected();
+    RedisCall<byte[]> first = send();
+    environment.advance(BRIDGE.minusMillis(1));
+    RedisCall<byte[]> second = send();
+    assertThat(wired).isEmpty();
+    link.onConnected();
+
+    assertThat(wired).containsExactly(first, second);
+    assertThat(first).isNotDone();
+    assertThat(environment.pendingTimers()).isZero();
+  }
+
+  @Test
+  void command_atTheEndOfTheBridge_failsUnsent() {
+    link.onDisconnected();
+    RedisCall<byte[]> call = send();
+    environment.advance(BRIDGE);
+
+    assertThat(storeFailure(call).mayHaveHappened()).isFalse();
+    link.onConnected();
+    assertThat(wired).isEmpty();
+  }
+
+  @Test
+  void command_longAfterTheLoss_failsAtOnce() {
+    link.onDisconnected();
+    environment.advance(BRIDGE);
+    RedisCall<byte[]> call = send();
+
+    assertThat(storeFailure(call).mayHaveHappened()).isFalse();
+    assertThat(call).isCompletedExceptionally();
+    assertThat(storeFailure(call)).hasMessageContaining("h:1");
+  }
+
+  @Test
+  void handshakeThatFails_duringTheOutage_bridgesNoAgain() {
+    link.onDisconnected();
+    environment.advance(BRIDGE);
+    link.onDisconnected();
+
+    assertThat(send()).isCompletedExceptionally();
+  }
+
+  @Test
+  void bridge_afterAReconnect_isOfFullLength() {
+    link.onDisconnected();
+    environment.advance(BRIDGE.dividedBy(2));
+    link.onConnected();
+    link.onDisconnected();
+    environment.advance(BRIDGE.dividedBy(2).plusMillis(1));
+    RedisCall<byte[]> call = send();
+
+    assertThat(call).isNotDone();
+    environment.advance(BRIDGE.dividedBy(2));
+    assertThat(call).isCompletedExceptionally();
+  }
+
+  @Test
+  void link_afterAnOutage_isUpAgain() {
+    link.onDisconnected();
+    environment.advance(BRIDGE.multipliedBy(100));
+    link.onConnected();
+
+    assertThat(wired).containsExactly(send());
+  }
+
+  @Test
+  void link_closed_failsWaitingAndLaterCommands_forGood() {
+    link.onDisconnected();
+    RedisCall<byte[]> waiting = send();
+    link.close();
+    RedisCall<byte[]> later = send();
+    link.onConnected();
+    RedisCall<byte[]> last = send();
+
+    assertThat(List.of(waiting, later, last))
+        .allSatisfy(call -> assertThat(storeFailure(call).mayHaveHappened()).isFalse());
+    assertThat(wired).isEmpty();
+    assertThat(environment.pendingTimers()).isZero();
+  }
+
+  @Test
+  void commands_withoutReply_areBounded_whereverTheyAre() {
+    RedisCall<byte[]> first = send();
+    RedisCall<byte[]> second = send();
+    link.onDisconnected();
+    RedisCall<byte[]> third = send();
+    RedisCall<byte[]> tooMany = send();
+
+    assertThat(storeFailure(tooMany).mayHaveHappened()).isFalse();
+    assertThat(storeFailure(tooMany)).hasMessageContaining("3 commands");
+    assertThat(link.pendingCount()).isEqualTo(3);
+    assertThat(List.of(first, second, third)).noneMatch(RedisCall::isDone);
+    first.complete();
+    assertThat(link.pendingCount()).isEqualTo(2);
+    assertThat(send()).isNotDone();
+  }
+
+  @Test
+  void command_isCountedOnce_howeverOftenItEnds() {
+    RedisCall<byte[]> call = send();
+    call.complete();
+    call.complete();
+    call.cancel();
+    call.completeExceptionally(new RedisException("late"));
+    send().cancel(true);
+    send().completeExceptionally(new RedisException("lost"));
+
+    assertThat(link.pendingCount()).isZero();
+  }
+
+  @Test
+  void reply_isTheValue() {
+    RedisCall<byte[]> call = send();
+    encode(call);
+    call.getOutput().set(ByteBuffer.wrap(new byte[] {7}));
+    call.complete();
+
+    assertThat(call.join()).containsExactly(7);
+  }
+
+  @Test
+  void errorReply_isTheServersMessage_notWrapped() {
+    RedisCall<byte[]> call = send();
+    encode(call);
+    call.getOutput().setError("NOSCRIPT No matching script.");
+    call.complete();
+
+    assertThat(failure(call))
+        .isInstanceOf(RedisReplyException.class)
+        .hasMessage("NOSCRIPT No matching script.")
+        .hasNoCause();
+    assertThat(readOnly).hasValue(0);
+  }
+
+  @Test
+  void errorReply_withReadOnlyAnywhere_isReported() {
+    RedisCall<byte[]> call = send();
+    call.getOutput().setError("ERR Error running script: -READONLY You can't write. @user:12");
+    call.complete();
+
+    assertThat(readOnly).hasValue(1);
+  }
+
+  @Test
+  void lostBeforeSending_certainlyDidNotHappen() {
+    RedisCall<byte[]> call = send();
+    call.completeExceptionally(new RedisException("Connection is closed"));
+
+    assertThat(storeFailure(call).mayHaveHappened()).isFalse();
+    assertThat(storeFailure(call)).hasCauseInstanceOf(RedisException.class);
+  }
+
+  @Test
+  void lostAfterSending_mayHaveHappened() {
+    RedisCall<byte[]> call = send();
+    encode(call);
+    call.completeExceptionally(new RedisException("Connection closed"));
+
+    assertThat(storeFailure(call).mayHaveHappened()).isTrue();
+  }
+
+  @Test
+  void closedAfterSending_mayHaveHappened_andIsNoCancellation() {
+    RedisCall<byte[]> call = send();
+    encode(call);
+    call.cancel();
+
+    assertThat(storeFailure(call).mayHaveHappened()).isTrue();
+    assertThat(call.isCancelled()).isFalse();
+  }
+
+  @Test
+  void errorReplyToTheHandshake_isNoReplyToTheCommand() {
+    RedisCall<byte[]> call = send();
+    call.completeExceptionally(new RedisCommandExecutionException("WRONGPASS invalid"));
+
+    assertThat(storeFailure(call).mayHaveHappened()).isFalse();
+  }
+
+  @Test
+  void failure_thatHoldsThePassword_isNotShown() {
+    RedisCall<byte[]> call = send();
+    call.completeExceptionally(
+        new RedisCommandExecutionException("ERR unknown command `AUTH`, with args: `hunter22`"));
+
+    assertThat(storeFailure(call)).hasNoCause().hasMessageNotContaining("hunter22");
+  }
+
+  @Test
+  void lettuceThatThrows_failsTheCommand() {
+    wire =
+        call -> {
+          throw new IllegalStateException("event loop is shut down");
+        };
+
+    assertThat(storeFailure(send()).mayHaveHappened()).isFalse();
+    assertThat(link.pendingCount()).isZero();
+  }
+
+  @Test
+  void dependentStage_seesOurExceptions() {
+    RedisCall<byte[]> call = send();
+    call.completeExceptionally(new RedisException("x"));
+
+    assertThat(call.thenApply(value -> 1).handle((value, thrown) -> thrown).join())
+        .isInstanceOf(CompletionException.class)
+        .hasCauseInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void node_isTheSameUntilTheNextConnect() {
+    Object before = link.connectionId();
+    link.onDisconnected();
+    assertThat(link.connectionId()).isEqualTo(before);
+    link.onConnected();
+
+    assertThat(link.connectionId()).isNotEqualTo(before).isEqualTo(link.connectionId());
+  }
+}

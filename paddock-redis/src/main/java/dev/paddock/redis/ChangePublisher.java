@@ -1,0 +1,70 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.redis.internal.ClusterError;
+import dev.paddock.spi.Environment;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Publishes change notifications that a script could not publish itself. On servers that shard even
+ * plain PUBLISH, a script can only reach channels in the slot of its own keys.
+ */
+final class ChangePublisher {
+  private static final System.Logger log = System.getLogger(ChangePublisher.class.getPackageName());
+  private static final long REJECTION_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** The channel is passed as the key, which routes the script to the channel's slot. */
+  private static final byte[] PUBLISH_SCRIPT =
+      "redis.call('PUBLISH', KEYS[1], ARGV[1]) return 'OK'".getBytes(US_ASCII);
+
+  private final RedisTransport transport;
+  private final Environment environment;
+
+  /** For each channel, the nanoTime when Redis last rejected a PUBLISH, as an ACL may do. */
+  private final Map<ByteBuffer, Long> lastRejectionNanos = new ConcurrentHashMap<>();
+
+  ChangePublisher(RedisTransport transport, Environment environment) {
+    this.transport = transport;
+    this.environment = environment;
+  }
+
+  void publish(byte[] channel, byte[] message) {
+    Long refused = lastRejectionNanos.get(ByteBuffer.wrap(channel));
+    if (refused != null && environment.nanoTime() - refused < REJECTION_BACKOFF_NANOS) {
+      return;
+    }
+    transport
+        .eval(PUBLISH_SCRIPT, new byte[][] {channel}, new byte[][] {message})
+        .whenComplete(
+            (reply, error) -> {
+              if (error != null) {
+                onPublishFailure(channel, FutureErrors.unwrapAll(error));
+              }
+            });
+  }
+
+  private void onPublishFailure(byte[] channel, Throwable error) {
+    boolean first =
+        error instanceof RedisReplyException reply
+            && ClusterError.of(reply).kind() == ClusterError.Kind.OTHER
+            && lastRejectionNanos.put(ByteBuffer.wrap(channel), environment.nanoTime()) == null;
+    log.log(
+        first ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
+        () ->
+            "Cannot publish to "
+                + new String(channel, UTF_8)
+                + ". If other processes use a near cache or tags, they will see changes late;"
+                + " grant PUBLISH on this channel. Cause: "
+                + error.getMessage());
+  }
+}

@@ -1,0 +1,79 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import java.util.Collection;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Releases leases in the background on servers that may still hold them. It retries until the
+ * server answers or the lease has expired, but tries only once if too many releases are pending.
+ */
+final class ReleaseRetrier {
+  private static final int MAX_PENDING_RELEASES = 256;
+  private static final long MIN_BACKOFF_MILLIS = 50;
+  private static final long MAX_BACKOFF_MILLIS = 1_000;
+
+  private final RedlockGroup group;
+  // Repeated requests for the same release share one entry, and so one retry loop.
+  private final ConcurrentHashMap<PendingRelease, Long> deadlineNanosByRelease =
+      new ConcurrentHashMap<>();
+
+  private record PendingRelease(RedlockServer server, String name, String owner) {}
+
+  ReleaseRetrier(RedlockGroup group) {
+    this.group = group;
+  }
+
+  /**
+   * Starts releasing a lease on the given servers, or extends the retries that are in progress.
+   *
+   * @param forMillis how long the lease may still exist
+   */
+  void release(Collection<RedlockServer> servers, String name, String owner, long forMillis) {
+    long untilNanos = group.environment().nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
+    for (RedlockServer server : servers) {
+      PendingRelease pending = new PendingRelease(server, name, owner);
+      Long before =
+          deadlineNanosByRelease.computeIfPresent(
+              pending, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
+      if (before == null) {
+        if (deadlineNanosByRelease.size() >= MAX_PENDING_RELEASES) {
+          RedlockRelease.send(server, name, owner);
+        } else {
+          deadlineNanosByRelease.put(pending, untilNanos);
+          release(pending, 0);
+        }
+      }
+    }
+  }
+
+  private void release(PendingRelease pending, long pauseMillis) {
+    group
+        .withTimeout(
+            group.commandTimeoutNanos(),
+            pending.server,
+            RedlockRelease.send(pending.server, pending.name, pending.owner))
+        .whenComplete(
+            (released, error) -> {
+              Long untilNanos = deadlineNanosByRelease.get(pending);
+              if (error == null
+                  || group.isClosed()
+                  || untilNanos == null
+                  || untilNanos - group.environment().nanoTime() <= 0) {
+                deadlineNanosByRelease.remove(pending);
+                return;
+              }
+              long base = Math.max(MIN_BACKOFF_MILLIS, pauseMillis);
+              long next =
+                  Math.min(MAX_BACKOFF_MILLIS, base + (long) (base * group.randomFraction()));
+              if (group.schedule(() -> release(pending, next), TimeUnit.MILLISECONDS.toNanos(next))
+                  == null) {
+                deadlineNanosByRelease.remove(pending);
+              }
+            });
+  }
+}

@@ -1,0 +1,159 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import dev.paddock.redis.RedlockReplies.Vote;
+import dev.paddock.redis.RedlockReplies.VoteStatus;
+import dev.paddock.spi.LeaseRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resolves a split vote: a majority of the servers voted, but no owner won a majority.
+ *
+ * <p>Unless another owner appears to hold the lock, the reply is marked {@code contested}, and the
+ * engine retries. Replying just HELD would make a scheduled job skip its run although the lock is
+ * free. The servers cannot tell a holder from a contender, because recording the winner on them
+ * would cost every acquire another round trip.
+ */
+final class SplitVoteResolver {
+  /*
+   * The other owners are usually contenders, which release their votes as this attempt does. The
+   * lock is then free, and they retry one at a time, ordered by owner ID.
+   *
+   * But another owner may really hold the lock, through servers that did not vote this time. Such
+   * an owner keeps its votes. So this attempt releases its own votes first, and is refused if that
+   * owner is still there. A slow contender can be mistaken for a holder, but the last contender to
+   * release finds no others, and retries. A refused attempt could not have won anyway: without that
+   * owner's servers, too few voting servers remain for a majority.
+   *
+   * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
+   * could delete a vote of the next one.
+   */
+  private static final long MIN_RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private final RedlockGroup group;
+  private final ReleaseRetrier retrier;
+  private final LeaseRequest request;
+  private final long deadlineNanos;
+  private final List<RedlockServer> ownVoters = new ArrayList<>();
+  private final Map<String, List<RedlockServer>> votersByOtherOwner = new TreeMap<>();
+  private int unknownVotes;
+
+  SplitVoteResolver(
+      RedlockGroup group,
+      ReleaseRetrier retrier,
+      LeaseRequest request,
+      @Nullable Vote[] votes,
+      long deadlineNanos) {
+    this.group = group;
+    this.retrier = retrier;
+    this.request = request;
+    this.deadlineNanos = deadlineNanos;
+    for (RedlockServer server : group.servers()) {
+      Vote vote = votes[server.index()];
+      if (vote != null && vote.status() == VoteStatus.GRANTED) {
+        ownVoters.add(server);
+      } else if (vote != null && vote.status() == VoteStatus.HELD) {
+        votersByOtherOwner.computeIfAbsent(vote.owner(), owner -> new ArrayList<>()).add(server);
+      } else {
+        unknownVotes++;
+      }
+    }
+  }
+
+  /**
+   * Releases this attempt's lease, and then checks whether another owner holds the lock.
+   *
+   * @param roundTripNanos how long the slowest vote took
+   * @return true if another owner appears to hold the lock. If none does or a release failed, the
+   *     stage completes with false after the retry delay. It never fails.
+   */
+  CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
+    long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
+    return countMatching(ownVoters, this::releaseVote)
+        .thenCompose(
+            released -> released == ownVoters.size() ? checkForOtherHolder() : completed(false))
+        .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
+  }
+
+  /**
+   * Returns the retry delay. Contenders retry in order of owner ID, and each one ahead of this
+   * attempt gets two round trips: to release its votes and to ask again.
+   */
+  private long retryDelayNanos(long roundTripNanos) {
+    long ahead =
+        votersByOtherOwner.keySet().stream()
+            .filter(owner -> ownVoters.isEmpty() || owner.compareTo(request.owner()) < 0)
+            .count();
+    return (long)
+        ((MIN_RETRY_DELAY_NANOS + 2 * roundTripNanos) * (1 + ahead + group.randomFraction() / 2));
+  }
+
+  private CompletionStage<Boolean> releaseVote(RedlockServer server) {
+    return withDeadline(server, RedlockRelease.send(server, request.name(), request.owner()))
+        .handle(
+            (wasMine, error) -> {
+              if (error != null) {
+                retrier.release(
+                    List.of(server), request.name(), request.owner(), request.leaseMillis());
+              }
+              return error == null;
+            });
+  }
+
+  private CompletionStage<Boolean> checkForOtherHolder() {
+    CompletionStage<Boolean> found = completed(false);
+    for (Map.Entry<String, List<RedlockServer>> other : votersByOtherOwner.entrySet()) {
+      if (mayBeMajority(other.getValue().size())) {
+        found =
+            found.thenCombine(
+                countMatching(other.getValue(), server -> stillVotesFor(server, other.getKey())),
+                (before, votes) -> before || mayBeMajority(votes));
+      }
+    }
+    return found;
+  }
+
+  private boolean mayBeMajority(int votes) {
+    return votes + unknownVotes >= group.majority();
+  }
+
+  private CompletionStage<Boolean> stillVotesFor(RedlockServer server, String owner) {
+    return withDeadline(server, group.inspectLease(server, request.name()))
+        .handle((reply, error) -> error == null && owner.equals(reply.lease().owner()));
+  }
+
+  private CompletionStage<Boolean> pauseUntil(long nanos) {
+    long now = group.environment().nanoTime();
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    long pause = Math.max(0, Math.min(nanos - now, deadlineNanos - now));
+    return group.schedule(() -> over.complete(false), pause) == null ? completed(false) : over;
+  }
+
+  private <T> CompletionStage<T> withDeadline(RedlockServer server, CompletionStage<T> stage) {
+    return group.withTimeout(deadlineNanos - group.environment().nanoTime(), server, stage);
+  }
+
+  private static CompletionStage<Integer> countMatching(
+      List<RedlockServer> servers, Function<RedlockServer, CompletionStage<Boolean>> ask) {
+    CompletionStage<Integer> sum = completed(0);
+    for (RedlockServer server : servers) {
+      sum = sum.thenCombine(ask.apply(server), (before, yes) -> yes ? before + 1 : before);
+    }
+    return sum;
+  }
+
+  private static <T> CompletionStage<T> completed(T value) {
+    return CompletableFuture.completedFuture(value);
+  }
+}

@@ -1,0 +1,120 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import dev.paddock.StoreException;
+import java.util.regex.Pattern;
+
+/** Converts failures to {@link StoreException}s that say whether the command may have run. */
+final class StoreErrors {
+  private static final int MAX_PRINTED_KEY_LENGTH = 100;
+
+  /** Codes with which a server refuses a command before it does anything. */
+  private static final Pattern REJECTION_CODES =
+      errorCodePattern(
+          "NOSCRIPT|READONLY|LOADING|NOPERM|WRONGTYPE|OOM|MISCONF|NOREPLICAS|MOVED|ASK|TRYAGAIN"
+              + "|CLUSTERDOWN|CROSSSLOT|MASTERDOWN|NOAUTH|WRONGPASS|BUSY");
+
+  /**
+   * When a command in a script fails, the script prefixes the error with UNDONE if it has written
+   * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
+   * ACL may allow one write and reject the next.
+   */
+  private static final Pattern NOTHING_WRITTEN_CODE = errorCodePattern("UNDONE");
+
+  private static final Pattern PARTLY_WRITTEN_CODE = errorCodePattern("PARTIAL");
+  private static final Pattern WRITE_STATUS_PREFIX =
+      Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
+  private static final Pattern READ_ONLY = errorCodePattern("READONLY");
+  private static final Pattern NO_SCRIPT = errorCodePattern("NOSCRIPT");
+  private static final Pattern WRONG_TYPE = errorCodePattern("WRONGTYPE");
+  private static final Pattern NO_PERMISSION = errorCodePattern("NOPERM");
+
+  private StoreErrors() {}
+
+  private static Pattern errorCodePattern(String codes) {
+    return Pattern.compile("(?<![A-Za-z0-9_])(?:" + codes + ")(?![A-Za-z0-9_])");
+  }
+
+  static boolean isNoScript(Throwable error) {
+    return error instanceof RedisReplyException && NO_SCRIPT.matcher(messageOf(error)).find();
+  }
+
+  static boolean isWrongType(Throwable error) {
+    return error instanceof RedisReplyException && WRONG_TYPE.matcher(messageOf(error)).find();
+  }
+
+  static boolean isNoPermission(Throwable error) {
+    return error instanceof RedisReplyException && NO_PERMISSION.matcher(messageOf(error)).find();
+  }
+
+  static StoreException of(String operation, Object key, Throwable error) {
+    if (error instanceof StoreException known) {
+      return known;
+    }
+    if (error instanceof RedisReplyException) {
+      String message = messageOf(error);
+      return new StoreException(
+          operation
+              + " of "
+              + abbreviate(key)
+              + ": the server answered "
+              + stripWriteStatus(message)
+              + (READ_ONLY.matcher(message).find()
+                  ? "; it is a replica: connect to the primary, directly or through Sentinel"
+                  : ""),
+          error,
+          mayHaveHappened(message));
+    }
+    return new StoreException(operation + " of " + abbreviate(key) + " failed", error, true);
+  }
+
+  /** Strips the UNDONE or PARTIAL prefix, and the second ERR that Redis may have added. */
+  private static String stripWriteStatus(String message) {
+    return WRITE_STATUS_PREFIX.matcher(message).replaceFirst("").replaceFirst("^ERR ERR ", "ERR ");
+  }
+
+  private static boolean mayHaveHappened(String message) {
+    if (PARTLY_WRITTEN_CODE.matcher(message).find()) {
+      return true;
+    }
+    return !NOTHING_WRITTEN_CODE.matcher(message).find()
+        && !REJECTION_CODES.matcher(message).find();
+  }
+
+  static StoreException openFailure(Throwable error) {
+    if (error instanceof StoreException known) {
+      return known;
+    }
+    String why =
+        error instanceof RedisReplyException
+            ? ": the server answered " + stripWriteStatus(messageOf(error))
+            : "";
+    return new StoreException("the Redis store can't be opened" + why, error, false);
+  }
+
+  static StoreException malformedReply(String operation, Object key, String why) {
+    return new StoreException(
+        operation + " of " + abbreviate(key) + ": unexpected reply from the server, " + why,
+        null,
+        true);
+  }
+
+  static StoreException storeClosed(String operation, Object key) {
+    return new StoreException(
+        operation + " of " + abbreviate(key) + ": the store is closed", null, false);
+  }
+
+  private static String messageOf(Throwable error) {
+    return String.valueOf(error.getMessage());
+  }
+
+  private static String abbreviate(Object key) {
+    String name = key.toString();
+    return name.length() <= MAX_PRINTED_KEY_LENGTH
+        ? name
+        : name.substring(0, MAX_PRINTED_KEY_LENGTH) + "...";
+  }
+}

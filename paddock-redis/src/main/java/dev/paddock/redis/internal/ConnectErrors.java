@@ -1,0 +1,231 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import dev.paddock.PaddockException;
+import dev.paddock.StoreException;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.spi.StoreOptions;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.channels.UnresolvedAddressException;
+import java.util.List;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the error messages for a store that cannot be opened, with the cause and a remedy. */
+public final class ConnectErrors {
+  public interface ErrorClassifier {
+    boolean isErrorReply(Throwable error);
+
+    default boolean isTimeout(Throwable error) {
+      return error instanceof SocketTimeoutException;
+    }
+  }
+
+  private static final String NOT_A_CLUSTER_MESSAGE =
+      " is a standalone server, not a cluster node: specify it alone, without a list";
+  private static final String NO_PRIMARY_MESSAGE =
+      "the Sentinels know no primary of that name: check the name, which follows '#' in a URI";
+
+  private final String serverDescription;
+  private final int database;
+  private final boolean usesTls;
+  private final Redactor redactor;
+  private final StoreOptions options;
+  private final ErrorClassifier classifier;
+
+  public ConnectErrors(
+      String serverDescription,
+      int database,
+      boolean tls,
+      Redactor redactor,
+      StoreOptions options,
+      ErrorClassifier classifier) {
+    this.serverDescription = serverDescription;
+    this.database = database;
+    this.usesTls = tls;
+    this.redactor = redactor;
+    this.options = options;
+    this.classifier = classifier;
+  }
+
+  /** Creates the exception for an unsuitable server. {@code text} follows the server's name. */
+  public StoreException unsuitableServer(String text) {
+    return new StoreException(serverDescription + text, null, false);
+  }
+
+  public StoreException unexpectedCluster(String remedy) {
+    return unsuitableServer(" is a node of a cluster, which a RedisClient can't use: " + remedy);
+  }
+
+  public StoreException notACluster() {
+    return unsuitableServer(NOT_A_CLUSTER_MESSAGE);
+  }
+
+  public StoreException unknownPrimaryName() {
+    return new StoreException(
+        "can't open " + serverDescription + ": " + NO_PRIMARY_MESSAGE, null, false);
+  }
+
+  /** Creates the exception for when all Sentinels fail, preferring an error reply as its cause. */
+  RuntimeException noSentinelAnswered(List<Throwable> failures) {
+    Throwable cause =
+        failures.stream()
+            .filter(each -> findErrorReply(Causes.of(each)) != null)
+            .findFirst()
+            .orElse(failures.get(failures.size() - 1));
+    // Include "Redis Sentinel", as Lettuce does. This class detects Sentinel failures by that text.
+    return new IllegalStateException("no Redis Sentinel answered", cause);
+  }
+
+  public RuntimeException translate(Exception failed) {
+    List<Throwable> chain = Causes.of(failed);
+    for (Throwable each : chain) {
+      if (each instanceof PaddockException ours && !(each instanceof StoreException)) {
+        return ours;
+      }
+    }
+    if (failed instanceof StoreException ours && ours.getCause() == null) {
+      return ours;
+    }
+    return new StoreException(
+        "can't open " + serverDescription + ": " + describeFailure(chain),
+        redactor.nullIfContainsPassword(failed),
+        false);
+  }
+
+  /**
+   * Works like {@link #translate}, but blames an authentication error on the Sentinel's password.
+   */
+  public RuntimeException translateSentinelError(Exception failed) {
+    String reply = findErrorReply(Causes.of(failed));
+    boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);
+    return translate(denied ? noSentinelAnswered(List.of(failed)) : failed);
+  }
+
+  private String describeFailure(List<Throwable> chain) {
+    for (Throwable each : chain) {
+      if (String.valueOf(each.getMessage()).contains("cluster support disabled")) {
+        return "it" + NOT_A_CLUSTER_MESSAGE;
+      }
+    }
+
+    if (chain.stream().anyMatch(each -> messageContains(each, "Cannot provide redisAddress"))) {
+      return NO_PRIMARY_MESSAGE;
+    }
+    return chain.stream().anyMatch(each -> messageContains(each, "Redis Sentinel"))
+        ? describeSentinelFailure(chain)
+        : describeServerFailure(chain);
+  }
+
+  private String describeSentinelFailure(List<Throwable> chain) {
+    String reply = findErrorReply(chain);
+    if (reply == null || !ConnectionPolicy.isUnauthenticated(reply)) {
+      return "no Sentinel was reachable; last error: " + describeServerFailure(chain);
+    }
+    return "authentication with a Sentinel failed (it said: "
+        + redactor.redact(reply)
+        + "): the password in a URI is only for the primary. Applications set the Sentinels' own with"
+        + " spring.data.redis.sentinel.password, LettuceRedis.connect(RedisURI) or"
+        + " JedisRedis.connectSentinels";
+  }
+
+  private @Nullable String findErrorReply(List<Throwable> chain) {
+    return chain.stream()
+        .filter(each -> classifier.isErrorReply(each) || each instanceof RedisReplyException)
+        .findFirst()
+        .map(each -> String.valueOf(each.getMessage()))
+        .orElse(null);
+  }
+
+  private static boolean messageContains(Throwable thrown, String words) {
+    return thrown.getMessage() != null && thrown.getMessage().contains(words);
+  }
+
+  private String describeServerFailure(List<Throwable> chain) {
+    String reply = findErrorReply(chain);
+    if (reply != null) {
+      return describeErrorReply(reply);
+    }
+    SSLException tls = Causes.firstOfType(chain, SSLException.class);
+    if (tls != null) {
+      return describeTlsFailure(tls, redactor);
+    }
+    if (Causes.firstOfType(chain, UnknownHostException.class) != null
+        || Causes.firstOfType(chain, UnresolvedAddressException.class) != null) {
+      return "the host name is not known: check the name and the name server";
+    }
+    if (chain.stream()
+        .anyMatch(each -> each instanceof TimeoutException || classifier.isTimeout(each))) {
+      return "no answer within the connectTimeout of "
+          + options.connectTimeout().toMillis()
+          + " ms: check that the server runs"
+          + (usesTls ? ", that its port speaks TLS, as rediss:// says," : "")
+          + " and that no firewall is in between";
+    }
+    if (Causes.firstOfType(chain, ConnectException.class) != null) {
+      return "the connection was refused: check that the server runs, listens on this address and"
+          + " port, and that no firewall is in between";
+    }
+    Throwable root = chain.get(chain.size() - 1);
+    return wasClosedBeforeReply(root)
+        ? "it closed the connection before it answered: check that it is Redis, and whether its"
+            + " port speaks TLS (then switch TLS on, in a URI with rediss://)"
+        : redactor.redactedSummary(root);
+  }
+
+  public static boolean wasClosedBeforeReply(Throwable failed) {
+    return Causes.of(failed).stream()
+        .anyMatch(
+            each ->
+                messageContains(each, "closed prematurely")
+                    // Lettuce reports this if the connection closed before the handshake began.
+                    || messageContains(each, "RedisHandshakeHandler not registered")
+                    || messageContains(each, "Unexpected end of stream"));
+  }
+
+  /** Describes why a store that is already open could not open another connection. */
+  public static String describeConnectFailure(Throwable failed, Redactor secrets) {
+    List<Throwable> chain = Causes.of(failed);
+    SSLException tls = Causes.firstOfType(chain, SSLException.class);
+    return tls == null
+        ? secrets.redactedSummary(chain.get(chain.size() - 1))
+        : describeTlsFailure(tls, secrets);
+  }
+
+  private static String describeTlsFailure(SSLException failed, Redactor secrets) {
+    return "TLS failed ("
+        + secrets.redactedSummary(failed)
+        + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"
+        + " server's certificate, and that the certificate names the host";
+  }
+
+  private String describeErrorReply(String answer) {
+    String said = " (it said: " + redactor.redact(answer) + ")";
+    if (answer.startsWith("WRONGPASS") || answer.contains("invalid password")) {
+      return "it refuses the user or the password" + said + ": check both";
+    }
+    if (answer.startsWith("NOAUTH")) {
+      return "it wants a password" + said + ": connect with user and password";
+    }
+    if (answer.contains("DB index")
+        || answer.contains("invalid DB")
+        || answer.contains("SELECT is not allowed")) {
+      return "it has no database "
+          + database
+          + said
+          + ": check the database number, which comes last in a URI";
+    }
+    if (answer.startsWith("NOPERM")) {
+      return "the user lacks an ACL permission needed to connect"
+          + said
+          + ": grant HELLO and SELECT";
+    }
+    return "it refuses the connection" + said;
+  }
+}

@@ -1,0 +1,195 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheConfiguration;
+import dev.paddock.Paddock;
+import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
+import dev.paddock.spring.boot.internal.actuator.CacheReport.CacheInstance;
+import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
+import dev.paddock.spring.boot.internal.adoption.CacheGraph;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.CacheUsage;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.CacheManager;
+
+/** Gathers the report of all caches that are in use. Creates no bean and sends no command. */
+final class ReportBuilder {
+  private final ConfigurableListableBeanFactory beans;
+  private final StatsCollector counts;
+  private final List<CacheManager> managers;
+  private final ProtectionSwitch protectionSwitch;
+
+  private record AdoptedInstance(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
+
+  private ReportBuilder(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+    this.counts =
+        Beans.existingSingletons(beans, StatsCollector.class).stream()
+            .findAny()
+            .orElseGet(StatsCollector::new);
+    this.managers = Beans.existingSingletons(beans, CacheManager.class);
+    this.protectionSwitch = beans.getBean(ProtectionSwitch.class);
+  }
+
+  /**
+   * Returns the reports by cache name. Paddock's own caches appear under their {@linkplain
+   * CacheOptions#engineCacheName escaped name}. Caches that a manager derives from one annotation,
+   * such as one for each tenant, are added up under the annotation's cache name.
+   */
+  static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
+    ReportBuilder reports = new ReportBuilder(beans);
+    return reports.buildReports(reports.protectionSwitch.aliases()::reportedName);
+  }
+
+  /** Returns a cache's report by its declared or derived (per-tenant) name, or null if unknown. */
+  static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
+    CacheReport listed = of(beans).get(name);
+    return listed != null
+        ? listed
+        : new ReportBuilder(beans).buildReports(UnaryOperator.identity()).get(name);
+  }
+
+  private Map<String, CacheReport> buildReports(UnaryOperator<String> rowName) {
+    Map<String, String> managed = new HashMap<>();
+    managers.stream()
+        .filter(
+            manager ->
+                new CacheGraph(manager).nodesOfType(NativeCacheMarker.class).findAny().isPresent())
+        .flatMap(manager -> manager.getCacheNames().stream())
+        .forEach(name -> managed.put(CacheOptions.engineCacheName(name), name));
+    Map<String, CacheReport> all = new LinkedHashMap<>();
+    for (Paddock paddock : Beans.existingSingletons(beans, Paddock.class)) {
+      for (Cache<?, ?> cache : paddock.caches()) {
+        all.putIfAbsent(cache.name(), nativeReport(paddock, cache, managed.get(cache.name())));
+      }
+    }
+    Map<String, CacheExpiry.ConfiguredExpiry> expiries =
+        CacheExpiry.configuredExpiries(managers, rowName);
+    ProtectionContext.adoptedStores(beans)
+        .flatMap(
+            store ->
+                store
+                    .caches()
+                    .map(
+                        cache ->
+                            new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
+        .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
+        .forEach(
+            (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
+    return all;
+  }
+
+  /** Reports on one of Paddock's own caches. {@code name} is null for a cache built in code. */
+  private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
+    CacheConfiguration<?, ?> config = cache.configuration();
+    List<CacheInstance> parts = List.of(new CacheInstance(paddock, cache));
+    ReportStats stats = counts.statsOf(cache.name());
+    TuningAdvice advice =
+        name == null
+            ? null
+            : TuningAdvice.of(
+                profileForAdvice(name, false, parts, ProtectionMode.ON, config.timeToLive(), true),
+                stats);
+    return new CacheReport(
+        parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
+  }
+
+  /** Reports on an adopted or coordinated cache or a cache-aside, adding up all its instances. */
+  private CacheReport adoptedReport(
+      String name, List<AdoptedInstance> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
+    List<CacheInstance> parts =
+        same.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
+    ReportStats whileOn =
+        parts.stream()
+            .map(part -> part.engine().name())
+            .distinct()
+            .map(counts::statsOf)
+            .reduce(ReportStats::plus)
+            .orElseThrow();
+    ReportStats stats =
+        same.stream()
+            .map(each -> ReportStats.of(each.cache.coordinator().observation().counts()))
+            .reduce(whileOn, ReportStats::plus);
+    AdoptedCache cache = same.get(0).cache;
+    Map<String, Object> settings = effectiveSettings(same.get(0));
+    Duration ttl = cache.options().timeToLive();
+    if (ttl == null && expiry != null && expiry.timeToLive() != null) {
+      ttl = expiry.timeToLive();
+      settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
+    }
+    ProtectionMode mode = protectionSwitch.get(name);
+    // Give TTL advice only for a RedisCache whose values expire. For any other kind of cache,
+    // `expiry` is null.
+    Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
+    // Once a cache is protected, counts from observe mode must not influence the advice.
+    ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
+    TuningAdvice.CacheProfile profile =
+        profileForAdvice(
+            protectionSwitch.aliases().reportedName(name),
+            true,
+            parts,
+            mode,
+            changeable,
+            expiry != null && expiry.mayRefresh());
+    return new CacheReport(parts, true, mode, settings, stats, TuningAdvice.of(profile, basis));
+  }
+
+  private Map<String, Object> effectiveSettings(AdoptedInstance adopted) {
+    AdoptedCache cache = adopted.cache;
+    boolean mayRefresh =
+        cache.options().refreshesEarly()
+            && (adopted.usages.contains(CacheUsage.CACHE_ASIDE)
+                || CacheExpiry.whyNoEarlyRefresh(managers, cache.name(), cache.options()) == null);
+    return cache
+        .options()
+        .effectiveSettings(
+            cache.engine().configuration(),
+            adopted.usages.equals(Set.of(CacheUsage.COORDINATED)),
+            mayRefresh);
+  }
+
+  private TuningAdvice.CacheProfile profileForAdvice(
+      String name,
+      boolean adopted,
+      List<CacheInstance> parts,
+      ProtectionMode mode,
+      @Nullable Duration timeToLive,
+      boolean mayRefresh) {
+    return new TuningAdvice.CacheProfile(
+        name,
+        adopted,
+        mode,
+        timeToLive,
+        mayRefresh
+            && timeToLive != null
+            && parts.stream().anyMatch(part -> hasWaitsAtExpiry(part.engine(), timeToLive)),
+        parts.stream().anyMatch(part -> counts.wasSourceOverloaded(part.engine().name())),
+        parts.get(0).engine().configuration().loadLimit() != null);
+  }
+
+  private boolean hasWaitsAtExpiry(Cache<?, ?> engine, Duration timeToLive) {
+    CacheConfiguration<?, ?> config = engine.configuration();
+    Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
+    return config.earlyRefresh() == 0
+        && config.earlyRefreshAt() >= 1
+        && counts.reloadTracker.hasWaitsAtExpiry(engine.name(), shortest);
+  }
+}

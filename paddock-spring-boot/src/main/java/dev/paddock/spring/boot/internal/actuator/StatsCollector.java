@@ -1,0 +1,113 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.PaddockListener;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the events of protected caches for the report, which must work without Micrometer.
+ *
+ * <p>A load that a transaction runs for itself counts like any other, and causes no warning or
+ * advice. If it overlaps another load of its key, its meter has {@code cause=bypassed}.
+ */
+final class StatsCollector implements PaddockListener {
+  private final Map<String, Counters> countersByCache = new ConcurrentHashMap<>();
+  final ReloadTracker reloadTracker = new ReloadTracker(System::nanoTime);
+
+  @Override
+  public void onEvent(CacheEvent event) {
+    counters(event.cache()).count(event);
+    reloadTracker.onEvent(event);
+  }
+
+  boolean wasSourceOverloaded(String cache) {
+    return counters(cache).sourceOverloaded;
+  }
+
+  ReportStats statsOf(String cache) {
+    return counters(cache).stats();
+  }
+
+  private Counters counters(String cache) {
+    Counters known = countersByCache.get(cache);
+    return known != null ? known : countersByCache.computeIfAbsent(cache, first -> new Counters());
+  }
+
+  private static final class Counters {
+    private final LongAdder hits = new LongAdder();
+    private final LongAdder misses = new LongAdder();
+    private final LongAdder loads = new LongAdder();
+    private final LongAdder loadNanos = new LongAdder();
+    private final LongAdder avoidedLoads = new LongAdder();
+    private final LongAdder waits = new LongAdder();
+
+    private final LongAdder servedOrCancelledWaits = new LongAdder();
+
+    private final LongAdder waitNanos = new LongAdder();
+    private final LongAdder refreshes = new LongAdder();
+    private final LongAdder confirmingLoads = new LongAdder();
+    private final AtomicInteger runningLoads = new AtomicInteger();
+    private final AtomicInteger peakConcurrentLoads = new AtomicInteger();
+    private volatile boolean sourceOverloaded;
+
+    void count(CacheEvent event) {
+      if (event instanceof CacheEvent.Hit
+          || event instanceof CacheEvent.NearHit
+          || event instanceof CacheEvent.OutageServed
+          || (event instanceof CacheEvent.StaleServed stale && !stale.afterMiss())) {
+        hits.increment();
+      } else if (event instanceof CacheEvent.Miss) {
+        misses.increment();
+      } else if (event instanceof CacheEvent.LoadStarted) {
+        peakConcurrentLoads.accumulateAndGet(runningLoads.incrementAndGet(), Math::max);
+      } else if (event instanceof CacheEvent.LoadEnded ended) {
+        runningLoads.decrementAndGet();
+        if (ended.end() != CacheEvent.LoadEnd.AVOIDED) {
+          loads.increment();
+          loadNanos.add(ended.duration().toNanos());
+        }
+      } else if (event instanceof CacheEvent.LoadAvoided shared) {
+        avoidedLoads.increment();
+        servedOrCancelledWaits.add(shared.waited() ? 1 : 0);
+      } else if (event instanceof CacheEvent.WaitEnded wait) {
+        waits.increment();
+        servedOrCancelledWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
+        waitNanos.add(wait.duration().toNanos());
+      } else if (event instanceof CacheEvent.SourceOverloaded) {
+        sourceOverloaded = true;
+      } else if (event instanceof CacheEvent.Refreshed) {
+        refreshes.increment();
+      } else if (event instanceof CacheEvent.ExtraLoad extra
+          && extra.cause() == CacheEvent.ExtraLoad.Cause.CONFIRMING) {
+        confirmingLoads.increment();
+      }
+    }
+
+    ReportStats stats() {
+      long found = hits.sum();
+      long waited = waits.sum();
+      // Also infer misses from loads, because a failed read is not reported as a miss.
+      long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoidedLoads.sum());
+      return new ReportStats(
+          found + missed,
+          found,
+          loads.sum(),
+          loadNanos.sum(),
+          avoidedLoads.sum(),
+          0,
+          waited,
+          Math.max(0, waited - servedOrCancelledWaits.sum()),
+          waitNanos.sum(),
+          refreshes.sum(),
+          confirmingLoads.sum(),
+          peakConcurrentLoads.get());
+    }
+  }
+}

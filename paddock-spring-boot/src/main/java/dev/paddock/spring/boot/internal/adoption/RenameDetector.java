@@ -1,0 +1,72 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.adoption;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.WeakIdentityMap;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.cache.Cache;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.data.redis.cache.RedisCache;
+
+/**
+ * Finds the caches that their manager renames, as tenant managers do. It learns the mapping by
+ * comparing an annotation's names with the caches that a call resolves.
+ *
+ * <p>A decorator is unwrapped only if the annotation's name has a property or a protection mode set
+ * at runtime. For other names, the report lists a tenant's cache separately if a decorator hides
+ * its real name, and lists renamed caches beyond the first 10,000 as {@code (other)}.
+ */
+public final class RenameDetector {
+  private final PaddockProperties properties;
+  private final ProtectionSwitch protectionSwitch;
+  private final Map<Cache, String> redisNameByDecorator = new WeakIdentityMap<>();
+
+  RenameDetector(PaddockProperties properties, ProtectionSwitch protectionSwitch) {
+    this.properties = properties;
+    this.protectionSwitch = protectionSwitch;
+  }
+
+  public void recordRenames(Set<String> names, Collection<? extends Cache> caches) {
+    if (names.size() != caches.size()) {
+      return;
+    }
+    Iterator<? extends Cache> resolved = caches.iterator();
+    for (String name : names) {
+      Cache cache = resolved.next();
+      boolean needed =
+          CacheOptions.isConfigured(name, properties) || protectionSwitch.hasModeOverride(name);
+      // Unwrap only if needed: unwrapping takes reflection, and each call may get a new decorator.
+      String actual = needed ? nameInRedis(cache) : cache.getName();
+      if (actual != null && !names.contains(actual)) {
+        protectionSwitch.onRenamed(name, actual, needed);
+      }
+    }
+  }
+
+  public String configuredName(String name) {
+    return protectionSwitch.aliases().configuredName(name);
+  }
+
+  private String nameInRedis(Cache cache) {
+    if (cache instanceof TransactionAwareCacheDecorator decorator) {
+      return nameInRedis(decorator.getTargetCache());
+    }
+    return cache instanceof RedisCache
+        ? cache.getName()
+        : redisNameByDecorator.computeIfAbsent(cache, RenameDetector::nameBehindDecorator);
+  }
+
+  private static String nameBehindDecorator(Cache decorator) {
+    var names =
+        new CacheGraph(decorator).nodesOfType(RedisCache.class).map(Cache::getName).toList();
+    return names.size() == 1 ? names.get(0) : decorator.getName();
+  }
+}

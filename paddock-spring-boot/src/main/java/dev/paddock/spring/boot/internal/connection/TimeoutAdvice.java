@@ -1,0 +1,61 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import java.time.Duration;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.core.env.Environment;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/** Suggests shortening Lettuce's one-minute default timeout. Jedis's default is short enough. */
+public final class TimeoutAdvice {
+  public static final String REDIS_PROPERTY_PREFIX =
+      String.valueOf(SpringBootVersion.getVersion()).startsWith("2.")
+          ? "spring.redis"
+          : "spring.data.redis";
+
+  private static final Duration LETTUCE_DEFAULT_TIMEOUT = Duration.ofMinutes(1);
+  private static final String BOOT_FACTORY_BEAN_NAME = "redisConnectionFactory";
+
+  private TimeoutAdvice() {}
+
+  /**
+   * Returns advice to set a timeout, for appending to an outage warning. The text is empty unless
+   * the factory uses Lettuce's default timeout of one minute. Creates no bean.
+   */
+  public static String forFactory(
+      RedisConnectionFactory factory,
+      ConfigurableListableBeanFactory beans,
+      Environment environment) {
+    Object target = SpringInternals.unproxied(factory);
+    if (!FactoryStores.isLettuce(factory)
+        || !(target instanceof LettuceConnectionFactory lettuce)
+        || !lettuce.getClientConfiguration().getCommandTimeout().equals(LETTUCE_DEFAULT_TIMEOUT)) {
+      return "";
+    }
+    String wait = " The Redis client's timeout is unset, so a command can wait a minute: set ";
+    if (!isMadeByBoot(target, beans)) {
+      return wait + "commandTimeout in the factory's LettuceClientConfiguration.";
+    }
+    String property = REDIS_PROPERTY_PREFIX + ".timeout";
+    return environment.containsProperty(property) ? "" : wait + property + "=2s, for example.";
+  }
+
+  /** Returns whether Spring Boot created the factory, so that its timeout property applies. */
+  private static boolean isMadeByBoot(Object factory, ConfigurableListableBeanFactory beans) {
+    Object bean =
+        beans.containsSingleton(BOOT_FACTORY_BEAN_NAME)
+            ? beans.getSingleton(BOOT_FACTORY_BEAN_NAME)
+            : null;
+    return bean != null
+        && SpringInternals.unproxied(bean) == factory
+        && beans.containsBeanDefinition(BOOT_FACTORY_BEAN_NAME)
+        && String.valueOf(beans.getBeanDefinition(BOOT_FACTORY_BEAN_NAME).getFactoryBeanName())
+            .startsWith("org.springframework.boot.");
+  }
+}

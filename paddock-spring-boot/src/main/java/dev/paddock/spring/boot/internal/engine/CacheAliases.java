@@ -1,0 +1,97 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.engine;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps each cache that a manager renames to its <em>declared</em> names, those in the annotations.
+ * A tenant manager may turn {@code plans} into {@code north:plans}. Each tenant normally keeps its
+ * own engine, for separate meters and switches. Bounded and thread-safe.
+ */
+public final class CacheAliases {
+  private static final int MAX_RENAMED_CACHES = 10_000;
+
+  /**
+   * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
+   *
+   * @param configuredName the cache's actual name if it has properties, or else the first declared
+   *     name that has any; null if no name has properties
+   */
+  private record Aliases(List<String> declaredNames, @Nullable String configuredName) {}
+
+  private static final Aliases NO_ALIASES = new Aliases(List.of(), null);
+
+  private final PaddockProperties properties;
+  private final Map<String, Aliases> aliasesByActualName = new ConcurrentHashMap<>();
+
+  CacheAliases(PaddockProperties properties) {
+    this.properties = properties;
+  }
+
+  /**
+   * Records that a manager renames {@code declared} to {@code name}. Returns whether it was added.
+   *
+   * @param needed whether to clear a full map to make room. Renames are recorded again on next use
+   */
+  boolean add(String declared, String name, boolean needed) {
+    if (declaredNames(name).contains(declared)) {
+      return false;
+    }
+    if (aliasesByActualName.size() >= MAX_RENAMED_CACHES) {
+      if (!needed) {
+        return false;
+      }
+      aliasesByActualName.clear();
+    }
+    aliasesByActualName.compute(
+        name,
+        (same, known) -> withDeclaredName(known == null ? NO_ALIASES : known, declared, name));
+    return true;
+  }
+
+  private Aliases withDeclaredName(Aliases known, String declared, String name) {
+    List<String> all =
+        Stream.concat(known.declaredNames.stream(), Stream.of(declared)).distinct().toList();
+    return new Aliases(
+        all,
+        Stream.concat(Stream.of(name), all.stream())
+            .filter(each -> CacheOptions.isConfigured(each, properties))
+            .findFirst()
+            .orElse(null));
+  }
+
+  /** Returns a cache's names in annotations, or an empty list if it is not known to be renamed. */
+  List<String> declaredNames(String name) {
+    return aliasesByActualName.getOrDefault(name, NO_ALIASES).declaredNames;
+  }
+
+  public String configuredName(String name) {
+    return requireNonNullElse(
+        aliasesByActualName.getOrDefault(name, NO_ALIASES).configuredName, name);
+  }
+
+  /** Returns the name that reports and log messages use for a cache. Properties accept it too. */
+  public String reportedName(String name) {
+    Aliases origin = aliasesByActualName.get(name);
+    return origin == null
+        ? name
+        : requireNonNullElse(origin.configuredName, origin.declaredNames.get(0));
+  }
+
+  public boolean isOrHasAlias(String name) {
+    return aliasesByActualName.containsKey(name)
+        || aliasesByActualName.values().stream()
+            .anyMatch(origin -> origin.declaredNames.contains(name));
+  }
+}

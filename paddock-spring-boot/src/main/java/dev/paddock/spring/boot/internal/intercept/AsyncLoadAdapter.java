@@ -1,0 +1,192 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Turns a load into the future or publisher that a method returns. A publisher loads when it is
+ * subscribed to, in its subscriber's context, and no thread blocks while it waits.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+final class AsyncLoadAdapter {
+  /** How many nested calls may complete on one stack before the rest move to another thread. */
+  private static final int MAX_COMPLETION_DEPTH = 24;
+
+  private static final ScopedThreadLocal<Integer> COMPLETION_DEPTH = new ScopedThreadLocal<>();
+
+  private final CacheOperationInvoker invoker;
+  private final Method method;
+  private final Function<ContextView, MethodLoad> loadFactory;
+
+  /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
+  private final boolean outlivesTransaction;
+
+  /** The method's publisher. Subscribers share it, because the invoker can be called only once. */
+  private final Supplier<Object> methodPublisher;
+
+  AsyncLoadAdapter(
+      CacheOperationInvoker invoker,
+      Method method,
+      boolean outlivesTransaction,
+      Function<ContextView, MethodLoad> loadFactory) {
+    this.invoker = invoker;
+    this.method = method;
+    this.outlivesTransaction = outlivesTransaction;
+    this.loadFactory = loadFactory;
+    SingletonSupplier<CompletableFuture<Object>> once =
+        SingletonSupplier.of(
+            () -> CompletableFuture.supplyAsync(this::invokeMethod, Runnable::run));
+    this.methodPublisher = () -> once.obtain().join();
+  }
+
+  private Object invokeMethod() {
+    return requireNonNull(invoker.invoke(), () -> method + " returned null");
+  }
+
+  @SuppressWarnings("unchecked")
+  CompletableFuture<?> loadAsFuture() {
+    MethodLoad load = loadFactory.apply(Context.empty());
+    return withCancellation(
+        load,
+        load.getOrLoadAsync(innermost -> (CompletableFuture<@Nullable Object>) invokeMethod()));
+  }
+
+  /** Adapts a Kotlin suspend function, which Spring's proxy has turned into a cold Mono. */
+  Mono<?> loadForSuspendFunction() {
+    Mono<?> body = (Mono<?>) invokeMethod();
+    return loadAsMono(() -> body);
+  }
+
+  Object loadAsPublisher(boolean refresh) {
+    ReactiveAdapter adapter =
+        requireNonNull(
+            ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()));
+    return adapter.fromPublisher(
+        adapter.isMultiValue()
+            ? loadAsFlux(() -> Flux.from(adapter.toPublisher(methodPublisher.get())), refresh)
+            : loadAsMono(() -> Mono.from(adapter.toPublisher(methodPublisher.get()))));
+  }
+
+  private Mono<Object> loadAsMono(Supplier<Mono<?>> body) {
+    return Mono.deferContextual(
+        subscriber -> {
+          MethodLoad load = loadFactory.apply(subscriber);
+          return Mono.fromFuture(
+              withCancellation(
+                  load,
+                  load.getOrLoadAsync(
+                      innermost -> {
+                        Context context =
+                            outlivesTransaction
+                                ? Caller.withoutTransaction(subscriber)
+                                : Context.of(subscriber);
+                        CompletableFuture<@Nullable Object> running =
+                            body.get()
+                                .cast(Object.class)
+                                .contextWrite(context.putNonNull(ActiveLoad.class, innermost))
+                                .toFuture();
+                        if (!outlivesTransaction) {
+                          load.whenCancelled().thenRun(() -> running.cancel(false));
+                        }
+                        return running;
+                      })));
+        });
+  }
+
+  /**
+   * Returns a Flux for the load. As in Spring, the caller that runs the method gets each element as
+   * it is emitted. The elements are buffered instead for Paddock's own caches, and for a refresh,
+   * whose caller must still get the cached value if the method fails.
+   */
+  private Flux<Object> loadAsFlux(Supplier<Flux<Object>> body, boolean refresh) {
+    if (outlivesTransaction || refresh) {
+      return loadAsMono(() -> body.get().collectList())
+          .flatMapIterable(AsyncLoadAdapter::toIterable);
+    }
+    return Flux.create(
+        sink -> {
+          AtomicBoolean streamed = new AtomicBoolean();
+          loadAsMono(
+                  () -> {
+                    streamed.set(true);
+                    return body.get().doOnNext(sink::next).collectList();
+                  })
+              .filter(value -> !streamed.get())
+              .flatMapIterable(AsyncLoadAdapter::toIterable)
+              .subscribe(sink::next, sink::error, sink::complete, Context.of(sink.contextView()));
+        });
+  }
+
+  private static Iterable<?> toIterable(Object cached) {
+    return cached instanceof Iterable<?> all ? all : List.of(cached);
+  }
+
+  private static CompletableFuture<@Nullable Object> withCancellation(
+      MethodLoad load, CompletableFuture<@Nullable Object> loading) {
+    CompletableFuture<@Nullable Object> result = withUnwrappedFailure(load, loading);
+    result.whenComplete(
+        (value, failure) -> {
+          if (result.isCancelled()) {
+            load.cancel();
+          }
+        });
+    return result;
+  }
+
+  static CompletableFuture<@Nullable Object> withUnwrappedFailure(
+      MethodLoad load, CompletableFuture<@Nullable Object> loading) {
+    CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+    loading.whenComplete(
+        (value, failure) -> {
+          int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
+          if (depth < MAX_COMPLETION_DEPTH) {
+            COMPLETION_DEPTH.runWith(depth + 1, () -> complete(result, value, failure));
+          } else {
+            load.executor().execute(() -> complete(result, value, failure));
+          }
+        });
+    return result;
+  }
+
+  private static void complete(
+      CompletableFuture<@Nullable Object> result,
+      @Nullable Object value,
+      @Nullable Throwable failure) {
+    if (failure == null) {
+      result.complete(value);
+    } else {
+      Throwable cause = FutureErrors.unwrap(failure);
+      result.completeExceptionally(
+          cause instanceof ThrowableWrapper || cause instanceof ClaimLoop.SharedFailureException
+              ? SharedLoad.unwrapFailure(cause)
+              : cause);
+    }
+  }
+}

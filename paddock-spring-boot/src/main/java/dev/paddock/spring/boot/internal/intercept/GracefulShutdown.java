@@ -1,0 +1,125 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.Paddock;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.ThreadUtils;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Releases the leases of running loads and retries unconfirmed writes at shutdown. Doing so when
+ * beans are destroyed is too late, because Spring has stopped the connection factories by then.
+ */
+public final class GracefulShutdown implements SmartLifecycle {
+  /** The minimum time that shutdown waits for a reply, even if the command timeout is shorter. */
+  private static final Duration MIN_REPLY_TIMEOUT = Duration.ofSeconds(1);
+
+  private final ConfigurableListableBeanFactory beans;
+
+  /** The time limit for each round of retries: on the usual connection, then on a spare one. */
+  private final Duration retryRoundTimeout;
+
+  private volatile boolean running;
+
+  public GracefulShutdown(ConfigurableListableBeanFactory beans) {
+    this(beans, Duration.ofSeconds(2));
+  }
+
+  public GracefulShutdown(ConfigurableListableBeanFactory beans, Duration retryRoundTimeout) {
+    this.retryRoundTimeout = retryRoundTimeout;
+    this.beans = beans;
+  }
+
+  /** Stops this bean after the web server drains, but before the connection factories (phase 0). */
+  @Override
+  public int getPhase() {
+    return 1;
+  }
+
+  @Override
+  public void start() {
+    running = true;
+    ProtectionContext.adoptedStores(beans).forEach(store -> store.route().setPaused(false));
+    ProtectionContext.adoptedStores(beans).forEach(AdoptedStore::awaitConnection);
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+    ProtectionContext.adoptedStores(beans).forEach(store -> store.route().setPaused(true));
+    CompletableFuture<?>[] replays =
+        ProtectionContext.engines(beans).stream()
+            .map(engine -> ThreadUtils.callOrFailedFuture(() -> flushQueuedWrites(engine)))
+            .toArray(CompletableFuture[]::new);
+    CompletableFuture<?>[] loads =
+        Stream.concat(
+                Beans.existingSingletons(beans, Paddock.class).stream()
+                    .map(GracefulShutdown::releaseLeases),
+                ProtectionContext.adoptedStores(beans).map(GracefulShutdown::finishLoads))
+            .toArray(CompletableFuture[]::new);
+    CompletableFuture<?> usual =
+        CompletableFuture.allOf(CompletableFuture.allOf(replays), CompletableFuture.allOf(loads));
+    ThreadUtils.awaitQuietly(usual, retryRoundTimeout);
+
+    // Resend on new connections, as the client may take 30 seconds to reconnect after an outage.
+    List<Runnable> closers = new ArrayList<>();
+    CompletableFuture<?>[] spares =
+        ProtectionContext.adoptedStores(beans)
+            .map(store -> WriterRegistry.of(store).resendOnSpareConnection(closers::add))
+            .toArray(CompletableFuture[]::new);
+    // A timeout needs no warning here, because each queue logs its unsent writes when it closes.
+    ThreadUtils.awaitQuietly(
+        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), retryRoundTimeout);
+    closers.forEach(Runnable::run);
+    ProtectionContext.adoptedStores(beans).forEach(store -> store.route().abortConnects());
+  }
+
+  /**
+   * Releases leases and waits for pending fills, but only while Redis responds. Leases expire
+   * anyway, and a lost fill costs only a miss.
+   */
+  private static CompletableFuture<?> finishLoads(AdoptedStore store) {
+    FactoryRoute route = store.route();
+    CompletableFuture<?> released = releaseLeases(store.paddock());
+    // Do not wait if Redis has never replied, because no load can have obtained a lease.
+    if (!route.hasRedisReplied()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    // Also wait for background fills and releases, which would otherwise leave their leases behind.
+    return route.whenDoneOrStalled(
+        CompletableFuture.allOf(released, route.whenCommandsFinish()),
+        Collections.max(List.of(store.commandTimeout(), MIN_REPLY_TIMEOUT)));
+  }
+
+  /** Releases the leases of running loads, so that no other instance waits for this one. */
+  private static CompletableFuture<?> releaseLeases(Paddock engine) {
+    return CompletableFuture.allOf(
+        engine.caches().stream()
+            .map(cache -> Coordinator.of(cache).releaseLeases())
+            .toArray(CompletableFuture[]::new));
+  }
+
+  private static CompletableFuture<@Nullable Object> flushQueuedWrites(Paddock engine) {
+    return engine.invalidator().flush().toCompletableFuture().thenApply(ended -> null);
+  }
+}

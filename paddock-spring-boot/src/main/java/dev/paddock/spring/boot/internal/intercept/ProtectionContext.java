@@ -1,0 +1,208 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheProblem;
+import dev.paddock.Paddock;
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.ListenerBeans;
+import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adoption.Adoption;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
+import dev.paddock.spring.boot.internal.load.CallTrace;
+import dev.paddock.spring.boot.internal.load.TaskDecorators;
+import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import dev.paddock.spring.boot.internal.manager.SpringKeyFormat;
+import dev.paddock.spring.boot.internal.settings.LoadLimits;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.util.ClassUtils;
+
+/** Sets up stampede protection for an application context, and serves its cache interceptor. */
+public final class ProtectionContext implements SmartInitializingSingleton, DisposableBean {
+  public static final String BEAN_NAME = "paddockProtection";
+
+  private record ValueTypeDeclaration(String cache, Method method, Class<?> target) {}
+
+  private final ConfigurableListableBeanFactory beans;
+  private final PaddockProperties properties;
+  private final Adoption adoption;
+  private final ForeignCaches foreignCaches;
+  private final ProtectionSummary summary;
+  private final ListenerBeans<?> listeners;
+  private final Supplier<?> customizers;
+  private final Supplier<Optional<TaskDecorator>> taskDecorator;
+  private final Set<ValueTypeDeclaration> declaredValueTypes = ConcurrentHashMap.newKeySet();
+  private volatile Supplier<CallTrace> traceSupplier = () -> CallTrace.NONE;
+
+  public ProtectionContext(
+      ConfigurableListableBeanFactory beans,
+      PaddockProperties properties,
+      Adoption adoption,
+      ListenerBeans<?> listeners,
+      Supplier<?> customizers) {
+    this.beans = beans;
+    this.properties = properties;
+    this.adoption = adoption;
+    this.foreignCaches = new ForeignCaches(properties, adoption, () -> SpringKeyFormat.INSTANCE);
+    this.summary = new ProtectionSummary(beans, properties, adoption, foreignCaches);
+    this.listeners = listeners;
+    this.customizers = customizers;
+    this.taskDecorator =
+        Beans.memoize(
+            () ->
+                Optional.ofNullable(
+                    TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
+  }
+
+  /** Creates the customizers early, so that a cached call need not. Returns whether they exist. */
+  public boolean tryCreateCustomizers() {
+    return Beans.tryCreateEagerly(customizers);
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    listeners.resolveListeners();
+    var unusedCustomizers = customizers.get();
+    LoadLimits.validate(properties, beans);
+    for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
+      beans.registerDependentBean(factory, BEAN_NAME);
+    }
+    List<CacheAspectSupport> aspects = Beans.existingSingletons(beans, CacheAspectSupport.class);
+    aspects.forEach(aspect -> adoption.adopt(aspect.getCacheResolver()));
+    Stream.of(CacheManager.class, CacheResolver.class, Cache.class)
+        .forEach(type -> Beans.existingSingletons(beans, type).forEach(adoption::adopt));
+    if (properties.isRequireRedis() && adoption.stores().isEmpty()) {
+      beans.getBeansOfType(Paddock.class);
+    }
+    if (protectsAllMethods()
+        && adoption.stores().stream().allMatch(store -> WriterRegistry.of(store).isEmpty())
+        && !Beans.existingSingletons(beans, CacheMethods.class).isEmpty()) {
+      aspects.stream()
+          .filter(
+              aspect ->
+                  aspect instanceof CacheInterceptor
+                      && !(aspect instanceof ProtectingCacheInterceptor))
+          .forEach(
+              custom ->
+                  custom.setCacheOperationSource(
+                      new SyncCacheOperationSource(
+                          requireNonNull(custom.getCacheOperationSource()))));
+    }
+    foreignCaches.start(beans);
+    var unusedDecorator = taskDecorator.get();
+    traceSupplier = CallTrace.supplierFrom(beans);
+    summary.inspectBeansAndLog(aspects);
+  }
+
+  @Override
+  public void destroy() {
+    adoption.close();
+  }
+
+  /** Returns the existing Paddock beans, plus the instance for each adopted connection factory. */
+  public static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
+    return Stream.concat(
+            Beans.existingSingletons(beans, Paddock.class).stream(),
+            adoptedStores(beans).map(AdoptedStore::paddock))
+        .toList();
+  }
+
+  public static Stream<AdoptedStore> adoptedStores(ConfigurableListableBeanFactory beans) {
+    return Beans.existingSingletons(beans, ProtectionContext.class).stream()
+        .flatMap(protection -> protection.adoption.stores().stream());
+  }
+
+  public static List<CacheProblem> problems(ConfigurableListableBeanFactory beans) {
+    return engines(beans).stream().flatMap(engine -> engine.problems().stream()).toList();
+  }
+
+  public Adoption adoption() {
+    return adoption;
+  }
+
+  ForeignCaches foreignCaches() {
+    return foreignCaches;
+  }
+
+  public ProtectionSummary summary() {
+    return summary;
+  }
+
+  boolean protectsAllMethods() {
+    return properties.isProtectAll();
+  }
+
+  CallerContext captureContext() {
+    return TaskDecorators.capture(taskDecorator.get().orElse(null));
+  }
+
+  /** Captures the calling thread's tracing context. Calls during startup are not traced. */
+  public CallTrace captureTrace() {
+    return traceSupplier.get();
+  }
+
+  /**
+   * Prepares a cache that may have been unknown at startup. An application's cache is adopted. For
+   * one of Paddock's own caches, the method's value type is registered.
+   */
+  void prepareCache(Cache cache, CacheOperation operation, Method method, Class<?> target) {
+    Object backend = nativeCache(cache);
+    if (!(backend instanceof dev.paddock.Cache)) {
+      if (!AdoptedWriter.isAdopted(backend)) {
+        adoption.adoptIfNew(cache);
+      }
+    } else if (!(operation instanceof CacheEvictOperation)
+        && !operation.getCacheNames().contains(cache.getName())) {
+      ValueTypeDeclaration declaration = new ValueTypeDeclaration(cache.getName(), method, target);
+      if (!declaredValueTypes.contains(declaration)) {
+        Type type = CacheMethods.valueType(method, target);
+        if (type != null) {
+          Beans.existingSingletons(beans, CacheMethods.class)
+              .forEach(
+                  methods ->
+                      methods
+                          .codecOf(cache.getName())
+                          .declare(type, ClassUtils.getQualifiedMethodName(method, target)));
+        }
+        declaredValueTypes.add(declaration);
+      }
+    }
+  }
+
+  public static @Nullable Object nativeCache(Cache cache) {
+    try {
+      return cache.getNativeCache();
+    } catch (RuntimeException e) {
+      // Ignore the failure. Spring's interceptor never calls this getter, so a cache may reject it.
+      return null;
+    }
+  }
+}

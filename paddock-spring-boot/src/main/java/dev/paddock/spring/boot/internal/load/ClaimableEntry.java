@@ -1,0 +1,156 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.client.AppKey;
+import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.client.UncommittedLoad;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+
+/** A key whose value the application stores, while a {@link ClaimLoop} decides who loads it. */
+public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
+  private final dev.paddock.Cache<?, ?> engine;
+  private final Object keyId;
+  private final boolean hasMaxWait;
+  protected volatile SharingScope sharingScope;
+
+  private boolean transactionHoldsLease;
+
+  /** Whether the value is put without a lease, because the transaction holds too many leases. */
+  private boolean putsWithoutLease;
+
+  private boolean changesAtCommit;
+
+  protected ClaimableEntry(
+      dev.paddock.Cache<?, ?> engine, Object keyId, boolean hasMaxWait, SharingScope sharingScope) {
+    this.engine = engine;
+    this.keyId = keyId;
+    this.hasMaxWait = hasMaxWait;
+    this.sharingScope = sharingScope;
+  }
+
+  /** Returns a key's ID in this process, which annotated methods and cache-aside calls share. */
+  public static Object idOf(Object store, byte[] engineKey) {
+    return List.of(store, ByteBuffer.wrap(engineKey));
+  }
+
+  /** Returns the cached value that is being refreshed early, or null after a miss. */
+  protected @Nullable Hit<Object> hitToRefresh() {
+    return null;
+  }
+
+  protected abstract ResultStorer storerForGrantedLoad(ActiveLoad load);
+
+  @Override
+  public @Nullable Object getOrLoad(
+      ClaimLoop.Loader<Object, RuntimeException> loader,
+      Supplier<Claimant> caller,
+      @Nullable ActiveLoad parent) {
+    transactionHoldsLease = ExpectedPut.keepOrEndDeferredLoad(keyId);
+    boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
+    putsWithoutLease = full && sharingScope == SharingScope.FLEET;
+    sharingScope = transactionHoldsLease || full ? SharingScope.CALLER : sharingScope;
+    return new ClaimLoop<>(this, caller, parent, hitToRefresh()).get(loader);
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Object> getOrLoadAsync(
+      Function<ActiveLoad, CompletableFuture<@Nullable Object>> loader,
+      Supplier<Claimant> caller,
+      @Nullable ActiveLoad parent,
+      CompletableFuture<?> cancelled) {
+    Hit<Object> hit = hitToRefresh();
+    // Skip the early refresh if the caller holds a connection, as a reactive transaction does.
+    return hit != null && caller.get().holdsDbConnection()
+        ? CompletableFuture.<@Nullable Object>completedFuture(hit.value())
+        : new ClaimLoop<>(this, caller, parent, hit).getAsync(loader, cancelled);
+  }
+
+  @Override
+  public ResultStorer newResultStorer(ActiveLoad load) {
+    if (load.isGranted()) {
+      return storerForGrantedLoad(load);
+    }
+    if (transactionHoldsLease) {
+      return synchronousStorer(put -> ExpectedPut.replaceDeferredValue(keyId, put));
+    }
+    // If protection was switched off during the wait, put the value as plain Spring would.
+    boolean plain =
+        putsWithoutLease
+            || (sharingScope == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
+    return synchronousStorer(plain ? Runnable::run : put -> {});
+  }
+
+  @Override
+  public void putWithoutLease(Runnable put) {
+    UncommittedLoad.beforePlainPut(this);
+    put.run();
+  }
+
+  @Override
+  public final boolean revokeLeasesIfEvicted() {
+    return CommitRevocations.revokeIfEvicted(engine, engineKey());
+  }
+
+  /** Records that the commit will evict or update this key before it puts the loaded value. */
+  public final void markChangedAtCommit() {
+    changesAtCommit = true;
+  }
+
+  @Override
+  public final boolean changesAtCommit() {
+    return changesAtCommit;
+  }
+
+  @Override
+  public final void onRollback(Runnable step) {
+    CacheTransaction.onRollback(keyId, step);
+  }
+
+  protected static ResultStorer synchronousStorer(Consumer<Runnable> store) {
+    return put -> {
+      store.accept(put);
+      return completedFuture(true);
+    };
+  }
+
+  protected static @Nullable Found<Object> toFound(Cache.@Nullable ValueWrapper wrapper) {
+    return wrapper == null ? null : new Found<>(wrapper.get());
+  }
+
+  @Override
+  public final Object id() {
+    return keyId;
+  }
+
+  @Override
+  public final dev.paddock.Cache<?, ?> engine() {
+    return engine;
+  }
+
+  @Override
+  public final SharingScope sharingScope() {
+    return sharingScope;
+  }
+
+  @Override
+  public final boolean hasMaxWait() {
+    return hasMaxWait;
+  }
+}

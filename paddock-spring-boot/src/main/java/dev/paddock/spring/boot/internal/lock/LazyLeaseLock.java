@@ -1,0 +1,62 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.LeaseListener;
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.internal.ListenerBeans;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the auto-configured {@link LeaseLock}, which a call during startup may need before it is a
+ * bean. It connects only when asked, because a later bean may be the one that starts Redis.
+ */
+public final class LazyLeaseLock implements AutoCloseable {
+  private final ListenerBeans<LeaseListener> listeners;
+  private final Function<List<LeaseListener>, LeaseLock> lockFactory;
+  private final ReentrantLock buildLock = new ReentrantLock();
+  private volatile @Nullable LeaseLock instance;
+
+  /** Stores {@code lockFactory} for the first use. That function must not look up any beans. */
+  public LazyLeaseLock(
+      ListenerBeans<LeaseListener> listeners,
+      Function<List<LeaseListener>, LeaseLock> lockFactory) {
+    this.listeners = listeners;
+    this.lockFactory = lockFactory;
+  }
+
+  public LeaseLock startListenersAndGet() {
+    listeners.resolveListeners();
+    return get();
+  }
+
+  LeaseLock get() {
+    buildLock.lock();
+    try {
+      LeaseLock lock = instance;
+      if (lock == null) {
+        lock =
+            lockFactory.apply(
+                listeners.listenersOrRelay(event -> listeners.emit(each -> each.onEvent(event))));
+        instance = lock;
+      }
+      return lock;
+    } finally {
+      buildLock.unlock();
+    }
+  }
+
+  /** Closes the lock, because Spring will not if startup fails before the lock becomes a bean. */
+  @Override
+  public void close() {
+    LeaseLock lock = instance;
+    if (lock != null) {
+      lock.close();
+    }
+  }
+}

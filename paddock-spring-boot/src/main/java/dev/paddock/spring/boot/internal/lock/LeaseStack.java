@@ -1,0 +1,71 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.Lease;
+import dev.paddock.internal.lease.LeaseScope;
+import java.lang.ref.WeakReference;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+public final class LeaseStack {
+  // Hold scopes weakly, because a ShedLock lock may be unlocked by another thread, or never.
+  private static final ThreadLocal<Deque<WeakReference<Scope>>> SCOPES =
+      ThreadLocal.withInitial(ArrayDeque::new);
+
+  private LeaseStack() {}
+
+  public static Optional<Lease> current() {
+    for (WeakReference<Scope> reference : SCOPES.get()) {
+      Scope scope = reference.get();
+      if (scope != null) {
+        return Optional.of(scope.leases.get(0).lease);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the leases that a call on this thread may share. */
+  static List<SharedLease> heldLeases() {
+    List<SharedLease> held =
+        new ArrayList<>(LeaseScope.shareEnclosingLeases(SharedLease.class, SharedLease::new));
+    for (WeakReference<Scope> reference : SCOPES.get()) {
+      Scope scope = reference.get();
+      if (scope != null) {
+        scope.leases.stream().filter(SharedLease::isInUse).forEach(held::add);
+      }
+    }
+    return held;
+  }
+
+  public static Scope enter(SharedLease lease) {
+    return enter(List.of(lease));
+  }
+
+  /** Makes the first lease this thread's current one. The others belong to enclosing calls. */
+  static Scope enter(List<SharedLease> leases) {
+    Scope scope = new Scope(leases);
+    SCOPES.get().removeIf(reference -> reference.refersTo(null));
+    SCOPES.get().push(scope.reference);
+    return scope;
+  }
+
+  /** An entry in a thread's stack of leases. Any thread may exit it, in any order. */
+  public static final class Scope {
+    private final List<SharedLease> leases;
+    private final WeakReference<Scope> reference = new WeakReference<>(this);
+
+    private Scope(List<SharedLease> leases) {
+      this.leases = leases;
+    }
+
+    public void exit() {
+      reference.clear();
+    }
+  }
+}

@@ -1,0 +1,147 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.internal.lease.DirectLeaseOps;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+
+/** Obtains the lease for one call of a leased method, from an enclosing call or from the store. */
+final class LeasedCallStarter {
+  final String lockName;
+  private final LeasedMethod method;
+  private final MethodInvocation invocation;
+  private final LeaseLock lock;
+  private final List<SharedLease> enclosingLeases;
+  private final Set<LeasedCall> runningCalls;
+
+  LeasedCallStarter(
+      LeasedMethod method,
+      String lockName,
+      MethodInvocation invocation,
+      LeaseLock lock,
+      List<SharedLease> enclosingLeases,
+      Set<LeasedCall> runningCalls) {
+    this.method = method;
+    this.lockName = lockName;
+    this.invocation = invocation;
+    this.lock = lock;
+    this.enclosingLeases = enclosingLeases;
+    this.runningCalls = runningCalls;
+  }
+
+  /** Waits for the lease and runs the method, both on this thread. */
+  @Nullable Object run() throws Throwable {
+    LeasedCall nested = tryBeginNestedCall();
+    if (nested != null) {
+      return nested.runAndRelease();
+    }
+    Optional<Lease> lease = newAcquisition().acquire();
+    if (lease.isPresent()) {
+      return beginCall(lease.get()).runAndRelease();
+    }
+    method.failOrLogSkip(lockName);
+    Object nothing = method.returnType == Optional.class ? Optional.empty() : null;
+    return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
+  }
+
+  /** Runs a {@code CompletionStage} method, without blocking this thread to wait for the lease. */
+  CompletableFuture<@Nullable Object> runAsync() {
+    LeasedCall nested;
+    try {
+      nested = tryBeginNestedCall();
+    } catch (IllegalStateException lost) {
+      return CompletableFuture.failedFuture(lost);
+    }
+    // Copy the future, so that a nested call also wraps its failure in a CompletionException.
+    return nested == null ? acquireAndRun() : nested.runAndReleaseAsync().copy();
+  }
+
+  private CompletableFuture<@Nullable Object> acquireAndRun() {
+    CompletableFuture<Optional<Lease>> acquiring = acquireAsync();
+    // Use a separate future. Cancelling a dependent stage would skip its callback, which releases a
+    // lease that is granted after the cancellation.
+    CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+    var unusedRun =
+        acquiring
+            .thenCompose(
+                lease -> {
+                  if (result.isDone()) {
+                    lease.ifPresent(DirectLeaseOps::releaseUnused);
+                  } else if (lease.isPresent()) {
+                    return beginCall(lease.get()).runAndReleaseAsync();
+                  } else {
+                    method.failOrLogSkip(lockName);
+                  }
+                  return CompletableFuture.<@Nullable Object>completedFuture(null);
+                })
+            .whenComplete((value, error) -> LeasedCall.complete(result, value, error));
+    var unusedEnd = result.whenComplete((value, error) -> acquiring.cancel(false));
+    return result;
+  }
+
+  CompletableFuture<Optional<Lease>> acquireAsync() {
+    return newAcquisition().acquireAsync();
+  }
+
+  private RetryingAcquisition newAcquisition() {
+    return new RetryingAcquisition(lock, lockName, method.options, System::nanoTime);
+  }
+
+  /**
+   * Begins the call under the lease of an enclosing call.
+   *
+   * @return null if no enclosing call holds this lock
+   * @throws IllegalStateException if that lease was lost
+   */
+  @Nullable LeasedCall tryBeginNestedCall() {
+    for (SharedLease outer : enclosingLeases) {
+      if (outer.isFor(lock, lockName)
+          && outer.tryAddNestedCall(() -> method.leaseLostException(lockName))) {
+        return beginCall(outer, true);
+      }
+    }
+    return null;
+  }
+
+  /** Call this only after {@link #tryBeginNestedCall} has returned null. */
+  Optional<SharedLease> releasedEnclosingLease() {
+    return enclosingLeases.stream().filter(outer -> outer.isFor(lock, lockName)).findFirst();
+  }
+
+  LeasedCall beginCall(Lease acquired) {
+    return beginCall(new SharedLease(lock, acquired), false);
+  }
+
+  private LeasedCall beginCall(SharedLease own, boolean nested) {
+    List<SharedLease> leases = new ArrayList<>(1 + enclosingLeases.size());
+    leases.add(own);
+    for (SharedLease outer : enclosingLeases) {
+      if (outer.isInUse() && !leases.contains(outer)) {
+        leases.add(outer);
+      }
+    }
+    LeasedCall call =
+        new LeasedCall(
+            method,
+            leases,
+            nested,
+            invocation instanceof ProxyMethodInvocation proxied
+                ? proxied.invocableClone()
+                : invocation);
+    runningCalls.add(call);
+    var unused = call.ended.thenRun(() -> runningCalls.remove(call));
+    return call;
+  }
+}

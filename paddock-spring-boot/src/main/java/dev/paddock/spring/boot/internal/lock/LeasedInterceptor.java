@@ -1,0 +1,135 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Beans;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.core.MethodClassKey;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+
+/** The pointcut and interceptor for {@link Leased} methods. Matching also validates them. */
+public final class LeasedInterceptor extends StaticMethodMatcherPointcut
+    implements MethodInterceptor {
+
+  public static final String ADVISOR_NAME = "paddockLeasedAdvisor";
+
+  private final Supplier<LeaseLock> lockBean;
+  private final Supplier<@Nullable LazyLeaseLock> defaultLock;
+  private final Supplier<PaddockProperties> properties;
+  private final UnaryOperator<@Nullable String> placeholderResolver;
+  private final Set<LeasedCall> runningCalls = ConcurrentHashMap.newKeySet();
+  private final Map<MethodClassKey, Optional<LeasedMethod>> methodCache = new ConcurrentHashMap<>();
+
+  /** Stands in for the lock bean until all singletons exist. */
+  private volatile @Nullable LazyLeaseLock startupLock;
+
+  private volatile boolean startupFinished;
+
+  public LeasedInterceptor(
+      Supplier<LeaseLock> lock,
+      Supplier<@Nullable LazyLeaseLock> defaultLock,
+      Supplier<PaddockProperties> properties,
+      UnaryOperator<@Nullable String> placeholderResolver) {
+    // Memoize the beans, because lookups fail while the context shuts down.
+    this.lockBean = Beans.memoize(lock);
+    this.defaultLock = defaultLock;
+    this.properties = Beans.memoize(properties);
+    this.placeholderResolver = placeholderResolver;
+  }
+
+  @Override
+  public boolean matches(Method method, Class<?> targetClass) {
+    return find(method, targetClass).isPresent();
+  }
+
+  /** Switches calls over to the lock bean, and creates it now if any bean has a leased method. */
+  public void finishStartup() {
+    if (methodCache.values().stream().anyMatch(Optional::isPresent)) {
+      var unused = lockBean.get();
+    }
+    startupFinished = true;
+  }
+
+  /** Looks up the lock while a leased bean is created, so that its calls need no bean lookup. */
+  void resolveLockEagerly() {
+    Beans.tryCreateEagerly(
+        () -> {
+          LazyLeaseLock found = startupFinished ? null : defaultLock.get();
+          startupLock = found;
+          return found == null ? lockBean.get() : found;
+        });
+  }
+
+  private LeaseLock leaseLock() {
+    LazyLeaseLock standIn = startupFinished ? null : startupLock;
+    return standIn == null ? lockBean.get() : standIn.get();
+  }
+
+  private Optional<LeasedMethod> find(Method method, Class<?> target) {
+    MethodClassKey key = new MethodClassKey(method, target);
+    Optional<LeasedMethod> found = methodCache.get(key);
+    if (found == null) {
+      Method specific = AopUtils.getMostSpecificMethod(method, target);
+      Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
+      // Avoid computeIfAbsent, because parsing can create beans, which reenters this method.
+      found = leased == null ? Optional.empty() : Optional.of(parse(leased, specific, target));
+      methodCache.put(key, found);
+    }
+    return found;
+  }
+
+  private LeasedMethod parse(Leased leased, Method method, Class<?> target) {
+    PaddockProperties.LeaseSettings settings = properties.get().getLeases();
+    try {
+      return new LeasedMethod(
+          leased,
+          method,
+          target,
+          settings,
+          text -> Objects.requireNonNullElse(placeholderResolver.apply(text), ""));
+    } catch (RuntimeException e) {
+      throw new IllegalStateException(LeasedMethod.messagePrefix(method) + e.getMessage(), e);
+    }
+  }
+
+  CompletableFuture<?> whenCallsEnd() {
+    return CompletableFuture.allOf(
+        runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+  }
+
+  @Override
+  public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+    Object target = Objects.requireNonNull(invocation.getThis(), "target");
+    LeasedMethod method =
+        find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
+    String name = method.lockName(target, invocation.getArguments());
+    Function<List<SharedLease>, LeasedCallStarter> requests =
+        enclosing ->
+            new LeasedCallStarter(method, name, invocation, leaseLock(), enclosing, runningCalls);
+    if (method.isSuspendFunction || method.reactiveAdapter != null) {
+      return LeasedPublishers.newLeasedPublisher(method, requests);
+    }
+    LeasedCallStarter request = requests.apply(LeaseStack.heldLeases());
+    return method.returnsCompletionStage() ? request.runAsync() : request.run();
+  }
+}

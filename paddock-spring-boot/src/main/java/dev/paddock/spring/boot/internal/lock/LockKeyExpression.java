@@ -1,0 +1,229 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.spring.boot.Leased;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardTypeConverter;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
+
+public final class LockKeyExpression {
+  private static final ParameterNameDiscoverer PARAMETER_NAME_DISCOVERER =
+      new DefaultParameterNameDiscoverer();
+
+  /** Matches a variable inside <code>#{...}</code>, skipping string literals. */
+  private static final Pattern TEMPLATE_VARIABLE =
+      Pattern.compile("#\\{(?:'[^']*'|\"[^\"]*\"|[^}'\"])*?(#(?!this\\b|root\\b)\\w+)");
+
+  private static final Pattern BARE_VARIABLE = Pattern.compile("(?<!\\w)#\\w+");
+
+  private final SpelExpression expression;
+  private final Method method;
+
+  LockKeyExpression(String source, Method method) {
+    this.expression = new SpelExpressionParser().parseRaw(source);
+    this.method = method;
+    Map<String, Class<?>> variables = parameterTypes(method);
+    variables.putIfAbsent("#root", Object.class);
+    variables.putIfAbsent("#this", Object.class);
+    rejectUnknownVariables(expression.getAST(), variables.keySet());
+    Class<?> type = variables.get(source.strip());
+    if (type != null
+        && Modifier.isFinal(type.getModifiers())
+        && !type.isPrimitive()
+        && !type.isArray()) {
+      requireToString(type);
+    }
+  }
+
+  private static Map<String, Class<?>> parameterTypes(Method method) {
+    Map<String, Class<?>> variables = new HashMap<>();
+    var names = PARAMETER_NAME_DISCOVERER.getParameterNames(method);
+    Class<?>[] types = method.getParameterTypes();
+    for (int i = 0; names != null && i < names.length; i++) {
+      variables.put("#" + names[i], types[i]);
+    }
+    for (int i = 0; i < types.length; i++) {
+      variables.put("#p" + i, types[i]);
+      variables.put("#a" + i, types[i]);
+    }
+    return variables;
+  }
+
+  /** Rejects method parameters in text that is resolved at startup, such as the lock name. */
+  static void rejectMisplacedParameters(Leased leased, Method method) {
+    Set<String> parameters = parameterTypes(method).keySet();
+    Stream<String> inName =
+        Stream.concat(
+                templateVariables(leased.value()),
+                bareVariables(leased.value()).filter(parameters::contains))
+            // Allow a parameter that is also in the key, since each value then gets its own lock.
+            .filter(variable -> bareVariables(leased.key()).noneMatch(variable::equals));
+    Stream<String> elsewhere =
+        Stream.of(
+                leased.key(),
+                leased.leaseTime(),
+                leased.renewFor(),
+                leased.waitTime(),
+                leased.atLeastFor())
+            .flatMap(LockKeyExpression::templateVariables);
+    String misplaced = Stream.concat(inName, elsewhere).findFirst().orElse(null);
+    if (misplaced != null && !parameters.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the name and any #{...} are resolved once at startup, so they cannot use a parameter."
+              + " For one lock per value, write a fixed name and key = \""
+              + misplaced
+              + "\", whenHeld = FAIL");
+    }
+  }
+
+  private static Stream<String> templateVariables(String text) {
+    return TEMPLATE_VARIABLE.matcher(text).results().map(match -> match.group(1));
+  }
+
+  private static Stream<String> bareVariables(String text) {
+    return BARE_VARIABLE.matcher(text).results().map(MatchResult::group);
+  }
+
+  private static void rejectUnknownVariables(SpelNode node, Set<String> known) {
+    if (node instanceof VariableReference && !known.contains(node.toStringAST())) {
+      throw new IllegalArgumentException(
+          "key refers to "
+              + node.toStringAST()
+              + ", which is not a parameter: check the name, compile with -parameters, or use #p0");
+    }
+    for (int i = 0; i < node.getChildCount(); i++) {
+      rejectUnknownVariables(node.getChild(i), known);
+    }
+  }
+
+  private static void requireToString(Class<?> type) {
+    if (ClassUtils.getMethod(type, "toString").getDeclaringClass() == Object.class) {
+      throw new IllegalArgumentException(
+          "key of type "
+              + type.getName()
+              + " has no toString(), so it cannot identify a call: use a property, such as #p0.id");
+    }
+  }
+
+  String evaluate(Object target, @Nullable Object[] arguments) {
+    MethodBasedEvaluationContext context =
+        new MethodBasedEvaluationContext(target, method, arguments, PARAMETER_NAME_DISCOVERER);
+    context.setTypeConverter(new OperandConverter());
+    Object value = expression.getValue(context);
+    if (value == null) {
+      throw new IllegalArgumentException("key " + expression.getExpressionString() + " is null");
+    }
+    return formatKey(value);
+  }
+
+  /** Formats a key with {@code toString()}, but expands arrays and sorts sets and maps. */
+  public static String formatKey(@Nullable Object value) {
+    if (value == null) {
+      return "null";
+    }
+    if (value.getClass().isArray()) {
+      return formatKey(Arrays.asList(ObjectUtils.toObjectArray(value)));
+    }
+    if (value instanceof Collection<?> items) {
+      Stream<String> parts = items.stream().map(LockKeyExpression::formatKey);
+      return (value instanceof Set<?> ? parts.sorted() : parts).toList().toString();
+    }
+    if (value instanceof Map.Entry<?, ?> entry
+        && value.toString().equals(entry.getKey() + "=" + entry.getValue())) {
+      return formatKey(entry.getKey()) + "=" + formatKey(entry.getValue());
+    }
+    if (value instanceof Map<?, ?> map) {
+      return map.entrySet().stream()
+          .map(entry -> formatKey(entry.getKey()) + "=" + formatKey(entry.getValue()))
+          .sorted()
+          .collect(Collectors.joining(", ", "{", "}"));
+    }
+    if (value instanceof Optional<?> optional) {
+      return optional.map(LockKeyExpression::formatKey).toString();
+    }
+    if (value instanceof Record && formatRecord(value, String::valueOf).equals(value.toString())) {
+      return formatRecord(value, LockKeyExpression::formatKey);
+    }
+    requireToString(value.getClass());
+    return value.toString();
+  }
+
+  private static String formatRecord(Object value, Function<@Nullable Object, String> format) {
+    StringJoiner text = new StringJoiner(", ", value.getClass().getSimpleName() + "[", "]");
+    for (RecordComponent component : value.getClass().getRecordComponents()) {
+      Method accessor = component.getAccessor();
+      ReflectionUtils.makeAccessible(accessor);
+      text.add(
+          component.getName() + "=" + format.apply(ReflectionUtils.invokeMethod(accessor, value)));
+    }
+    return text.toString();
+  }
+
+  /** Formats the operands of a SpEL string concatenation, expanding arrays and sorting sets. */
+  private static final class OperandConverter extends StandardTypeConverter {
+    @Override
+    public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {
+      return target.getType() == String.class || super.canConvert(source, target);
+    }
+
+    @Override
+    public @Nullable Object convertValue(
+        @Nullable Object value, @Nullable TypeDescriptor source, TypeDescriptor target) {
+      if (value != null && target.getType() == String.class) {
+        if (value instanceof Set<?> set) {
+          return set.stream()
+              .map(LockKeyExpression::formatKey)
+              .sorted()
+              .collect(Collectors.joining(","));
+        }
+        if (!super.canConvert(source, target)) {
+          return formatKey(value);
+        }
+        if (value instanceof Collection<?> items) {
+          return items.stream().map(this::formatOperand).collect(Collectors.joining(","));
+        }
+        if (value instanceof Object[] items) {
+          return formatOperand(Arrays.asList(items));
+        }
+        if (value instanceof Optional<?> optional && optional.isPresent()) {
+          return formatOperand(optional.get());
+        }
+      }
+      return super.convertValue(value, source, target);
+    }
+
+    private String formatOperand(@Nullable Object value) {
+      return String.valueOf(
+          convertValue(
+              value, TypeDescriptor.forObject(value), TypeDescriptor.valueOf(String.class)));
+    }
+  }
+}

@@ -1,0 +1,388 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.paddock.Codec;
+import dev.paddock.CodecException;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.value.AllowedClasses;
+import dev.paddock.spring.boot.internal.value.TreeReader;
+import dev.paddock.spring.boot.internal.value.TreeWriter;
+import dev.paddock.spring.boot.internal.value.UnsupportedValueException;
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
+
+/**
+ * The codec of one cache. A payload is a name, a line feed and a body, in one of two forms:
+ *
+ * <ul>
+ *   <li>Typed: the name of a declared type and the output of its codec. Used if it restores the
+ *       value exactly, and always with the application's own {@link ValueCodecs}.
+ *   <li>Fields: {@code #fields} and the JSON of a {@link TreeWriter} tree.
+ * </ul>
+ *
+ * <p>Types may be declared while the cache is in use, because beans may be created late.
+ */
+public final class MultiTypeCodec implements Codec<Object> {
+  /** Types that need no declaration for the typed form. */
+  private static final List<Class<?>> BASIC_TYPES =
+      List.of(
+          String.class,
+          Boolean.class,
+          Character.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          Float.class,
+          Double.class,
+          BigDecimal.class,
+          BigInteger.class,
+          byte[].class,
+          UUID.class,
+          URI.class,
+          Instant.class,
+          LocalDate.class,
+          LocalDateTime.class,
+          LocalTime.class,
+          OffsetDateTime.class,
+          ZonedDateTime.class,
+          Duration.class);
+
+  /** Starts the payload of an Optional, which Spring does not unwrap in a future or publisher. */
+  private static final byte OPTIONAL_MARKER = '?';
+
+  private static final int MAX_TYPE_NAME_BYTES = 2_000;
+
+  private final Map<String, Encoding> encodings = new ConcurrentSkipListMap<>();
+  private final Encoding treeEncoding = new Encoding("#fields", List.class);
+  private final AllowedClasses allowedClasses = new AllowedClasses();
+  private final Set<Object> snapshots =
+      Collections.newSetFromMap(
+          Caffeine.newBuilder()
+              .weakKeys()
+              .executor(Runnable::run)
+              .<Object, Boolean>build()
+              .asMap());
+  private final CacheWarnings warnings;
+  private volatile @Nullable ValueCodecs codecs;
+  private volatile int version;
+
+  MultiTypeCodec(String cache) {
+    this.warnings = new CacheWarnings(cache);
+    BASIC_TYPES.forEach(this::getOrAddEncoding);
+  }
+
+  /** Configures encoding and class loading. Must be called before the cache is used. */
+  void configure(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
+    allowedClasses.setLoaderAndPackages(loader, packages);
+    version = schemaVersion;
+    codecs = chosen;
+  }
+
+  /** Allows a value type. Warnings name its {@code source}, the declaring method or property. */
+  public void declare(Type type, String source) {
+    allowedClasses.declare(type);
+    if (TypeNames.isSpecific(type)) {
+      getOrAddEncoding(type).declaredBy.add(source);
+    }
+  }
+
+  /** Allows this cache to hold a class that was not declared, but that a caller reads or stores. */
+  void allowClass(Class<?> type) {
+    if (type != Object.class && type.getTypeParameters().length == 0) {
+      getOrAddEncoding(type);
+    }
+    if (!Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
+      allowedClasses.allow(type);
+    }
+  }
+
+  private Encoding getOrAddEncoding(Type type) {
+    return encodings.computeIfAbsent(TypeNames.of(type), name -> new Encoding(name, type));
+  }
+
+  /** Creates the codecs of the declared types, so that the first call does not have to. */
+  void createCodecs() {
+    if (codecs != null) {
+      encodings.values().stream()
+          .filter(encoding -> !encoding.declaredBy.isEmpty())
+          .forEach(Encoding::tryCreateCodec);
+    }
+  }
+
+  @Override
+  public int schemaVersion() {
+    return version;
+  }
+
+  /** Returns an exact, independent copy, or warns and returns null if the value can't be stored. */
+  @Nullable Object snapshot(Object value) {
+    try {
+      Object copy =
+          usesBuiltInCodecs() ? verifiedCopy(value, toTree(value)) : decode(encodeOrThrow(value));
+      snapshots.add(copy);
+      return copy;
+    } catch (RuntimeException | LinkageError e) {
+      warnNotStored(value, e);
+      return null;
+    }
+  }
+
+  /** Returns whether the value came from {@link #snapshot}, and so may be shared. */
+  boolean isSnapshot(Object value) {
+    return snapshots.contains(value);
+  }
+
+  /** Copies a value that is already cached. Returns the value itself if it can't be copied. */
+  Object copy(Object value) {
+    try {
+      return usesBuiltInCodecs()
+          ? TreeReader.read(toTree(value), allowedClasses)
+          : decode(encodeOrThrow(value));
+    } catch (RuntimeException | LinkageError e) {
+      return value;
+    }
+  }
+
+  /** Encodes a value. If it can't be stored, returns an empty payload, which reads as a miss. */
+  @Override
+  public byte[] encode(Object value) {
+    try {
+      return encodeOrThrow(value);
+    } catch (RuntimeException | LinkageError e) {
+      warnNotStored(value, e);
+      return new byte[0];
+    }
+  }
+
+  byte[] encodeOrThrow(Object value) {
+    if (value instanceof Optional<?> optional) {
+      byte[] inner = optional.isPresent() ? encodeNonOptional(optional.get()) : new byte[0];
+      return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL_MARKER).put(inner).array();
+    }
+    return encodeNonOptional(value);
+  }
+
+  private byte[] encodeNonOptional(Object value) {
+    if (!usesBuiltInCodecs()) {
+      return encodeWithCustomCodec(value);
+    }
+    List<?> tree = toTree(value);
+    // Encode a copy, because Jackson calls getters, which could change the caller's object.
+    Object copy = verifiedCopy(value, tree);
+    for (Encoding encoding : encodingsFor(value)) {
+      // Use only declared and basic types, because other instances may not know the rest.
+      if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
+        byte[] payload =
+            TreeWriter.hasReferences(tree)
+                ? null
+                : encoding.tryEncode(copy, decoded -> tree.equals(toTree(decoded)));
+        if (payload != null && jsonNamesAllFields(payload, tree)) {
+          return payload;
+        }
+      }
+    }
+    return treeEncoding.prependTypeName(treeEncoding.codec().encode(tree));
+  }
+
+  /** A round trip is no proof, because an initializer may restore an omitted field by chance. */
+  private static boolean jsonNamesAllFields(byte[] payload, List<?> tree) {
+    String json = new String(payload, UTF_8);
+    return TreeWriter.fieldNames(tree)
+        .distinct()
+        .allMatch(name -> json.contains("\"" + name + "\":"));
+  }
+
+  private byte[] encodeWithCustomCodec(Object value) {
+    if (encodingsFor(value).isEmpty()) {
+      allowClass(value.getClass());
+    }
+    for (Encoding encoding : encodingsFor(value)) {
+      byte[] payload = encoding.tryEncode(value, copy -> isRestoredByCustomCodec(value, copy));
+      if (payload != null) {
+        return payload;
+      }
+    }
+    throw new UnsupportedValueException("the application's ValueCodecs do not restore it");
+  }
+
+  private static boolean isRestoredByCustomCodec(Object value, Object decoded) {
+    try {
+      return value.equals(decoded) || TreeWriter.sameContent(value, decoded);
+    } catch (UnsupportedValueException e) {
+      // Trust the application's codec, because Paddock cannot compare the contents of this value.
+      return true;
+    }
+  }
+
+  private List<?> toTree(Object value) {
+    return TreeWriter.write(value, allowedClasses::allow);
+  }
+
+  private Object verifiedCopy(Object value, List<?> tree) {
+    Object copy = TreeReader.read(tree, allowedClasses);
+    if (!TreeWriter.sameContent(value, copy)) {
+      throw new UnsupportedValueException("it changes when it is read back");
+    }
+    return copy;
+  }
+
+  private List<Encoding> encodingsFor(Object value) {
+    return encodings.values().stream()
+        .filter(encoding -> encoding.rawClass.isInstance(value))
+        .sorted(Comparator.comparing(encoding -> encoding.rawClass != value.getClass()))
+        .toList();
+  }
+
+  private boolean usesBuiltInCodecs() {
+    return codecs instanceof Jackson3Codecs || codecs instanceof Jackson2Codecs;
+  }
+
+  private void warnNotStored(Object value, Throwable cause) {
+    // Log only Paddock's own exception message, because others may quote the cached value.
+    String reason =
+        cause instanceof UnsupportedValueException
+            ? cause.getMessage()
+            : "copying it throws " + cause.getClass().getName();
+    String sources =
+        encodingsFor(value).stream()
+            .flatMap(encoding -> encoding.declaredBy.stream())
+            .sorted()
+            .collect(Collectors.joining(", "));
+    warnings.warnOnce(
+        value.getClass(),
+        "a value of "
+            + value.getClass().getName()
+            + (sources.isEmpty() ? "" : " (" + sources + ")")
+            + " is returned but not stored, because "
+            + reason
+            + ". "
+            + CacheWarnings.ADOPTION_ADVICE);
+  }
+
+  @Override
+  public Object decode(byte[] payload) {
+    if (payload.length == 0 || payload[0] != OPTIONAL_MARKER) {
+      return decodeNonOptional(payload);
+    }
+    return payload.length == 1
+        ? Optional.empty()
+        : Optional.of(decodeNonOptional(Arrays.copyOfRange(payload, 1, payload.length)));
+  }
+
+  private Object decodeNonOptional(byte[] payload) {
+    int end = 0;
+    while (end < payload.length && end < MAX_TYPE_NAME_BYTES && payload[end] != '\n') {
+      end++;
+    }
+    if (end == payload.length || payload[end] != '\n') {
+      throw new CodecException("the payload does not begin with the name of a type", null);
+    }
+    String name = new String(payload, 0, end, UTF_8);
+    byte[] body = Arrays.copyOfRange(payload, end + 1, payload.length);
+    if (name.equals(treeEncoding.name) && usesBuiltInCodecs()) {
+      return decodeTree(body);
+    }
+    Encoding encoding = encodings.get(name);
+    if (encoding == null) {
+      // The message omits the name, because stored data is untrusted.
+      throw new CodecException("the payload is of a type that this cache does not hold", null);
+    }
+    return encoding.codec().decode(body);
+  }
+
+  private Object decodeTree(byte[] body) {
+    try {
+      return TreeReader.read((List<?>) treeEncoding.codec().decode(body), allowedClasses);
+    } catch (UnsupportedValueException e) {
+      String message = "a stored value counts as a miss, because " + e.getMessage();
+      warnings.warnOnce(message, message);
+      throw new CodecException(message, null);
+    } catch (RuntimeException | LinkageError | StackOverflowError e) {
+      // Omit the cause, which may quote the value. A StackOverflowError comes from a set that
+      // contains itself.
+      throw new CodecException("the payload is malformed: " + e.getClass().getName(), null);
+    }
+  }
+
+  /** One way to encode values: the name that starts a payload, and the codec for the rest. */
+  private final class Encoding {
+    private final String name;
+    private final Type type;
+    private final Class<?> rawClass;
+    private final Set<String> declaredBy = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Codec<Object> codec;
+
+    Encoding(String name, Type type) {
+      this.name = name;
+      this.type = type;
+      this.rawClass = ResolvableType.forType(type).toClass();
+    }
+
+    @SuppressWarnings("unchecked") // Only instances of the raw type are encoded.
+    Codec<Object> codec() {
+      Codec<Object> made = codec;
+      if (made == null) {
+        made = (Codec<Object>) requireNonNull(codecs, "the cache is not open yet").codecOf(type);
+        codec = made;
+      }
+      return made;
+    }
+
+    boolean tryCreateCodec() {
+      try {
+        codec();
+        return true;
+      } catch (RuntimeException | LinkageError e) {
+        return false;
+      }
+    }
+
+    /** Returns the payload, or null if this encoding fails or does not restore the value. */
+    byte @Nullable [] tryEncode(Object value, Predicate<Object> isExact) {
+      try {
+        byte[] body = codec().encode(value);
+        return isExact.test(codec().decode(body)) ? prependTypeName(body) : null;
+      } catch (RuntimeException | LinkageError | StackOverflowError e) {
+        return null;
+      }
+    }
+
+    byte[] prependTypeName(byte[] body) {
+      byte[] head = (name + "\n").getBytes(UTF_8);
+      return ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
+    }
+  }
+}

@@ -1,0 +1,262 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheBuilder;
+import dev.paddock.Paddock;
+import dev.paddock.internal.OptionWording;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.spring.boot.PaddockCacheCustomizer;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.NativeCacheMarker;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.LoadLimits;
+import dev.paddock.spring.boot.internal.settings.PropertyWording;
+import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.context.ApplicationContext;
+
+/** Creates the caches of Paddock's own manager from their properties, when they are first used. */
+public final class NativeCacheManager implements CacheManager, NativeCacheMarker {
+  private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
+  private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_TAG_LAG = Duration.ofSeconds(1);
+
+  private final Paddock paddock;
+  private final PaddockProperties properties;
+  private final BooleanSupplier cachingDisabled;
+  private final CacheMethods methods;
+  private final ValueCodecs codecs;
+  private final List<PaddockCacheCustomizer> customizers;
+  private final Supplier<CacheErrorHandler> errorHandler;
+  private final ClassLoader classLoader;
+  private final Map<String, Cache> caches = new ConcurrentHashMap<>();
+  private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
+  private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
+  private volatile boolean hasDataSource;
+  private volatile List<String> applicationPackages = List.of();
+
+  public NativeCacheManager(
+      Paddock paddock,
+      BooleanSupplier cachingDisabled,
+      PaddockProperties properties,
+      CacheMethods methods,
+      ValueCodecs codecs,
+      List<PaddockCacheCustomizer> customizers,
+      Supplier<CacheErrorHandler> errorHandler,
+      ClassLoader classLoader) {
+    this.paddock = paddock;
+    this.cachingDisabled = cachingDisabled;
+    this.properties = properties;
+    this.methods = methods;
+    this.codecs = codecs;
+    this.customizers = List.copyOf(customizers);
+    this.errorHandler = errorHandler;
+    this.classLoader = classLoader;
+  }
+
+  public void start(ApplicationContext context) {
+    springSettings = RedisCacheSettings.settingsByCacheName(context);
+    hasDataSource = LoadLimits.hasDataSource(context);
+    BeanFactory beans = context.getAutowireCapableBeanFactory();
+    if (AutoConfigurationPackages.has(beans)) {
+      applicationPackages = AutoConfigurationPackages.get(beans);
+    }
+    for (String name : properties.getCaches().keySet()) {
+      getOrCreateCache(name);
+    }
+  }
+
+  @Override
+  public Cache getCache(String name) {
+    return getOrCreateCache(name);
+  }
+
+  public Paddock paddock() {
+    return paddock;
+  }
+
+  public void useOutbox(OutboxRecorder recorder) {
+    outbox = recorder;
+  }
+
+  private Cache getOrCreateCache(String name) {
+    Cache found = caches.get(name);
+    if (found != null) {
+      return found;
+    }
+    PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
+    MultiTypeCodec types = methods.codecOf(name);
+    if (own != null) {
+      declareTypes(name, own, types);
+    }
+    types.configure(codecs, schemaVersion(name), classLoader, applicationPackages);
+    CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineCacheName(name), types);
+    CacheOptions.applyToBuilder(name, properties, builder);
+    // Run the customizers outside computeIfAbsent, because they may look up beans.
+    customizers.forEach(each -> each.customize(name, builder));
+    return caches.computeIfAbsent(name, absent -> buildCache(name, types, builder));
+  }
+
+  private Cache buildCache(
+      String name, MultiTypeCodec types, CacheBuilder<Object, Object> builder) {
+    RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
+    boolean computedTtl = applySpringSettings(spring, builder);
+    PrefixedKeyFormat keys = new PrefixedKeyFormat(spring);
+    boolean standardKeys = trySetDefault(() -> builder.keyFormat(keys));
+    // Enable tags, because Spring's Cache.clear needs them.
+    trySetDefault(() -> builder.tagLag(DEFAULT_TAG_LAG));
+    trySetDefault(() -> builder.coolDown(Duration.ZERO));
+    trySetDefault(() -> builder.adaptiveWaiting(true));
+    // Turn off copying of values, because SpringCache makes its own copies.
+    trySetDefault(() -> builder.copyValues(false));
+    boolean background =
+        settingOrDefault(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
+    trySetDefault(() -> builder.refreshOnCaller(!background));
+    boolean waitsForLoad =
+        trySetDefault(
+            () ->
+                builder.maxWait(
+                    settingOrDefault(
+                        name,
+                        PaddockProperties.CacheSettings::getMaxLoadTime,
+                        DEFAULT_MAX_LOAD_TIME)));
+    dev.paddock.Cache<Object, Object> cache;
+    OptionWording wording = new PropertyWording(() -> name, properties);
+    try {
+      cache = wording.applyWhileBuilding(builder::build);
+    } catch (IllegalStateException e) {
+      throw new InvalidPropertyException(
+          CacheOptions.propertyName(name, "*"),
+          new IllegalStateException(wording.reword(String.valueOf(e.getMessage()))));
+    }
+    Coordinator.of(cache)
+        .configureOverload(
+            CacheOptions.overloadExceptions(name, properties),
+            () -> LoadLimits.suggestPropertiesForOverload(name));
+    if (hasDataSource) {
+      Coordinator.of(cache).reserveDbConnectionPermits();
+    }
+    if (cachingDisabled.getAsBoolean()) {
+      cache.setEnabled(false);
+    } else if (!standardKeys && spring.computesPrefix()) {
+      cache.setEnabled(false);
+      new CacheWarnings(name)
+          .warnOnce(
+              keys,
+              "caching is off, because a custom keyFormat can't be combined with a computed"
+                  + " prefix. Move the prefix into the key format, or remove the key format");
+    }
+    // Tag values by prefix unless the builder has a loader, whose calls cannot be given tags.
+    boolean tagged =
+        standardKeys
+            && spring.computesPrefix()
+            && cache.configuration().loader() == null
+            && cache.configuration().bulkLoader() == null;
+    if (tagged) {
+      cache = PrefixTagProxy.wrap(cache, keys);
+    }
+    SpringCache.Settings policy =
+        new SpringCache.Settings(
+            waitsForLoad
+                ? cache.options().maxWait(cache.configuration().maxLoadTime())
+                : cache.options(),
+            standardKeys ? keys::bindPrefix : key -> key,
+            tagged ? keys::currentPrefixTag : () -> null,
+            computedTtl ? spring : null,
+            settingOrDefault(name, PaddockProperties.CacheSettings::getTransactionAware, true),
+            () -> outbox,
+            cachingDisabled);
+    return new SpringCache(
+        name, cache, types, policy, new TransactionPolicy(name, methods), errorHandler);
+  }
+
+  /**
+   * Applies Spring's prefix, null handling and TTL to the options that are still unset. Returns
+   * whether the application's TTL function applies.
+   */
+  private static boolean applySpringSettings(
+      RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {
+    trySetDefault(() -> builder.keyPrefix(spring.fixedPrefix()));
+    if (!spring.configuration().getAllowCacheNullValues()) {
+      trySetDefault(() -> builder.negativeTimeToLive(Duration.ZERO));
+    }
+    Duration ttl = spring.computesTimeToLive() ? DEFAULT_TTL : spring.timeToLive("", null);
+    if (ttl == null || !trySetDefault(() -> builder.timeToLive(ttl))) {
+      return false;
+    }
+    trySetDefault(() -> builder.jitter(0));
+    return spring.computesTimeToLive();
+  }
+
+  private <T> T settingOrDefault(
+      String name, Function<PaddockProperties.CacheSettings, @Nullable T> getter, T otherwise) {
+    return CacheOptions.<T>get(name, properties, getter).orElse(otherwise);
+  }
+
+  private void declareTypes(
+      String name, PaddockProperties.NamedCacheSettings own, MultiTypeCodec types) {
+    for (int i = 0; i < own.getTypes().size(); i++) {
+      String property = CacheOptions.propertyName(name, "types[" + i + "]");
+      String text = own.getTypes().get(i);
+      try {
+        Type type = TypeNames.parse(text, classLoader);
+        if (!TypeNames.isSpecific(type)) {
+          throw new IllegalArgumentException("it must name a specific type, not Object");
+        }
+        types.declare(type, property);
+      } catch (IllegalArgumentException e) {
+        throw new InvalidPropertyException(property, text, e);
+      }
+    }
+  }
+
+  private int schemaVersion(String name) {
+    Function<PaddockProperties.CacheSettings, @Nullable Integer> setting =
+        PaddockProperties.CacheSettings::getSchemaVersion;
+    int version = CacheOptions.get(name, properties, setting).orElse(0);
+    String property = CacheOptions.sourcePropertyName(name, properties, "schema-version", setting);
+    if (version < 0 || version > 999_999_999) {
+      throw new InvalidPropertyException(
+          property, version, new IllegalArgumentException("it must be between 0 and 999999999"));
+    }
+    return version;
+  }
+
+  @Override
+  public Collection<String> getCacheNames() {
+    return new TreeSet<>(caches.keySet());
+  }
+
+  /** Applies a default. Returns false if a property or customizer has already set the option. */
+  private static boolean trySetDefault(Runnable setter) {
+    try {
+      setter.run();
+      return true;
+    } catch (IllegalStateException e) {
+      // The builder has no getters, so this exception is the only sign that the option is set.
+      return false;
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.Cache;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.WriteSequencer.Pending;
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Revokes the lease of one key in Paddock's own manager, by invalidating it. A key that has a fresh
+ * value is skipped, so that a put by the evicting method survives.
+ */
+record NativeKeyRevoker(Cache<Object, Object> cache, Object key)
+    implements CommitRevocations.Revoker {
+  private static final long MAX_WAIT_SECONDS = 1;
+
+  private record PendingRevocation(CompletableFuture<Boolean> whenSettled) implements Pending {
+    @Override
+    public boolean isDone() {
+      return whenSettled.isDone();
+    }
+  }
+
+  void revokeWhenMethodEnds() {
+    CommitRevocations.revokeAgainLater(this, KeyRange.ALL);
+  }
+
+  @Override
+  public Pending revokeLeases(Collection<KeyRange> ranges) {
+    return new PendingRevocation(
+        revokeLeasesAsync(ranges).completeOnTimeout(false, MAX_WAIT_SECONDS, TimeUnit.SECONDS));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> revokeLeasesAsync(Collection<KeyRange> ranges) {
+    if (ActiveLoad.findEnclosingLoad(NativeEntry.id(cache, key), ActiveLoad.current()) != null) {
+      // Revoke nothing, because the evicting method is itself loading the key and needs its lease.
+      return completedFuture(true);
+    }
+    return completedFuture(key)
+        .thenCompose(cache::lookupAsync)
+        .thenCompose(
+            found ->
+                found.isMissing() || found.stale()
+                    ? cache.invalidateAsync(key).thenApply(invalidated -> true)
+                    : completedFuture(true))
+        .exceptionally(failure -> false);
+  }
+}

@@ -1,0 +1,72 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+
+/**
+ * Tracks a method that clears a cache first, and then puts values in several transactions. If every
+ * commit recorded the clear in the outbox, a relay could remove those values. Once there are values
+ * to keep, commits after the first therefore record no clear. Instead, the clear is repeated once
+ * when the method ends, and skips the values that the method has put.
+ */
+final class CacheRebuild {
+  private static final Log log = Logs.of(OutboxCall.class);
+
+  private record DeferredClear(AdoptedWrites writes, KeyRange range) {}
+
+  private final PutTracker puts = new PutTracker();
+  private final Set<DeferredClear> deferredClears = new LinkedHashSet<>();
+
+  static List<PutTracker> putsOfThisThread() {
+    List<PutTracker> all = new ArrayList<>(1);
+    OutboxCall.rebuildsOfThisThread().forEach(refill -> all.add(refill.puts));
+    return all;
+  }
+
+  boolean hasPutsIn(AdoptedCache cache) {
+    return !puts.digestsOf(cache).isEmpty();
+  }
+
+  /**
+   * Defers a clear until the method ends. Returns false instead if the method has put no values in
+   * this cache, or if the cache has a custom writer, whose clear cannot skip them.
+   */
+  boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
+    boolean keeps = writes.writer().allowsDirectAccess() && hasPutsIn(writes.cache());
+    if (keeps) {
+      deferredClears.add(new DeferredClear(writes, range));
+    }
+    return keeps;
+  }
+
+  void runDeferredClears() {
+    for (DeferredClear clear : deferredClears) {
+      // Wait for this thread's outbox deliveries, and for the background puts queued behind them.
+      OutboxDeliveries.await();
+      AdoptedCache cache = clear.writes.cache();
+      try {
+        new AdoptedRow(cache.name(), clear.range, puts.digestsOf(cache))
+            .deliver(clear.writes.writer().store());
+      } catch (RuntimeException e) {
+        // Only log the failure, because the application did not ask for this second clear.
+        log.warn(
+            "Cache "
+                + Logs.escaped(cache.name())
+                + " may hold old values, because repeating its clear failed with "
+                + e.getClass().getName());
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.jdbc.internal.DeliveryRoute;
+import dev.paddock.spi.Generation;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.writer.WriterRegistry;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+final class MainDeliveryRoute implements DeliveryRoute {
+
+  private final ChangeLogClient changeTracker;
+  private final @Nullable AdoptedStore adoptedStore;
+  private final @Nullable SpareDelivery spareDelivery;
+  private final @Nullable ScriptlessDelivery scriptlessDelivery;
+  private final DeliveryGate gate;
+
+  MainDeliveryRoute(
+      ChangeLogClient changeTracker,
+      @Nullable AdoptedStore adoptedStore,
+      @Nullable SpareDelivery spareDelivery,
+      DeliveryGate gate) {
+    this.gate = gate;
+    this.changeTracker = changeTracker;
+    this.adoptedStore = adoptedStore;
+    this.spareDelivery = spareDelivery;
+    this.scriptlessDelivery = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
+  }
+
+  @Override
+  public Invalidator invalidator() {
+    return changeTracker.invalidator();
+  }
+
+  /** Always returns true with a custom cache writer, which may store a key on any shard. */
+  @Override
+  public boolean spansShards(byte[] custom) {
+    return adoptedStore == null
+        || WriterRegistry.of(adoptedStore).hasCustomWriter()
+        || AdoptedRow.fromPayload(custom).range().isPattern();
+  }
+
+  @Override
+  public CompletionStage<Generation> generationWithFallback(
+      CompletionStage<Generation> byInvalidator) {
+    return scriptlessDelivery == null
+        ? byInvalidator
+        : scriptlessDelivery.generationWithInfoFallback(byInvalidator);
+  }
+
+  @Override
+  public CompletionStage<?> send(Invalidation invalidation) {
+    return scriptlessDelivery != null && scriptlessDelivery.areScriptsRefused()
+        ? scriptlessDelivery.evict(invalidation.subject())
+        : invalidator().send(invalidation);
+  }
+
+  @Override
+  public CompletionStage<?> logChange(
+      Invalidation invalidation, byte @Nullable [] custom, long writer) {
+    return changeTracker.logChange(invalidation, custom, writer);
+  }
+
+  @Override
+  public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
+    return changeTracker.sendInvalidation(invalidation, () -> send(invalidation));
+  }
+
+  @Override
+  public void deliver(String cache, byte[] payload) {
+    if (adoptedStore == null) {
+      throw new IllegalStateException("this outbox has no adopted caches");
+    }
+    AdoptedRow.fromPayload(payload).deliver(adoptedStore);
+  }
+
+  @Override
+  public byte @Nullable [] replacementPayload(Invalidation invalidation, byte @Nullable [] custom) {
+    return adoptedStore == null
+        ? null
+        : PutTracker.payloadKeepingPuts(adoptedStore, invalidation, custom);
+  }
+
+  @Override
+  public boolean hasPutsAfterClear() {
+    OutboxRows rows = OutboxRows.currentIfWritable();
+    return rows != null && rows.puts.hasPutsAfterClear();
+  }
+
+  @Override
+  public CompletableFuture<Integer> runUnlessStopped(Supplier<CompletableFuture<Integer>> batch) {
+    return gate.runUnlessStopped(batch);
+  }
+
+  @Override
+  public boolean isStopped() {
+    return gate.isStopped();
+  }
+
+  @Override
+  public DeliveryRoute forRelay() {
+    return spareDelivery != null && spareDelivery.activateIfNeeded() ? spareDelivery : this;
+  }
+}

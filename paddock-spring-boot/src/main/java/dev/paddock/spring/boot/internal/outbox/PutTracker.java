@@ -1,0 +1,108 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the values that a transaction or a {@link CacheRebuild} has put into adopted caches and
+ * has not evicted since. When it delivers its own evictions, it skips those values, because they
+ * are newer. A relay's delivery or a custom writer's clear still removes them. Loaded values are
+ * never skipped, because they may have been read before the database changed.
+ *
+ * <p>The values are skipped instead of being put again, because a second put could overwrite a
+ * later write. Only Paddock's own manager puts them again, because it cannot compare stored bytes.
+ * The digests stay out of the outbox table, because older versions must be able to read every row.
+ */
+final class PutTracker {
+  private static final int MAX_PUTS_PER_CACHE = 100_000;
+
+  /** The SHA-256 digest of each value that was put, by cache engine and key. */
+  private final Map<Object, Map<KeyRange, byte[]>> valueDigestsByEngine = new HashMap<>();
+
+  private final Set<Object> clearedEngines = new HashSet<>();
+
+  static void add(AdoptedCache cache, byte[] key, byte[] value) {
+    List<PutTracker> owners = CacheRebuild.putsOfThisThread();
+    OutboxRows rows = OutboxRows.currentIfWritable();
+    if (rows != null) {
+      owners.add(rows.puts);
+    }
+    for (PutTracker puts : owners) {
+      Map<KeyRange, byte[]> own = puts.digestsOf(cache);
+      own.remove(KeyRange.key(key));
+      if (own.size() < MAX_PUTS_PER_CACHE) {
+        own.put(KeyRange.key(key), AdoptedRow.digest(value));
+      }
+    }
+  }
+
+  /**
+   * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction is recorded at
+   * the commit but ran earlier, so it does not affect the committing transaction's puts.
+   */
+  static void forgetEvicted(AdoptedCache cache, KeyRange range) {
+    OutboxRows current = OutboxRows.currentIfWritable();
+    if (current != null && range.isPattern()) {
+      current.puts.clearedEngines.add(cache.engine());
+    }
+    boolean earlier = current != null && current.recordingBeforeInvocationEviction;
+    List<PutTracker> owners = earlier ? new ArrayList<>() : CacheRebuild.putsOfThisThread();
+    OutboxRows.activeAndSuspended().stream()
+        .filter(rows -> !rows.recordingBeforeInvocationEviction)
+        .forEach(rows -> owners.add(rows.puts));
+    for (PutTracker puts : owners) {
+      if (range.isPattern()) {
+        puts.digestsOf(cache).keySet().removeIf(range.matcher());
+      } else {
+        puts.digestsOf(cache).remove(range);
+      }
+    }
+  }
+
+  Map<KeyRange, byte[]> digestsOf(AdoptedCache cache) {
+    return valueDigestsByEngine.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
+  }
+
+  boolean hasPutsAfterClear() {
+    return clearedEngines.stream()
+        .anyMatch(engine -> !valueDigestsByEngine.getOrDefault(engine, Map.of()).isEmpty());
+  }
+
+  /** Rewrites a row's payload to skip the transaction's own puts. Returns null if none match. */
+  static byte @Nullable [] payloadKeepingPuts(
+      AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
+    OutboxRows rows = OutboxRows.currentIfDelivering();
+    AdoptedCache cache = rows == null ? null : store.getOrOpenAdopted(invalidation.cache());
+    Map<KeyRange, byte[]> own =
+        rows == null || cache == null ? null : rows.puts.valueDigestsByEngine.get(cache.engine());
+    if (own == null) {
+      return null;
+    }
+    KeyRange range =
+        custom == null
+            ? KeyRange.key(invalidation.subject())
+            : AdoptedRow.fromPayload(custom).range();
+    Map<KeyRange, byte[]> kept = new HashMap<>();
+    if (range.isPattern()) {
+      Predicate<KeyRange> covered = range.matcher();
+      own.keySet().stream().filter(covered).forEach(key -> kept.put(key, own.get(key)));
+    } else if (own.containsKey(range)) {
+      kept.put(range, own.get(range));
+    }
+    return kept.isEmpty() ? null : new AdoptedRow(invalidation.cache(), range, kept).payload();
+  }
+}

@@ -1,0 +1,44 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * A synchronization that is registered at most once per transaction and class, and is found in
+ * constant time.
+ *
+ * <p>Searching Spring's synchronizations is slow, because Spring copies and sorts them each time,
+ * and a transaction-aware cache adds one per write. Instead, this class relies on Spring keeping
+ * them in a set: registering a second instance passes the first to {@link #equals}, which remembers
+ * it. Unlike a thread-local or a bound resource, that also works for a transaction that begins in
+ * another's completion callback.
+ */
+abstract class UniqueSynchronization implements TransactionSynchronization {
+  private UniqueSynchronization registeredInstance = this;
+
+  /** Returns the transaction's instance of this class, registering this one if there is none. */
+  final UniqueSynchronization getOrRegister() {
+    TransactionSynchronizationManager.registerSynchronization(this);
+    return registeredInstance;
+  }
+
+  @Override
+  @SuppressWarnings("EqualsGetClass") // All instances of one class are equal by design.
+  public final boolean equals(@Nullable Object other) {
+    if (!(other instanceof UniqueSynchronization first) || first.getClass() != getClass()) {
+      return false;
+    }
+    registeredInstance = first;
+    return true;
+  }
+
+  @Override
+  public final int hashCode() {
+    return getClass().hashCode();
+  }
+}

@@ -1,0 +1,63 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.template;
+
+import dev.paddock.internal.aside.KeyWriter;
+import dev.paddock.internal.claim.Deleter.ClearGuard;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.core.RedisCallback;
+import org.springframework.data.redis.core.RedisTemplate;
+
+/** Deletes the keys that match a pattern on a template's own connection. */
+record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
+  /** Deletes the keys. If Spring manages the open MULTI, the scan uses a second connection. */
+  void deleteMatching(BooleanSupplier managed) {
+    RedisCallback<Boolean> sweep =
+        connection -> {
+          if (!connection.isQueueing() && !connection.isPipelined()) {
+            scanAndDelete(connection, connection);
+          } else if (!connection.isPipelined() && managed.getAsBoolean()) {
+            try (RedisConnection other = template.getRequiredConnectionFactory().getConnection()) {
+              scanAndDelete(other, connection);
+            }
+          } else {
+            throw new InvalidDataAccessApiUsageException(
+                "deleteMatching cannot list keys in a pipeline or MULTI; call it outside");
+          }
+          return true;
+        };
+    var unused = template.execute(sweep, true);
+  }
+
+  private void scanAndDelete(RedisConnection lister, RedisConnection deleter) {
+    Iterator<byte[]> keys;
+    try {
+      keys = FactoryDeleter.listKeys(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
+    } catch (DataAccessException e) {
+      if (FactoryRoute.isOutage(e)) {
+        throw e;
+      }
+      // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.
+      keys = FactoryDeleter.listKeys(lister, pattern.get(), 0);
+    }
+    FactoryDeleter.deleteInBatches(
+        keys,
+        deleter,
+        new ClearGuard() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return KeyWriter.withoutPaddockKeys(found);
+          }
+        });
+  }
+}

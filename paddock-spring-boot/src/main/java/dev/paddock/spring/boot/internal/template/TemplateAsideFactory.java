@@ -1,0 +1,120 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.template;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheAside;
+import dev.paddock.internal.aside.DefaultCacheAside;
+import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.adoption.Adoption;
+import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.load.CallTrace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.RedisTemplate;
+
+/** Creates cache-asides, which share their connection factory's engine with adopted caches. */
+public final class TemplateAsideFactory implements CacheAsideFactory, SmartInitializingSingleton {
+  private static final String CUSTOM_TEMPLATE_WARNING =
+      "its cache-asides have no early refresh, no shared load in an outage, and no replay of"
+          + " failed writes";
+
+  private static final int MAX_TRACKED_STARTUP_ASIDES = 1_024;
+
+  /** Supplies the engine of each connection factory. Null if Paddock is switched off. */
+  private final @Nullable Adoption adoption;
+
+  private final PaddockProperties properties;
+  private final Supplier<CallTrace> traceSupplier;
+
+  /**
+   * Whether engines may open during startup. It is false if opening one would create a bean too
+   * early. Calls during startup then run unprotected.
+   */
+  private final boolean mayOpenEnginesEarly;
+
+  /** The engines of these cache-asides open once all singletons exist, or at the first call. */
+  private final Set<StartupAside> createdDuringStartup = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean started;
+
+  private record StartupAside(String name, RedisTemplate<?, ?> template) {}
+
+  public TemplateAsideFactory(
+      @Nullable Adoption adoption,
+      PaddockProperties properties,
+      Supplier<CallTrace> traceSupplier,
+      boolean mayOpenEnginesEarly) {
+    this.mayOpenEnginesEarly = mayOpenEnginesEarly;
+    this.properties = properties;
+    this.traceSupplier = traceSupplier;
+    this.adoption = adoption;
+  }
+
+  public static TemplateAsideFactory unprotected(PaddockProperties properties) {
+    return new TemplateAsideFactory(null, properties, () -> CallTrace.NONE, false);
+  }
+
+  @Override
+  public <K, V> CacheAside<K, V> create(String name, RedisTemplate<K, V> template) {
+    requireNonNull(template, "template");
+    if (requireNonNull(name, "name").isEmpty() || name.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalArgumentException(
+          "the name of a cache-aside must not be empty or have control characters");
+    }
+    if (!started && createdDuringStartup.size() < MAX_TRACKED_STARTUP_ASIDES) {
+      createdDuringStartup.add(new StartupAside(name, template));
+    }
+    Duration configured = new AdoptedOptions(name, properties).timeToLive();
+    Duration ttl =
+        configured == null || configured.compareTo(Duration.ofMillis(1)) < 0 ? null : configured;
+    return new DefaultCacheAside<>(key -> keyOf(name, ttl, template, key));
+  }
+
+  private <K, V> TemplateKey<K, V> keyOf(
+      String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
+    if (adoption == null || !(mayOpenEnginesEarly || started)) {
+      return new TemplateKey<>(given, false, null, name, ttl, key, traceSupplier);
+    }
+    RedisTemplate<K, V> template = adoption.interception().unwrap(given);
+    boolean plain = adoption.interception().isPlain(template, CUSTOM_TEMPLATE_WARNING);
+    return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traceSupplier);
+  }
+
+  /** Looks up the store on every call, because applications replace and restart their factories. */
+  private @Nullable AdoptedStore storeOf(RedisTemplate<?, ?> template) {
+    RedisConnectionFactory factory = template.getConnectionFactory();
+    return adoption == null || factory == null ? null : adoption.findOrOpenStore(factory);
+  }
+
+  public List<String> namesCreatedDuringStartup() {
+    return createdDuringStartup.stream().map(StartupAside::name).toList();
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    started = true;
+    for (StartupAside aside : new ArrayList<>(createdDuringStartup)) {
+      // Skip a proxied or subclassed template, which may choose its factory per request.
+      boolean plain =
+          adoption != null
+              && adoption.interception().isPlain(aside.template, CUSTOM_TEMPLATE_WARNING);
+      AdoptedStore store = plain ? storeOf(aside.template) : null;
+      if (store != null) {
+        store.getOrOpenCacheAside(aside.name);
+      }
+    }
+  }
+}

@@ -1,0 +1,222 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.ObserveModeStats;
+import dev.paddock.internal.claim.ReadCircuitBreaker;
+import dev.paddock.internal.client.AppKey;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
+import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
+import java.util.Arrays;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+
+/**
+ * Observes one cache lookup in the cache writer, below the application's decorators, key prefixes
+ * and serializers. It can also answer the lookup with bytes from another caller's load.
+ */
+public final class ReadObserver {
+  private static final ScopedThreadLocal<ReadObserver> CURRENT = new ScopedThreadLocal<>();
+
+  public enum ReadOutcome {
+    SUCCEEDED,
+
+    /** A write of this process is unconfirmed, so the value may be stale and counts as a miss. */
+    MAYBE_STALE,
+
+    FAILED
+  }
+
+  /** The outcome of one read from Redis. The failures of a custom writer are not recorded. */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Reply(WriterKey writerKey, byte @Nullable [] value, ReadOutcome outcome) {
+    /**
+     * Records that the caller goes on to load the value. If the read failed, the application
+     * evidently ignores read errors, so the circuit breaker may make other reads fail fast.
+     */
+    public void reportIgnoredError() {
+      ReadCircuitBreaker circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
+      if (circuit != null) {
+        circuit.onReadErrorIgnored();
+      }
+    }
+
+    AppKey.SharingScope sharingScope() {
+      return switch (outcome) {
+        case SUCCEEDED -> AppKey.SharingScope.FLEET;
+        case MAYBE_STALE -> AppKey.SharingScope.PROCESS;
+        case FAILED -> AppKey.SharingScope.PROCESS_IN_OUTAGE;
+      };
+    }
+
+    /**
+     * Returns whether callers can share a load after this read. With a custom writer, waiters must
+     * read the loaded value from Redis, so a failed or untrusted read rules out sharing.
+     */
+    public boolean allowsSharedLoad() {
+      return outcome == ReadOutcome.SUCCEEDED || writerKey.writer().allowsDirectAccess();
+    }
+
+    /**
+     * Returns whether the loaded value may be put without a lease. An unconfirmed write forbids the
+     * put. For a {@code sync} method, a failed read forbids it too, as in Spring.
+     */
+    boolean allowsPutWithoutLease(boolean sync) {
+      return outcome == ReadOutcome.SUCCEEDED || (outcome == ReadOutcome.FAILED && !sync);
+    }
+  }
+
+  private final Cache cache;
+  private final Object key;
+  private volatile @Nullable Reply reply;
+  private final Thread callerThread = Thread.currentThread();
+  private volatile @Nullable Thread replyThread;
+  private int readCount;
+  private volatile @Nullable AdoptedCache adoptedCache;
+  private byte @Nullable [] valueToReplay;
+  private @Nullable Reply syncLookupReply;
+  private @Nullable Reply rejectedReply;
+  private boolean receivedSharedValue;
+  private volatile byte @Nullable [] unprotectedKey;
+  private volatile @Nullable ObserveModeStats observation;
+
+  public ReadObserver(Cache cache, Object key) {
+    this.cache = cache;
+    this.key = key;
+  }
+
+  /** Returns whether this thread's transaction will evict or update the key when it commits. */
+  boolean hasDeferredWrite() {
+    return DeferredWrites.contains(cache, key);
+  }
+
+  static @Nullable ReadObserver current() {
+    return CURRENT.get();
+  }
+
+  public <T extends @Nullable Object> T observe(Supplier<T> lookup) {
+    return CURRENT.callWith(this, lookup);
+  }
+
+  /**
+   * Returns an observer for repeating this lookup. The writer then returns {@code value} for the
+   * missed key without reading Redis, and the application's cache deserializes the value as a hit.
+   */
+  public ReadObserver copyForReplay(byte[] value) {
+    ReadObserver again = new ReadObserver(cache, key);
+    again.valueToReplay = value;
+    again.readCount = readCount;
+    again.reply = reply;
+    return again;
+  }
+
+  /** Returns the bytes to replay, or null to read Redis. Outside a replay, counts the read. */
+  byte @Nullable [] replayOrCountRead(byte[] key) {
+    if (valueToReplay == null) {
+      readCount++;
+      return null;
+    }
+    // If the original lookup read only one key, replay the value without comparing keys. A computed
+    // key prefix may differ on this thread, so the keys might not match.
+    return readCount == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
+        ? valueToReplay
+        : null;
+  }
+
+  void onReply(Reply received) {
+    if (valueToReplay == null) {
+      replyThread = Thread.currentThread();
+      reply = received;
+    }
+  }
+
+  /** Saves the first hit or failure of a {@code sync} lookup for {@link #rejectSyncReply}. */
+  void recordSyncReply(Reply received) {
+    syncLookupReply = syncLookupReply == null ? received : syncLookupReply;
+  }
+
+  /**
+   * Discards the failure or unreadable hit of a {@code sync} lookup, so that repeating the lookup
+   * loads the value without reading again. Returns false if the lookup was an ordinary miss.
+   */
+  public boolean rejectSyncReply() {
+    rejectedReply = syncLookupReply;
+    return rejectedReply != null;
+  }
+
+  void onSharedValue() {
+    receivedSharedValue = true;
+  }
+
+  /** Returns whether a {@code sync} lookup received the bytes of another caller's load. */
+  public boolean hasSharedValue() {
+    return receivedSharedValue;
+  }
+
+  @Nullable Reply takeRejectedReply(byte[] key) {
+    Reply first = rejectedReply;
+    if (first == null || !Arrays.equals(first.writerKey().key(), key)) {
+      return null;
+    }
+    rejectedReply = null;
+    return first;
+  }
+
+  /** Returns whether the current thread is the Redis client thread that delivered the reply. */
+  public boolean isOnRedisThread() {
+    return Thread.currentThread().equals(replyThread) && !callerThread.equals(replyThread);
+  }
+
+  /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
+  boolean isRepeatedLookup() {
+    return valueToReplay != null || rejectedReply != null;
+  }
+
+  void onUnprotectedRead(byte[] key, @Nullable ObserveModeStats counts) {
+    unprotectedKey = key;
+    observation = counts;
+  }
+
+  public boolean isUnprotected() {
+    return unprotectedKey != null;
+  }
+
+  boolean hasReadUnprotected(byte[] key) {
+    return Arrays.equals(unprotectedKey, key);
+  }
+
+  /** Returns the counters to which the caller reports its load in observe mode, or else null. */
+  public @Nullable ObserveModeStats observation() {
+    return observation;
+  }
+
+  void onCacheAccess(AdoptedCache cache) {
+    adoptedCache = cache;
+  }
+
+  public dev.paddock.@Nullable Cache<Object, Object> engineIfLoadLimited() {
+    AdoptedCache cache = adoptedCache;
+    return cache != null && cache.engine().configuration().loadLimit() != null
+        ? cache.engine()
+        : null;
+  }
+
+  public boolean mayRefreshEarly() {
+    AdoptedCache cache = adoptedCache;
+    return cache != null && cache.coordinator().earlyRefresher() != null;
+  }
+
+  public boolean reachedWriter() {
+    return readCount > 0;
+  }
+
+  public @Nullable Reply reply() {
+    return reply;
+  }
+}

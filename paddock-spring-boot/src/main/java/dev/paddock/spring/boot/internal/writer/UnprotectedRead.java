@@ -1,0 +1,165 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.ObserveModeStats;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+
+/** Reads a key of a cache whose protection is off. In observe mode, counts reads and loads. */
+@SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
+record UnprotectedRead(
+    WriterBinding writer,
+    AdoptedCache cache,
+    byte[] key,
+    WriterRegistry registry,
+    @Nullable ObserveModeStats observation) {
+  @Nullable Object serveRead(MethodInvocation call) throws Throwable {
+    OutboxDeliveries.await();
+    boolean getOrLoad = call.getArguments().length == 5;
+    ReadObserver lookup = ReadObserver.current();
+    if (lookup != null) {
+      lookup.onUnprotectedRead(key, getOrLoad ? null : observation);
+    }
+    if (getOrLoad && (registry.hasOutbox() || (observation != null && !writerMayLock(call)))) {
+      return readLoadAndPut(call.getArguments());
+    }
+    if (observation == null) {
+      return call.proceed();
+    }
+    if (getOrLoad) {
+      return observeGetOrLoad(call, observation);
+    }
+    Object found;
+    try {
+      found = call.proceed();
+    } catch (RuntimeException e) {
+      observation.onFailedRead();
+      throw e;
+    }
+    if (!(found instanceof CompletableFuture<?> reply)) {
+      observation.onRead(found != null);
+      return found;
+    }
+    // Discard the dependent stage, so that the application gets its writer's own future.
+    var unused =
+        reply.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                observation.onRead(value != null);
+              } else {
+                observation.onFailedRead();
+              }
+            });
+    return found;
+  }
+
+  /** Returns whether the writer may lock the cache during a load, which blocks other reads. */
+  private boolean writerMayLock(MethodInvocation call) {
+    RedisCacheWriter target = writer.target();
+    return SpringInternals.isDefaultWriter(target)
+        ? SpringInternals.mayLockDuringLoad(target)
+        : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault();
+  }
+
+  private @Nullable Object observeGetOrLoad(MethodInvocation call, ObserveModeStats counts)
+      throws Throwable {
+    @Nullable Object[] args = call.getArguments();
+    Object loader = requireNonNull(args[2]);
+    AtomicBoolean hit = new AtomicBoolean(true);
+    args[2] =
+        (Supplier<byte[]>)
+            () -> {
+              hit.set(false);
+              counts.onRead(false);
+              return runLoader(loader);
+            };
+    Object value = call.proceed();
+    if (hit.get()) {
+      counts.onRead(true);
+    }
+    return value;
+  }
+
+  /**
+   * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection
+   * during the whole load, while the outbox and observe mode need one for their own reads.
+   */
+  private byte[] readLoadAndPut(@Nullable Object[] args) {
+    RedisCacheWriter target = writer.target();
+    Duration ttl = (Duration) args[3];
+    Supplier<byte @Nullable []> get =
+        () ->
+            Boolean.TRUE.equals(args[4])
+                ? target.get(cache.name(), key, ttl)
+                : target.get(cache.name(), key);
+    byte[] hit = observation == null ? get.get() : observation.<byte[]>readAndCount(get);
+    if (hit != null) {
+      return hit;
+    }
+    byte[] value = runLoader(requireNonNull(args[2]));
+    WriteIntent.FILL.run(
+        () -> {
+          try {
+            new InterceptedWrites(writer, cache, registry)
+                .put(key, value, ttl, () -> storeLoadedValue(value, ttl));
+          } catch (Throwable e) {
+            throw SharedLoad.toUnchecked(e);
+          }
+        });
+    return value;
+  }
+
+  private byte[] runLoader(Object loader) {
+    Runnable end = observation == null ? () -> {} : observation.startLoad();
+    try {
+      return (byte[]) ((Supplier<?>) loader).get();
+    } finally {
+      end.run();
+    }
+  }
+
+  /** Stores a value, synchronously if the key is absent. Observe mode records whether it was. */
+  private byte[] storeLoadedValue(byte[] value, @Nullable Duration ttl) {
+    // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
+    boolean alreadyPresent =
+        writer.writerWithoutStats().get(cache.name(), key, () -> value, ttl, false) != value;
+    if (observation != null) {
+      observation.recordCheckedLoad(alreadyPresent);
+    }
+    if (alreadyPresent) {
+      writer.target().put(cache.name(), key, value, ttl);
+    } else {
+      writer.statistics().incPuts(cache.name());
+    }
+    return value;
+  }
+
+  /** In observe mode, checks for a sample of loads whether another caller has stored a value. */
+  void sampleAvoidableLoad() {
+    if (observation == null) {
+      return;
+    }
+    if (writer.targetWritesInBackground()) {
+      observation.sampleAvoidableLoadAsync(
+          () -> writer.writerWithoutStats().retrieve(cache.name(), key));
+    } else {
+      observation.sampleAvoidableLoad(() -> writer.writerWithoutStats().get(cache.name(), key));
+    }
+  }
+}

@@ -1,0 +1,146 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.BypassMode;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+
+public final class WriterDispatcher {
+  private final AdoptedStore store;
+  private final WriterRegistry registry;
+  private final WriterBinding writer;
+
+  public WriterDispatcher(
+      RedisCacheWriter target, AdoptedStore store, Function<String, @Nullable String> prefixes) {
+    this.store = store;
+    this.registry = WriterRegistry.of(store);
+    this.writer = registry.registerWriter(target, prefixes);
+  }
+
+  public WriterBinding writer() {
+    return writer;
+  }
+
+  public boolean hasOutbox() {
+    return registry.hasOutbox();
+  }
+
+  /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
+  public @Nullable AdoptedCache cache(String name) {
+    return store.getOrOpenAdopted(name);
+  }
+
+  /** Passes a call to the writer, unless it is an eviction meant only for the outbox. */
+  public static @Nullable Object passThrough(MethodInvocation call) throws Throwable {
+    boolean skipped =
+        WriteIntent.current() == WriteIntent.OUTBOX_ONLY
+            && call.getArguments().length == 2
+            && call.getMethod().getReturnType().isPrimitive();
+    return skipped ? InterceptedWrites.nothingEvictedResult(call) : call.proceed();
+  }
+
+  /** Serves a method whose first arguments are a cache's name and a key or pattern. */
+  public @Nullable Object serve(MethodInvocation call, String name, byte[] key) throws Throwable {
+    AdoptedCache cache = cache(name);
+    if (cache == null) {
+      return passThrough(call);
+    }
+    Object result = serve(call, cache, key);
+    BypassMode bypass = cache.bypass();
+    if (bypass == null || bypass.observation() != null) {
+      trackUnprotectedLoads(call.getMethod().getName(), cache, key, result);
+    }
+    return result;
+  }
+
+  /**
+   * Reports the misses and puts of application code that calls the cache directly. A miss followed
+   * by a put of the same key reveals an unprotected load.
+   */
+  private static void trackUnprotectedLoads(
+      String method, AdoptedCache cache, byte[] key, @Nullable Object result) {
+    if (result == null && method.equals("get") && ReadObserver.current() == null) {
+      cache.coordinator().unprotectedLoads().onMiss(Arrays.hashCode(key));
+    } else if (method.startsWith("put") && WriteIntent.current() == WriteIntent.OTHER) {
+      cache.coordinator().unprotectedLoads().onPut(Arrays.hashCode(key));
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The interface declares the loader's type.
+  private @Nullable Object serve(MethodInvocation call, AdoptedCache cache, byte[] key)
+      throws Throwable {
+    @Nullable Object[] args = call.getArguments();
+    String method = call.getMethod().getName();
+    adjustExpiry(cache, key, method, args);
+    boolean reads = method.equals("get") || method.equals("retrieve");
+    BypassMode bypass = cache.bypass();
+    if (bypass != null) {
+      UnprotectedRead unprotected =
+          new UnprotectedRead(writer, cache, key, registry, bypass.observation());
+      ReadObserver lookup = ReadObserver.current();
+      if (reads && (lookup == null || !lookup.isRepeatedLookup())) {
+        return unprotected.serveRead(call);
+      }
+      if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {
+        unprotected.sampleAvoidableLoad();
+      }
+    }
+    if (reads && writer.route().hasAddressChanged()) {
+      // The factory's server or database has changed, so do not join loads meant for the old one.
+      return call.proceed();
+    }
+    return switch (method) {
+      case "get" ->
+          args.length == 5
+              ? new ProtectedRead(writer, cache, key, registry)
+                  .getOrLoad(
+                      (Supplier<byte[]>) requireNonNull(args[2]),
+                      (Duration) args[3],
+                      Boolean.TRUE.equals(args[4]))
+              : new ProtectedRead(writer, cache, key, registry).get(call);
+      case "retrieve" -> new ProtectedRead(writer, cache, key, registry).retrieve(call);
+      case "put" ->
+          args.length == 4 && args[2] instanceof byte[] value
+              ? new InterceptedWrites(writer, cache, registry)
+                  .put(key, value, (Duration) args[3], call::proceed)
+              : call.proceed();
+      case "putIfAbsent" -> new InterceptedWrites(writer, cache, registry).putIfAbsent(key, call);
+      case "evict", "evictIfPresent", "remove" ->
+          new InterceptedWrites(writer, cache, registry).evict(KeyRange.key(key), call);
+      case "clear", "clean", "invalidate" ->
+          new InterceptedWrites(writer, cache, registry).evict(KeyRange.pattern(key), call);
+      default -> call.proceed();
+    };
+  }
+
+  /** Returns whether a put stores the result of a {@code @Cacheable} method or other loader. */
+  private static boolean isFill(@Nullable ReadObserver lookup, byte[] key) {
+    return WriteIntent.current() == WriteIntent.FILL
+        || (lookup != null && lookup.hasReadUnprotected(key));
+  }
+
+  /** Applies {@code time-to-live} and {@code jitter} to the arguments of a writer's method. */
+  private static void adjustExpiry(
+      AdoptedCache cache, byte[] key, String method, @Nullable Object[] args) {
+    boolean reads = method.equals("get") || method.equals("retrieve");
+    if (args.length >= 4) {
+      args[3] = cache.timeToLive(key, (Duration) args[3]);
+    } else if (reads && args.length == 3 && args[2] instanceof Duration timeToIdle) {
+      args[2] = cache.timeToLive(key, timeToIdle);
+    }
+  }
+}

@@ -1,0 +1,352 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.paddock.CodecException;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ValueCodecs;
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.sql.Timestamp;
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Date;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.GregorianCalendar;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.ResolvableType;
+import org.springframework.data.domain.Page;
+import org.springframework.data.domain.PageImpl;
+import org.springframework.data.domain.PageRequest;
+import org.springframework.data.domain.Pageable;
+import org.springframework.data.domain.Slice;
+import org.springframework.data.domain.SliceImpl;
+import org.springframework.data.domain.Sort;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.LinkedCaseInsensitiveMap;
+
+/** Values written by one instance and read by another: Jackson 3 on Boot 4, Jackson 2 on Boot 3. */
+@ExtendWith(OutputCaptureExtension.class)
+final class MultiTypeCodecTest {
+  private static final AtomicBoolean TRAP_INITIALIZED = new AtomicBoolean();
+
+  record Item(long id, String name) {}
+
+  record Envelope<T>(T data) {}
+
+  record Deadline(@JsonFormat(pattern = "yyyy") Date at) {}
+
+  record Doubling(int value) {
+    Doubling {
+      value *= 2;
+    }
+  }
+
+  static class User {
+    public String name = "";
+    @JsonIgnore public boolean disabled;
+    transient int attempts;
+  }
+
+  static final class Admin extends User {
+    final Set<String> grants = new HashSet<>(Set.of("audit"));
+  }
+
+  static final class Reply extends HashMap<String, Object> {
+    int status;
+
+    Reply() {
+      put("initial", true);
+    }
+  }
+
+  static final class Node {
+    final Set<Node> neighbors = new HashSet<>();
+    final String id;
+
+    Node(String id) {
+      this.id = id;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Node node && id.equals(node.id);
+    }
+
+    @Override
+    public int hashCode() {
+      return id.hashCode();
+    }
+  }
+
+  static final class Stamped {
+    static final AtomicInteger DAY = new AtomicInteger();
+    public int id;
+    @JsonIgnore int created = DAY.get();
+  }
+
+  static final class Singleton {
+    static final Singleton INSTANCE = new Singleton();
+  }
+
+  static final class Trap {
+    static {
+      TRAP_INITIALIZED.set(true);
+    }
+  }
+
+  private static MultiTypeCodec instance(Type... declared) {
+    return instance(JsonCodecs.choose(PaddockProperties.Json.AUTO), declared);
+  }
+
+  private static MultiTypeCodec instance(ValueCodecs codecs, Type... declared) {
+    MultiTypeCodec types = new MultiTypeCodec("things");
+    types.configure(codecs, 0, Item.class.getClassLoader(), List.of(Item.class.getPackageName()));
+    for (Type type : declared) {
+      types.declare(type, "Things.find");
+    }
+    return types;
+  }
+
+  private static Type generic(Class<?> raw, Class<?> argument) {
+    return ResolvableType.forClassWithGenerics(raw, argument).getType();
+  }
+
+  @SuppressWarnings("unchecked")
+  private static <T> T hit(T value, Type... declared) {
+    return (T) instance(declared).decode(instance(declared).encodeOrThrow(value));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> values_declaredAsObject_keepClassAndContent() {
+    return Stream.of(
+            7L,
+            (short) 7,
+            'x',
+            -0.0,
+            Float.NaN,
+            new BigDecimal("1.50"),
+            "\ud800",
+            DayOfWeek.MONDAY,
+            Timestamp.from(Instant.ofEpochSecond(1, 123_456_789)),
+            java.sql.Date.valueOf("2020-02-29"),
+            ZonedDateTime.parse("2021-11-07T01:30-05:00[America/New_York]"),
+            ZoneOffset.ofHours(2),
+            Locale.CANADA_FRENCH,
+            new GregorianCalendar(2020, 1, 2),
+            OptionalLong.of(3),
+            Optional.of(4L),
+            new long[][] {{1}, {}},
+            new byte[] {-1},
+            new Item[] {new Item(1, null)},
+            List.of(),
+            List.of(1L),
+            List.of(1, 2L, 3.0),
+            Arrays.asList("ref", null),
+            Stream.of(1).toList(),
+            Set.of("a"),
+            Map.of(new Item(1, "key"), 2L),
+            new HashMap<>(Map.of(1L, 'a', 2, "b")),
+            new ConcurrentHashMap<>(Map.of("a", 1L)),
+            EnumSet.noneOf(DayOfWeek.class),
+            new EnumMap<>(Map.of(DayOfWeek.FRIDAY, 1)),
+            new TreeSet<>(Set.of(2, 1)),
+            Collections.unmodifiableList(new ArrayList<>(List.of(1))),
+            new Envelope<>(new Item(1, "a")))
+        .map(
+            value ->
+                DynamicTest.dynamicTest(
+                    value.getClass().getName(),
+                    () -> {
+                      Object back = hit(new Envelope<Object>(value), Object.class).data();
+                      assertThat(back).isEqualTo(value).hasSameClassAs(value);
+                    }));
+  }
+
+  @Test
+  void hiddenFieldsAndSubclasses_survive() {
+    for (User user : List.of(new User(), new Admin())) {
+      user.disabled = true;
+      user.attempts = 3;
+      assertThat(hit(user, User.class))
+          .usingRecursiveComparison()
+          .withStrictTypeChecking()
+          .isEqualTo(user);
+    }
+    Deadline deadline = new Deadline(Date.from(Instant.parse("2020-06-01T10:00:00Z")));
+    assertThat(hit(deadline, Deadline.class)).isEqualTo(deadline);
+  }
+
+  @Test
+  void hiddenField_isNotLeftToItsInitializer() {
+    MultiTypeCodec types = instance(Stamped.class);
+    byte[] stored = types.encode(new Stamped());
+    int yesterday = Stamped.DAY.getAndIncrement();
+    assertThat(((Stamped) types.decode(stored)).created).isEqualTo(yesterday);
+  }
+
+  @Test
+  void springTypes_survive() {
+    List<Item> items = List.of(new Item(1, "a"));
+    Pageable request = PageRequest.of(2, 1, Sort.by(Sort.Order.desc("name").nullsLast()));
+    for (Page<Item> page : List.of(new PageImpl<>(items, request, 9), Page.<Item>empty())) {
+      assertThat(hit(page, generic(Page.class, Item.class))).isEqualTo(page);
+    }
+    Slice<Item> slice = new SliceImpl<>(items, request, true);
+    assertThat(hit(slice, generic(Slice.class, Item.class))).isEqualTo(slice);
+    ResponseEntity<Item> response = ResponseEntity.accepted().eTag("\"1\"").body(items.get(0));
+    assertThat(hit(response, generic(ResponseEntity.class, Item.class))).isEqualTo(response);
+  }
+
+  @Test
+  void twoListTypes_keepTheirElementTypes() {
+    Type[] both = {generic(List.class, Integer.class), generic(List.class, Long.class)};
+    assertThat(hit(new ArrayList<>(List.of(1L)), both)).containsExactly(1L);
+    assertThat(hit(new ArrayList<>(List.of(1)), both)).containsExactly(1);
+  }
+
+  @Test
+  void maps_keepTheirOrderAndLookupRules() {
+    Map<Integer, String> sparse = new HashMap<>(1024);
+    sparse.putAll(Map.of(2, "a", 17, "b"));
+    assertThat(hit(sparse).keySet()).containsExactly(2, 17);
+    Map<String, Long> sorted = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    Map<String, Long> row = new LinkedCaseInsensitiveMap<>();
+    sorted.put("Id", 1L);
+    row.put("Id", 1L);
+    for (Map<String, Long> map : List.of(sorted, row, Collections.unmodifiableMap(sorted))) {
+      assertThat(hit(map).get("ID")).isEqualTo(1L);
+    }
+    assertThat(instance().snapshot(Collections.unmodifiableMap(row))).isNull();
+  }
+
+  @Test
+  void mapSubclass_keepsFieldsAndEntries() {
+    Reply reply = new Reply();
+    reply.clear();
+    reply.put("item", new Item(1, "a"));
+    reply.status = 201;
+    Reply back = hit(reply, Reply.class);
+    assertThat(back).isEqualTo(reply);
+    assertThat(back.status).isEqualTo(201);
+  }
+
+  @Test
+  void cyclesAndSingletons_keepTheirIdentity() {
+    Node first = new Node("a");
+    Node second = new Node("b");
+    first.neighbors.add(second);
+    second.neighbors.add(first);
+    Node back = hit(first, Node.class);
+    Set<Node> around = back.neighbors.iterator().next().neighbors;
+    assertThat(around.contains(first)).isTrue();
+    assertThat(around).singleElement().isSameAs(back);
+    assertThat(hit(Singleton.INSTANCE, Singleton.class)).isSameAs(Singleton.INSTANCE);
+  }
+
+  @Test
+  void typedForm_isReadAndWrittenUnchanged() {
+    String stored = Item.class.getName() + "\n{\"id\":1,\"name\":\"a\"}";
+    assertThat(instance(Item.class).decode(stored.getBytes(UTF_8))).isEqualTo(new Item(1, "a"));
+    assertThat(instance(Item.class).encode(new Item(1, "a"))).asString(UTF_8).isEqualTo(stored);
+    assertThat(
+            instance(generic(List.class, Long.class))
+                .decode("?java.util.List<java.lang.Long>\n[1]".getBytes(UTF_8)))
+        .isEqualTo(Optional.of(List.of(1L)));
+  }
+
+  private static byte[] stored(String type, String fields) {
+    return ("#fields\n[[\"object\",\"" + type + "\",{" + fields + "},null,null]]").getBytes(UTF_8);
+  }
+
+  @Test
+  void fieldForm_ignoresRemovedFields_andMissesOnNewOrChangedOnes() {
+    MultiTypeCodec types = instance(Item.class);
+    String id = "\"id\":[\"Long\",\"1\"]";
+    assertThat(types.decode(stored(Item.class.getName(), id + ",\"old\":1,\"name\":\"a\"")))
+        .isEqualTo(new Item(1, "a"));
+    for (String fields : List.of(id, id + ",\"name\":1")) {
+      assertThatThrownBy(() -> types.decode(stored(Item.class.getName(), fields)))
+          .isInstanceOf(CodecException.class);
+    }
+  }
+
+  @Test
+  void storedNames_cannotChooseOtherClasses() {
+    for (String name :
+        List.of(
+            Trap.class.getName(),
+            "java.lang.Thread",
+            "org.springframework.cache.support.NullValue",
+            "no.Such")) {
+      assertThatThrownBy(() -> instance(Object.class).decode(stored(name, "")))
+          .isInstanceOf(CodecException.class);
+    }
+    assertThat(TRAP_INITIALIZED).isFalse();
+    assertThatThrownBy(
+            () -> instance(Item.class).decode(stored(Doubling.class.getName(), "\"value\":1")))
+        .hasMessageContaining("not among the types");
+  }
+
+  @Test
+  void unsupportedValues_areNamedOnce_withoutTheirData(CapturedOutput log) {
+    Object deep = "hush";
+    for (int i = 0; i < 10_000; i++) {
+      deep = List.of(deep);
+    }
+    MultiTypeCodec types = instance(Doubling.class);
+    for (Object value :
+        List.of(
+            new Doubling(1),
+            new Doubling(2),
+            deep,
+            new Envelope<Runnable>(() -> {}),
+            Thread.currentThread())) {
+      assertThat(types.snapshot(value)).isNull();
+    }
+    assertThat(log.getAll())
+        .containsOnlyOnce("Doubling (Things.find) is returned but not stored")
+        .contains("spring.cache.type=redis")
+        .doesNotContain("hush");
+  }
+
+  @Test
+  void customCodecs_areNeverBypassed() {
+    MultiTypeCodec types = instance(type -> new Jackson2Codecs().codecOf(type), User.class);
+    assertThat(types.snapshot(new User())).isInstanceOf(User.class);
+    assertThat(types.snapshot(new Admin())).isNull();
+  }
+}
