@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the cost of {@linkplain ReceiptRules receipts} on a healthy Redis, by sending herds of
- * callers to a key that has lost its value in various ways. In the {@code hasUpdates} world, the
+ * callers to a key that has lost its value in various ways. In the {@code updates} world, the
  * callers of a key that is not in doubt run in read-write transactions.
  *
  * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own

@@ -104,7 +104,7 @@ final class PermitMutations {
             "a key that has timed out still queues for callers with other arguments",
             WAIT_POLICY_FILE,
             "&& recentUnstored.isTimingOut(call.storeKey)",
-            "&& recentUnstored.sharableFailureFor(call) != null && recentUnstored.sharableFailureFor(call).isFor(call.claimant())"),
+            "&& recentUnstored.sharableFailureFor(call) != null && recentUnstored.sharableFailureFor(call).isSharedWith(call.claimant())"),
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
