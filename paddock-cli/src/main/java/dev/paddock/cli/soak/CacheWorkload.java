@@ -217,7 +217,6 @@ final class CacheWorkload {
     flush();
   }
 
-  /** Sends the buffered read results to the coordinator. */
   void flush() {
     List<long[]> full;
     bufferedReadsLock.lock();

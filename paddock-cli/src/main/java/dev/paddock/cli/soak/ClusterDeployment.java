@@ -16,7 +16,6 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A Redis Cluster, which supports slot migration and failover. */
 final class ClusterDeployment implements Deployment {
   private final RedisClusterProcess cluster;
 

@@ -38,7 +38,6 @@ interface Deployment extends AutoCloseable {
     };
   }
 
-  /** Returns the URIs that Paddock connects to. */
   List<String> uris();
 
   /** Returns the data servers, without Sentinels. */
@@ -64,13 +63,11 @@ interface Deployment extends AutoCloseable {
   /** Returns a description of the current primaries, which changes after a failover. */
   String describePrimaries();
 
-  /** Waits until the topology is stable after a failover or restart. */
   void awaitStable();
 
   /** Kills a primary, waits for any failover, and restarts the killed server. */
   void killPrimary(SplittableRandom random);
 
-  /** Promotes a replica. */
   void failOver(SplittableRandom random);
 
   void moveSlot(SplittableRandom random);

@@ -33,7 +33,7 @@ final class EventExcerpt {
   }
 
   void add(long atNanos, String what) {
-    // Skip events that never happened (Long.MAX_VALUE) first, as the subtraction could overflow.
+    // Long.MAX_VALUE means "never happened". Check it first, as the subtraction could overflow.
     if (atNanos != Long.MAX_VALUE && Math.abs(atNanos - violationNanos) <= WINDOW_NANOS) {
       events.add(new Event(atNanos, what));
     }

@@ -12,11 +12,7 @@ import java.util.List;
  * The read is exempt if the servers may have lost the invalidation in the meantime.
  */
 final class FreshnessCheck {
-  /**
-   * An acknowledged invalidation.
-   *
-   * @param version the source's version when the invalidation began
-   */
+  /** An acknowledged invalidation, with the source's version at the time it began. */
   record Invalidation(long version, long startNanos, long endNanos) {}
 
   record Read(String worker, int key, long startNanos, long endNanos, long version) {}

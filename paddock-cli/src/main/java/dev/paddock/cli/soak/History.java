@@ -85,7 +85,6 @@ final class History {
     }
   }
 
-  /** A period that has started and lasts until {@link #end} is called. */
   final class OpenPeriod {
     private final long startNanos;
     private final List<List<Interval>> periodLists;
@@ -129,7 +128,7 @@ final class History {
     }
   }
 
-  /** Returns whether the worker is currently loading under a lease. */
+  /** _ */
   boolean isLoading(String worker) {
     lock.lock();
     try {
@@ -537,10 +536,7 @@ final class History {
         .anyMatch(at -> from <= at && at <= to);
   }
 
-  /**
-   * The final values of the database counters, or {@link RegisterCheck#UNKNOWN} where they could
-   * not be read.
-   */
+  /** The final values of the database counters, or {@link RegisterCheck#UNKNOWN} if unreadable. */
   interface FinalValues {
     long fenced(int register);
 

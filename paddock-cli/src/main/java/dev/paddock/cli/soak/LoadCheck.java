@@ -150,10 +150,7 @@ final class LoadCheck {
     return new Outcome(checked, unleased, skipped, violations);
   }
 
-  /**
-   * Looks up whether a worker reported a reason to load without a lease, such as a Redis failure,
-   * during an interval.
-   */
+  /** The reasons that workers reported for loading without a lease, such as a Redis failure. */
   @FunctionalInterface
   interface UnleasedLoadCauses {
     boolean existsBetween(String worker, long from, long to);

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The result of the outbox soak. */
 record OutboxReport(long seed, String database, long updates, List<Round> rounds, boolean passed) {
   static final long RECOVERY_LIMIT_MILLIS = 5_000;
   static final int MIN_UPDATES = 10_000;

@@ -7,7 +7,6 @@ package dev.paddock.cli.soak;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The sizes and durations shared by the workloads and their checks. */
 final class Parameters {
   /** The number of cache keys. Odd-numbered keys may be served stale. */
   static final int KEY_COUNT = 6;

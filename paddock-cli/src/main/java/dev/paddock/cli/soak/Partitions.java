@@ -90,7 +90,6 @@ final class Partitions {
     return Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** Cuts a server off from servers and workers. */
   void isolateFromAll(RedisServerProcess server) throws InterruptedException {
     dropPackets(senderMatch(server), "tcp dport " + ports(server));
   }

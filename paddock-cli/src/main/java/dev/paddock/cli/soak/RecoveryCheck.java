@@ -12,7 +12,6 @@ import java.util.Set;
 final class RecoveryCheck {
   private RecoveryCheck() {}
 
-  /** Returns a violation for each expected event that did not happen in the recovery period. */
   static List<Violation> check(
       Interval recoveryPeriod, Set<String> expected, Set<String> happened) {
     List<Violation> violations = new ArrayList<>();

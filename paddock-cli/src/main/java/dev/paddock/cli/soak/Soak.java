@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /** Runs the soak test on each topology in turn, and always cleans up. */
 final class Soak implements AutoCloseable {
   /**
-   * How long before Ctrl-C violations start to be ignored. The signal may stop the workers and
-   * servers before it reaches this process.
+   * Violations within this time before Ctrl-C are ignored too, because the signal may stop the
+   * workers and servers before it reaches this process.
    */
   private static final long INTERRUPT_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

@@ -4,7 +4,6 @@
  */
 package dev.paddock.cli.soak;
 
-/** Thrown when the soak test cannot continue. */
 final class SoakException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param check the name of the check that found it
  * @param atNanos when it happened, on the monotonic clock
- * @param nearbyEvents the surrounding events of the affected key or register, if any
+ * @param nearbyEvents the surrounding events of the affected cache key or database counter, if any
  */
 record Violation(
     String check,

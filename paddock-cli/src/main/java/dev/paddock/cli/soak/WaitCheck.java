@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 final class WaitCheck {
   private WaitCheck() {}
 
-  /** Returns a violation if the call took too long, or else null. */
   static @Nullable Violation check(
       String worker, int key, long startNanos, long endNanos, List<Interval> stalls) {
     if (endNanos - startNanos <= Parameters.MAX_CALL_TIME.toNanos()) {

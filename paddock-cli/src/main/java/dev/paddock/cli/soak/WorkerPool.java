@@ -56,12 +56,8 @@ final class WorkerPool implements AutoCloseable {
   private int startedCount;
 
   /**
-   * Creates an empty pool.
-   *
-   * @param stderr receives the workers' standard error
-   * @param initTemplate the template for each worker's first instruction; the seed, proxies and
-   *     PIDs are replaced
-   * @param pids supplies the current server PIDs
+   * Creates an empty pool. Each worker's first instruction is {@code initTemplate} with the
+   * worker's own seed and proxies, and the current server PIDs from {@code pids}.
    */
   WorkerPool(
       History history,

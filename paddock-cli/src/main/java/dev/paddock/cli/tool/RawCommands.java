@@ -31,9 +31,7 @@ public final class RawCommands {
             args);
   }
 
-  /**
-   * Returns the server's time in microseconds. Redis answers with strings, Dragonfly with integers.
-   */
+  /** Returns the server's time. Redis answers with strings, Dragonfly with integers. */
   public static long timeMicros(StatefulRedisConnection<byte[], byte[]> connection) {
     List<Object> time = send(connection, "TIME", List.of());
     return number(time.get(0)) * 1_000_000 + number(time.get(1));

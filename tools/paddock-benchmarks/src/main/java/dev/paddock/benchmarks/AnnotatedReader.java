@@ -97,7 +97,6 @@ final class AnnotatedReader implements StoringReader {
         uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of("protection", mode));
   }
 
-  /** Starts the application with the {@link MinimalWriter} instead of Paddock. */
   static AnnotatedReader withMinimalWriter(String uri) {
     return new AnnotatedReader(
         uri, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of(), List.of(MinimalWriter.class));

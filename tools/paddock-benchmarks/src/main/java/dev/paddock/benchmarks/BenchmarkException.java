@@ -6,7 +6,6 @@ package dev.paddock.benchmarks;
 
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when a benchmark cannot be run or published. */
 final class BenchmarkException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

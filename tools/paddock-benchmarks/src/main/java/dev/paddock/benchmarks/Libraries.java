@@ -154,7 +154,6 @@ final class Libraries {
     return herd.commands();
   }
 
-  /** Opens the connections and warms up the JIT. */
   private void warmUp(List<WorkerProcess> fleet, Contender contender) throws InterruptedException {
     for (WorkerProcess worker : fleet) {
       String prefix = nextKeyPrefix(worker);

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Measures locks: uncontended, contended by several processes, and with Redlock. */
 final class LockBenchmarks {
   private static final int WARM_UP_ROUNDS = 15;
 
@@ -103,7 +102,6 @@ final class LockBenchmarks {
         Rows.NO_PAUSE_WAIT.of(withoutPauses.longestWait));
   }
 
-  /** Paired samples of Paddock's lock and the polling lock under contention. */
   private static final class ContendedSamples {
     final Pairs rate = new Pairs();
     final Pairs handOver = new Pairs();

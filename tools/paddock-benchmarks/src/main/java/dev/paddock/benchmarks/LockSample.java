@@ -20,7 +20,6 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
   private static final long START_DELAY_MICROS = 60_000;
   private static final long MAX_SAMPLE_MILLIS = 60_000;
 
-  /** How long each thread holds the lock, and how long it pauses afterwards. */
   record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
 
   /** Takes a sample, and retries with twice the duration if the lock was never contended. */

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Formats benchmark results as Markdown tables for the documentation. */
 final class MarkdownTables {
 
   private MarkdownTables() {}

@@ -113,7 +113,6 @@ final class Outages {
     abstract void end(RedisServerProcess server);
   }
 
-  /** One outage of one server, with its callers and their measurements. */
   private static final class Run {
     private final RedisServerProcess server;
     private final Cache<String, String> cache;

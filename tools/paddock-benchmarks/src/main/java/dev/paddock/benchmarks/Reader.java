@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A cache implementation to measure. Thread-safe unless documented otherwise. */
 interface Reader extends AutoCloseable {
-  /** Loads a value on a miss. */
   @FunctionalInterface
   interface Source {
     byte[] load();

@@ -64,7 +64,6 @@ sealed interface Reply {
   /** The reply to {@link Request.ContendedLock}: this JVM's acquisitions and CPU time. */
   record Acquisitions(List<Hold> holds, long cpuNanos) implements Reply {}
 
-  /** The duration of a burst, and how many of its calls ran the loader. */
   record BurstResult(long nanos, int loads) implements Reply {}
 
   /**

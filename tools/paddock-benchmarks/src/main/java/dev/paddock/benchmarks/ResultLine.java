@@ -51,8 +51,8 @@ record ResultLine(
   }
 
   /**
-   * Returns whether the samples are precise enough to judge the target, or null if there is no
-   * target. They are not if the target is a ratio that lies within the confidence interval.
+   * Returns whether the samples are precise enough to judge the target: false if a target ratio
+   * lies within the confidence interval, and null if there is no target.
    */
   @JsonProperty
   @Nullable Boolean resolved() {

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param target null if the result is only reported
  */
 record Row(Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
-  /** Summarizes paired samples of Paddock and a baseline. */
   ResultLine of(Pairs pairs) {
     return line(
         pairs.paddockMedian(),

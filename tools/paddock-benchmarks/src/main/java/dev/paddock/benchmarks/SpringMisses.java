@@ -101,7 +101,6 @@ final class SpringMisses {
     }
   }
 
-  /** Measures hits and misses with {@code protection=observe} and {@code protection=off}. */
   static List<ResultLine> measureUnprotected(Testbed testbed)
       throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats results as a text table. */
 final class Table {
   static final String NO_DIFFERENCE = "no measurable difference";
   static final String UNRESOLVED = "unresolved";

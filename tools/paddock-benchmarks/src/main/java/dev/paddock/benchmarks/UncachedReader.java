@@ -4,7 +4,6 @@
  */
 package dev.paddock.benchmarks;
 
-/** Calls the loader on every read. */
 final class UncachedReader implements Reader {
   @Override
   public byte[] read(String key, Source source) {

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Formats the results of {@link UserServerBenchmark} as a table, a bar chart or JSON. */
 final class UserServerReport {
   private static final int MAX_BAR_WIDTH = 60;
 

@@ -106,7 +106,7 @@ final class ZipfFleet implements AutoCloseable {
     }
     Load load = requireNonNull(lastLoads.get(key));
     // Count a call as waiting if it began before the last load ended. If the old value was still
-    // cached then, a hit could also overlap the load's end, so allow half a load time.
+    // cached, the call may have been a hit, so it must have begun over half a load time earlier.
     long overlap = load.beforeExpiry ? MILLISECONDS.toNanos(loadMillis) / 2 : 0;
     if (refreshed.get()) {
       hotRefreshes.incrementAndGet();
