@@ -128,7 +128,7 @@ final class History {
     }
   }
 
-  /** _ */
+  /** Returns whether the worker is currently loading under a lease. */
   boolean isLoading(String worker) {
     lock.lock();
     try {
