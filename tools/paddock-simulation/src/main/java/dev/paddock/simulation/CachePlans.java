@@ -7,7 +7,6 @@ package dev.paddock.simulation;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** The operations and faults of each kind of cache simulation. */
 final class CachePlans {
   private static final Kind[] OPERATIONS = {
     Kind.GET,

@@ -85,7 +85,6 @@ final class ClaimHistory {
 
     boolean fromEarlyRefresh;
 
-    /** Whether a put was stored while this value was loading. */
     boolean overlappedPut;
 
     /** Whether this load may be stored after a later put, for example if the key was deleted. */

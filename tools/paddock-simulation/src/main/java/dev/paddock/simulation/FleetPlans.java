@@ -7,7 +7,6 @@ package dev.paddock.simulation;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** The operations and faults of each {@link FleetWorld}. */
 final class FleetPlans {
   private static final Kind[] READS_AND_WRITES = {
     Kind.GET,

@@ -85,7 +85,6 @@ abstract class FleetWorld extends World {
             });
   }
 
-  /** Builds the caches of a process that has connected. */
   abstract void build(Pod pod, Paddock paddock);
 
   abstract void perform(Pod pod, Step step);

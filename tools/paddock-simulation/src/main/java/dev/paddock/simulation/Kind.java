@@ -99,7 +99,6 @@ enum Kind {
     return fault;
   }
 
-  /** Returns the name that appears in traces and reports. */
   String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -111,7 +111,7 @@ final class LeaseOperations {
     return granted;
   }
 
-  /** Tries once to acquire a lease, which is renewed to outlast the other processes' attempts. */
+  /** Tries once to acquire the lock. Renews the lease, so it outlasts other processes' attempts. */
   CompletableFuture<Optional<Lease>> acquireWithoutWaiting(LeaseProcess process) {
     return acquire(process, LeaseOptions.defaults().leaseTime(MAX_LEASE_TIME).renewUntilReleased());
   }

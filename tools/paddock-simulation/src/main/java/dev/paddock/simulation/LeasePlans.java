@@ -6,7 +6,6 @@ package dev.paddock.simulation;
 
 import java.util.SplittableRandom;
 
-/** The operations and faults of the lock simulations. */
 final class LeasePlans {
   private static final Kind[] OPERATIONS = {
     Kind.ACQUIRE, Kind.ACQUIRE, Kind.ACQUIRE, Kind.ACQUIRE, Kind.RUN, Kind.READ_REGISTER

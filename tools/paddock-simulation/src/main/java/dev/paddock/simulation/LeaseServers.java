@@ -34,7 +34,6 @@ final class LeaseServers {
 
   static final String LOCK_NAME = "job";
 
-  /** The longest lease that a process may ask for. */
   static final Duration MAX_LEASE_TIME = Duration.ofSeconds(2);
 
   private static final StoreKey VOTING_STATE_KEY = StoreKey.of("pdk:{redlock}:e");

@@ -54,8 +54,8 @@ final class LimitRules {
   private static final int LOADS_PER_RARE_TIMEOUT = 20;
 
   /**
-   * For how long calls may still be rejected after the last timed-out load, if another load has
-   * succeeded since. The unit is the query timeout.
+   * How long calls may still be rejected after the last timed-out load, in multiples of the query
+   * timeout. Applies if another load has succeeded since.
    */
   private static final int RECOVERY_TIMEOUTS = 3;
 

@@ -89,7 +89,7 @@ final class LimitWorld extends FleetWorld {
     }
   }
 
-  /** Picks a key. There are only two inner keys per second, to make nested loads collide. */
+  /** Picks a key. The inner cache gets only two keys per second, so that nested loads collide. */
   private String key(int level) {
     return level == OUTER_CACHE
         ? "outer" + random.nextInt(outerKeyCount)

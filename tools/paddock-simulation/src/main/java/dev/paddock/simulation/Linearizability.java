@@ -30,7 +30,8 @@ final class Linearizability {
    * An operation on a state of type {@code S}, which must implement {@code equals}.
    *
    * @param answerNanos when it was answered, or Long.MAX_VALUE if it never was
-   * @param step returns the next state, or null if the answer is impossible in the given state
+   * @param step takes a state and whether the operation is unanswered, and returns the next state,
+   *     or null if the answer is impossible in the given state
    */
   record Operation<S>(
       String description,

@@ -33,7 +33,6 @@ final class Machine implements Environment {
   private long frozenNanos;
   private boolean dead;
 
-  /** Creates a machine whose clocks run at {@code clockRate} times the true speed. */
   Machine(Scheduler scheduler, SplittableRandom random, double clockRate, long wallOffsetMillis) {
     this.scheduler = scheduler;
     this.random = random;

@@ -12,10 +12,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A deliberate bug that the simulation must detect. It is applied to a copy of a source file.
- *
- * @param file the source file, relative to the repository's root
- * @param worlds the worlds in which to look for the bug
+ * A deliberate bug that the simulation must detect in the given worlds. It is applied to a copy of
+ * {@code file}, whose path is relative to the repository's root.
  */
 record Mutation(
     String name, String description, String file, List<Edit> edits, List<WorldType> worlds) {

@@ -128,11 +128,7 @@ final class Network {
     return at - scheduler.now();
   }
 
-  /**
-   * Decides how one message is delivered.
-   *
-   * @param isRepeatable whether a duplicate may arrive even after the sender has its reply
-   */
+  /** Decides how a message is delivered. If it is repeatable, a duplicate may follow the reply. */
   RequestFate decideFate(
       int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
     boolean message = request.name().equals("MESSAGE");

@@ -18,17 +18,13 @@ import java.util.Map;
  * Counts the series of saves ("rounds") by {@link ExternalWriter} that leave an <i>old key</i>: one
  * whose value in Redis is still outdated 30 s later.
  *
- * <p>{@code OldKeysTest} runs those of 80 seeds that have ordinary traffic. No pattern of saves may
- * leave more old keys with Paddock than in the control run. Summed over repeated saves and deletes
- * before a commit, Paddock may leave at most half as many. Counting only the rounds in which a
- * caller missed after the last change, it may leave at most a fifth as many.
+ * <p>{@code OldKeysTest} takes 80 seeds, and runs those with ordinary traffic. No pattern of saves
+ * may leave more old keys with Paddock than in the control run. Summed over repeated saves and
+ * deletes before a commit, Paddock may leave at most half as many. Counting only the rounds in
+ * which a caller missed after the last change, it may leave at most a fifth as many.
  */
 final class OldKeys {
-  /**
-   * The totals over a number of rounds.
-   *
-   * @param oldDespiteMiss the old keys for which a caller missed after the last change of the row
-   */
+  /** {@code oldDespiteMiss} counts the old keys that had a miss after their row's last change. */
   record Count(long rounds, long oldKeys, long oldDespiteMiss) {
     Count plus(Count other) {
       return new Count(

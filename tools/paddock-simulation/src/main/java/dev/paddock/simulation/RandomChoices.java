@@ -129,7 +129,7 @@ final class RandomChoices {
     return usedMethods;
   }
 
-  /** Lists the options chosen so far. If more choices follow, appends the next random number. */
+  /** Lists the options chosen so far, and the next random number if the run will choose more. */
   String describeInputs() {
     boolean drawsMore = defaultChance > 0 || chances.containsKey("CallOptions.expectMiss");
     return new TreeSet<>(usedMethods) + (drawsMore ? " " + random.nextLong() : "");

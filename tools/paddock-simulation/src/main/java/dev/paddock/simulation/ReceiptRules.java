@@ -26,9 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ReceiptRules {
   private static final int MAX_CONFIRMING_LOADS = 3;
 
-  /**
-   * How long Redis can still detect another client's DEL after a load has ended without a value.
-   */
+  /** How long Redis can still detect another client's DEL after a load ends without a value. */
   private static final long GRACE_NANOS = 59 * TrafficHistory.SECOND;
 
   /**

@@ -19,7 +19,7 @@ final class RollingOutage {
     int holder = random.nextInt(processes);
     int contender = (holder + 1) % processes;
     int first = random.nextInt(servers);
-    // Acquire a short, renewed lease. A small amount makes it short, and an even one renews it.
+    // Acquire a lease that is short (the step's amount is small) and renewed (the amount is even).
     plan = plan.with(0, Kind.ACQUIRE, holder, 2L * random.nextInt(25), 0);
     plan =
         plan.with(

@@ -15,8 +15,8 @@ import java.util.SplittableRandom;
  * The other half run ordinary traffic with default settings and no faults: 2 to 35 calls per second
  * on up to three cached keys, with median load times of 30 to 800 ms.
  *
- * <p>A {@code LOOKUP} reads each key once, and the amount of a {@code SAVE} is the number of its
- * key. {@link TrafficShape#plan} describes the other steps.
+ * <p>A {@code LOOKUP} reads each key once, and a {@code SAVE} step's {@code amount} selects the key
+ * to save. {@link TrafficShape#plan} describes the other steps.
  */
 final class SavePlans {
   private static final long SECOND_MICROS = 1_000_000L;

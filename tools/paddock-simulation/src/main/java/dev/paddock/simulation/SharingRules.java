@@ -244,14 +244,13 @@ final class SharingRules {
                         && load.loadEnd <= waiter.loadStart);
   }
 
-  /** Returns whether a transaction with deferred puts may have declined to wait for a commit. */
+  /** Returns whether a transaction with deferred puts may have skipped waiting for a commit. */
   private boolean mayHaveSkippedCommitWait(TrafficCall call) {
     return call.hasDeferredPuts
         && key.otherLoads(call, call.loadStart - TOLERANCE_NANOS, call.loadStart)
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
-  /** Returns whether two loads may have lost their leases while the caller waited for them. */
   private boolean mayHaveSeenTwoLostLeases(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
         && key.otherLoads(waiter, waiter.missedAt, time)
@@ -260,9 +259,7 @@ final class SharingRules {
             >= 2;
   }
 
-  /**
-   * Returns whether a load may have lost its lease by cancellation, invalidation or a late commit.
-   */
+  /** Returns whether cancellation, invalidation or a late commit may have ended a load's lease. */
   private boolean mayHaveLostLease(TrafficCall load, long time) {
     return load.loadStatus == LoadStatus.CANCELLED
         || key.mayBeInvalidated(load, time)

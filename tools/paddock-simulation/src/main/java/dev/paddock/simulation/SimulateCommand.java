@@ -25,7 +25,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements {@code ./paddock simulate}. */
 @Command(
     name = "./paddock simulate",
     mixinStandardHelpOptions = true,

@@ -58,7 +58,7 @@ final class TrafficCall {
   final long start;
   long missedAt = NEVER;
 
-  /** When the load got its lease, at the earliest. It may have queued for a permit afterwards. */
+  /** The earliest time at which the load may have got its lease, before any wait for a permit. */
   long earliestLeaseAt = NEVER;
 
   long loadStart = NEVER;

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link TrafficApp}'s own Redis connection. */
 final class TrafficConnection extends RedisDeleter {
   private static final byte[] SET =
       bytes(

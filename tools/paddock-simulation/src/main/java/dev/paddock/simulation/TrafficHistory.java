@@ -96,7 +96,7 @@ final class TrafficHistory {
   /** The time from which Redis faults no longer have any effect. */
   long recoveredAt = NEVER;
 
-  /** When the last Redis fault so far ends. */
+  /** When all Redis faults that have been injected so far will have ended. */
   long faultsEnd;
 
   /** Whether Redis has answered throughout, although it may have refused writes. */

@@ -13,7 +13,6 @@ import java.util.SplittableRandom;
  * also set {@code max-queued-loads} to 0, 5 or 50. In some incidents, 3 or 12 caches share it.
  *
  * @param maxQueued how many loads may wait for a permit, for each cache and process
- * @param caches how many caches share the limit
  */
 record TrafficLimit(int permits, int maxQueued, int caches) {
   static final int DEFAULT_QUEUE = 1_000;

@@ -57,7 +57,6 @@ final class TrafficShape {
   /** Whether the method has an argument that is not part of its key. */
   final boolean hasUserArgument;
 
-  /** Whether each process makes a warm-up call before the plan starts. */
   final boolean hasWarmUp;
 
   final int medianLoadMillis;

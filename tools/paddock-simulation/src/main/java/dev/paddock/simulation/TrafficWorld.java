@@ -85,7 +85,6 @@ final class TrafficWorld extends FleetWorld {
     return of(kind, seed, incident, limit, planFilter, traced, isControl);
   }
 
-  /** Creates a run of the given incident, instead of generating one from the seed. */
   static TrafficWorld of(long seed, Incident incident, @Nullable TrafficLimit limit) {
     return of(WorldType.PERMITS, seed, incident, limit, whole -> whole, false, false);
   }
@@ -128,7 +127,6 @@ final class TrafficWorld extends FleetWorld {
     source = new TrafficSource(scheduler, shape);
   }
 
-  /** Runs the same plan without Paddock. */
   TrafficWorld runControl() {
     TrafficWorld control = of(kind, seed, shape.incident, null, whole -> plan, false, true);
     control.run();
@@ -330,7 +328,7 @@ final class TrafficWorld extends FleetWorld {
     history.recordWrite(key, new TrafficHistory.Write(scheduler.now(), value != null));
   }
 
-  /** Returns whether a call waited, and neither a Redis fault nor the load limit can explain it. */
+  /** Returns whether a call had a wait that neither a Redis fault nor the load limit explains. */
   boolean waitsOnlyForLoads(TrafficCall call) {
     return call.waitEnd() - call.missedAt > TrafficHistory.TOLERANCE_NANOS
         && history.isFaultFree(call.waitEnd())

@@ -14,9 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** One database transaction of a {@link TrafficApp}, and what it has done so far. */
 final class Transaction {
-  /** The change that a transaction makes to a row before reading it. */
   enum Change {
     NONE,
     /** Changes the row, and evicts its key through the cache. */
@@ -28,7 +26,6 @@ final class Transaction {
   /**
    * The planned behavior of a transaction, generated from the seed.
    *
-   * @param mayWrite false if it is read-only
    * @param defersPuts whether its puts wait for the commit
    * @param pauseNanos the time before each read that follows a change
    * @param endDelayNanos the time from its last read to its end

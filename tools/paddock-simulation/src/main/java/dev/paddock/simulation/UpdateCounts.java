@@ -17,9 +17,9 @@ import java.util.TreeMap;
 
 /**
  * Counts the {@link Updates} that did not read their own change, or after which Redis holds a wrong
- * value 30 s later. {@code UpdateCountsTest} runs those of 20 seeds that have ordinary traffic. For
- * evictions and deletes alike, Paddock must have no more stale reads than the control run, and must
- * leave fewer wrong values.
+ * value 30 s later. {@code UpdateCountsTest} takes 20 seeds, and runs those with ordinary traffic.
+ * For evictions and deletes alike, Paddock must have no more stale reads than the control run, and
+ * must leave fewer wrong values.
  */
 final class UpdateCounts {
   record Row(Change change, boolean defersPuts, boolean commits) {}

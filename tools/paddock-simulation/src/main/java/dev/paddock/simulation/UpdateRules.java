@@ -107,10 +107,6 @@ final class UpdateRules {
         && (isKnownWriter(own) || loadedInDoubtAfter(own, other));
   }
 
-  /**
-   * Returns whether the transaction loaded a key {@linkplain DoubtTracker in doubt} after the other
-   * load had begun.
-   */
   private boolean loadedInDoubtAfter(TrafficCall own, TrafficCall other) {
     return isInDoubt(own, own.missedAt)
         && other.loadStart < own.missedAt - TOLERANCE_NANOS

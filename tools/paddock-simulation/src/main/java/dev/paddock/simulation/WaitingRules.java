@@ -75,7 +75,7 @@ final class WaitingRules {
       }
       boolean signalled = mayBeWokenByOtherTenant(call, awaited, from);
       if (signalled) {
-        // Reset the failure count, because a caller that another tenant wakes starts a new wait.
+        // Reset the failure count, because a caller starts a new wait when another tenant wakes it.
         failures = 0;
       }
       if (key.otherLoads(call, from - 1, from - 1)
@@ -138,7 +138,6 @@ final class WaitingRules {
                 hedge.unconfirmed && hedge.releasedAt <= load.releasedAt && mayHedge(hedge, load));
   }
 
-  /** Returns whether the load may become overdue, so that a waiter starts a second one. */
   private boolean mayBeHedged(TrafficCall load) {
     return world.shape.hasTransactions || load.loadNanos() >= SECOND - TOLERANCE_NANOS;
   }
@@ -304,7 +303,7 @@ final class WaitingRules {
         && other.loadStart <= bypassEnd(one);
   }
 
-  /** Returns whether some caller waited while both this load and another ended without a value. */
+  /** Returns whether this load and another both ended without a value during one call's wait. */
   private boolean isSecondFailureForWaiter(TrafficCall load, long now) {
     return key.calls().stream()
         .filter(waiter -> waiter.waitsAt(load.releasedAt))

@@ -116,7 +116,6 @@ abstract class World {
 
   abstract Machine machine(int process);
 
-  /** Called after a server has lost data or has been rolled back to older data. */
   abstract void onDataLost(int server, boolean rolledBack);
 
   abstract void beforeClockJump(int server);

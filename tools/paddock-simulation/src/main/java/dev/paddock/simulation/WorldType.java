@@ -71,7 +71,6 @@ enum WorldType {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Creates a run. {@code planFilter} may remove steps, and {@code traced} turns on the trace. */
   World create(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     return switch (this) {
       case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED ->
