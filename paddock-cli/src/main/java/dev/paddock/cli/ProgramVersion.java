@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import picocli.CommandLine.IVersionProvider;
 
-/** Supplies the Paddock and Java versions for {@code --version}. */
 public final class ProgramVersion implements IVersionProvider {
   private static final String RESOURCE = "version.txt";
 

@@ -58,7 +58,6 @@ final class Advice {
     return workload;
   }
 
-  /** Returns the number of loads per expiry for unprotected cache-aside. */
   double loadsUnprotected() {
     return 1 + workload.rate() * workload.p50();
   }

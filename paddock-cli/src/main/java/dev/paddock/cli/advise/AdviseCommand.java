@@ -28,7 +28,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock advise} command. */
 @Command(
     name = "advise",
     versionProvider = ProgramVersion.class,

@@ -12,7 +12,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock cache} command. */
 @Command(
     name = "cache",
     description = {"Inspects, invalidates and watches values in Paddock's own caches.", ""},

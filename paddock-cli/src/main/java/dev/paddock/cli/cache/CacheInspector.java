@@ -150,8 +150,9 @@ final class CacheInspector implements AutoCloseable {
   }
 
   /**
-   * Reads the marker key, which records the invalidations of a tag (of the whole cache if the tag
-   * is null). Adds its timestamp, if any, to the map, and returns its version.
+   * Reads the marker key, which records the invalidations of a tag, or of the whole cache if the
+   * tag is null. Returns the marker's version, and adds its timestamp, if any, to {@code
+   * invalidationTimes}.
    */
   private long readMarker(
       Map<String, Long> invalidationTimes, byte[] namespace, @Nullable String tag)

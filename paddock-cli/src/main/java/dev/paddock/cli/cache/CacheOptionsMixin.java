@@ -17,7 +17,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options and error handling shared by the cache commands. */
 final class CacheOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;

@@ -106,7 +106,6 @@ final class CacheScanner {
           + cache;
     }
 
-    /** Suggests why no values were found. */
     String notFoundHint(String cache) {
       return otherPrefix == null
           ? "no values were found for this cache: check the name and --prefix"
@@ -208,7 +207,6 @@ final class CacheScanner {
     return null;
   }
 
-  /** Counts values and keeps the first few keys as examples. */
   static final class ValueCounter {
     private final List<String> examples = new ArrayList<>();
     private long count;

@@ -177,7 +177,6 @@ final class CacheWatchCommand implements Callable<Integer> {
     boolean unused = events.offer(new Event(Instant.now().toString(), what, key, text));
   }
 
-  /** Queues the cache's pub/sub notifications for printing. */
   private record QueueingListener(BlockingQueue<Event> events, @Nullable StoreKey watchedKey)
       implements ChangeListener {
     @Override

@@ -14,11 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A Redis server whose wall clock can be changed while it runs.
- *
- * @param folder holds the temporary files that control the clock
- */
+/** A Redis server whose wall clock can be changed while it runs, through temporary files. */
 record AdjustableClockServer(RedisServerProcess server, ServerClocks clocks, Path folder)
     implements LocalServers.WithClock {
 

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A Redis Cluster that supports slot migration and failover experiments. */
 final class ClusterServers implements LocalServers.WithFailover, LocalServers.WithSlots {
   private final RedisClusterProcess cluster;
   private @Nullable String keyOfKilledMaster;

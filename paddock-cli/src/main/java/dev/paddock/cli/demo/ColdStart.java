@@ -172,7 +172,7 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     return new Kill(victim, deadMicros, new ColdStartStats.Permits(permits, millis));
   }
 
-  /** Checks concurrency, fairness and answers. A missed timing target does not fail the run. */
+  /** Checks the load limit, fairness and that every read got a value. Ignores timing targets. */
   Verdict evaluate(List<Load> loads, int unanswered, ColdStartStats stats) {
     int most = Statistics.peakConcurrency(loads);
     boolean met =

@@ -68,8 +68,9 @@ record ColdStartStats(
   }
 
   /**
-   * Returns the fewest loads that any process started, as a percentage of the average. Counts only
-   * until one process starts its last load, because all processes end with the same total.
+   * Returns the fewest loads that any process started, as a percentage of the average. Every
+   * process ends with the same total, so counting stops as soon as any process has started its last
+   * load.
    */
   private static long leastShare(List<Load> loads, int processes) {
     Collection<List<Load>> byProcess =

@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class CommandCounter implements AutoCloseable {
   private static final long MONITOR_OUTPUT_TIMEOUT_SECONDS = 10;
 
-  /** Matches a MONITOR line and captures the client and the command. */
   private static final Pattern MONITOR_LINE =
       Pattern.compile("[0-9.]+ \\[\\d+ (\\S+)\\] \"([^\"]*)\".*", Pattern.DOTALL);
 

@@ -52,10 +52,8 @@ final class Demo implements AutoCloseable {
   }
 
   /**
-   * Connects to Redis, first starting it unless the user supplied a URI.
-   *
-   * @param timeout the time after which an experiment is aborted and fails
-   * @param adjustableClock whether to start a server with an adjustable clock
+   * Connects to Redis, first starting it unless the user supplied a URI. An experiment that exceeds
+   * {@code timeout} is aborted and fails.
    */
   Demo(
       Settings settings,

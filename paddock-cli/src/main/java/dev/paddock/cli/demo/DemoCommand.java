@@ -26,7 +26,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock demo} command. */
 @Command(
     name = "demo",
     description = {
@@ -375,7 +374,6 @@ public final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  /** The names of the experiments, for the help and for completion. */
   static final class ExperimentNames extends ArrayList<String> {
     private static final long serialVersionUID = 1;
 

@@ -7,11 +7,7 @@ package dev.paddock.cli.demo;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * An experiment that reads a hot key for several TTLs.
- *
- * @param control whether early refresh is off
- */
+/** An experiment that reads a hot key for several TTLs. Its control has early refresh off. */
 record EarlyRefresh(boolean control) implements SteadyTraffic {
   static final int READS_PER_SECOND = 25;
   static final long TIME_TO_LIVE_MILLIS = 3000;

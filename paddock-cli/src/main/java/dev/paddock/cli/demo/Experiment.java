@@ -19,8 +19,8 @@ interface Experiment {
   String expectedOutcome(Settings settings);
 
   /**
-   * Returns the supported topologies. An experiment that injects server faults must not list all of
-   * them, because experiments that list all of them also run on a user-supplied Redis.
+   * Returns the supported topologies. An experiment that supports every topology also runs on a
+   * user-supplied Redis, so an experiment that injects server faults must leave at least one out.
    */
   default Set<Topology> topologies() {
     return EnumSet.allOf(Topology.class);
@@ -46,8 +46,8 @@ interface Experiment {
   }
 
   /**
-   * Returns whether the limit on source connections applies. By default it applies only to stampede
-   * experiments, because it would hide the overlapping loads that other experiments detect.
+   * Returns whether the simulated database limits its connections. By default only stampede
+   * experiments use the limit, because it would hide the overlapping loads that others look for.
    */
   default boolean usesConnectionLimit() {
     return workload() == Workload.STAMPEDE;

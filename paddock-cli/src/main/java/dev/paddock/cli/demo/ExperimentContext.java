@@ -70,7 +70,6 @@ final class ExperimentContext {
     return journal;
   }
 
-  /** Adds an event, such as a server fault, to a row of the lab's timeline. */
   void addToTimeline(String lane, String kind, @Nullable String detail) {
     journal.addToTimeline(Journal.COORDINATOR, lane, kind, detail);
   }
@@ -184,7 +183,6 @@ final class ExperimentContext {
         .version();
   }
 
-  /** Stores a fresh value in a Paddock cache. */
   void put(Strategy strategy, CacheSpec spec) throws InterruptedException {
     pool.worker(0).send(new Instruction.Put(strategy, spec));
     awaitFirst("stored value", WorkerMessage.Seeded.class, r -> r.cacheName().equals(spec.name()));
@@ -195,7 +193,6 @@ final class ExperimentContext {
     return startRound(strategy, spec, settings.callers(), 1, false, WarmUp.LONG_TIMEOUT_MILLIS);
   }
 
-  /** Starts a round in which callers keep reading until it is stopped. */
   Round readUntilStopped(Strategy strategy, CacheSpec spec) {
     return startRound(strategy, spec, settings.callers(), 1, true, WarmUp.LONG_TIMEOUT_MILLIS);
   }

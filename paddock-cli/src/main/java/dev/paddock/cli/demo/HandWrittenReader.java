@@ -212,7 +212,7 @@ abstract class HandWrittenReader implements CacheReader {
 
   /** Locks with EXISTS followed by SET. A caller that checks between the two also gets the lock. */
   static final class CheckThenSet extends HandWrittenReader {
-    /** Simulates a GC pause or a slow network between the two commands. */
+    /** Simulates a GC pause or a slow network between checking the lock and setting it. */
     private static final long RACE_WINDOW_MILLIS = 10;
 
     CheckThenSet(

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class Journal {
   record Entry(int process, WorkerMessage message) {}
 
-  /** The process number used for the coordinator's own events. */
   static final int COORDINATOR = -1;
 
   private final ReentrantLock lock = new ReentrantLock();

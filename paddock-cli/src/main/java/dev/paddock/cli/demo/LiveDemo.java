@@ -250,7 +250,6 @@ public final class LiveDemo implements AutoCloseable {
   private record EventLine(
       String t, int p, String c, String k, long at, long since, long v, @Nullable String d) {}
 
-  /** Forwards each printed line to the listener as a progress event. */
   private final class ProgressStream extends OutputStream {
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 

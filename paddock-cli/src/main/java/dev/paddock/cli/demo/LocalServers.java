@@ -20,7 +20,6 @@ interface LocalServers extends AutoCloseable {
     /** Kills the key's primary with SIGKILL and returns its host and port. */
     String killMaster(String key);
 
-    /** Waits until a replica has replaced the killed primary. */
     void awaitFailover();
 
     /** Restarts the killed servers and waits until the topology is stable. */

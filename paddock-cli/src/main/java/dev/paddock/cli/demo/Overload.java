@@ -27,8 +27,8 @@ record Overload(boolean control) implements SteadyTraffic {
   static final long QUERY_TIMEOUT_MILLIS = 1000;
 
   /**
-   * The interval between a caller's reads. It exceeds the longest wait, so slow reads do not lower
-   * the rate.
+   * The interval between a caller's reads. It is longer than the slowest read, so slow reads do not
+   * lower the request rate.
    */
   private static final int PERIOD_SECONDS = 5;
 

@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Reads through Paddock's public cache API. */
 final class PaddockReader implements CacheReader {
   /**
    * The caches' {@code maxWait} and {@code maxLoadTime}. It is very long, so that a stuck caller

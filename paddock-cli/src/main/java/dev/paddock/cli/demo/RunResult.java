@@ -50,7 +50,6 @@ record RunResult(
         0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, new Verdict(false, why), null);
   }
 
-  /** Returns a copy with a remark appended to the verdict. */
   RunResult with(String remark) {
     return new RunResult(
         loads,

@@ -23,10 +23,8 @@ final class SaturatingSource {
   private long nowMicros;
 
   /**
-   * Creates the source.
-   *
-   * @param workMicros how long a query takes when it runs alone
-   * @param stalledUntilMicros the time before which no query makes progress
+   * Creates a source in which a query takes {@code workMicros} when it runs alone. No query makes
+   * progress before {@code stalledUntilMicros}.
    */
   SaturatingSource(long workMicros, long timeoutMicros, long stalledUntilMicros) {
     this.workMicros = workMicros;

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A primary with replicas and Sentinels, for failover experiments. */
 final class SentinelServers implements LocalServers.WithFailover {
   /**
    * Sentinel's down-after-milliseconds: long enough to avoid a false failover while the workers

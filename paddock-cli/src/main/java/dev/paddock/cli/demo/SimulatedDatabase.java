@@ -65,7 +65,6 @@ final class SimulatedDatabase {
     this.firstVersion = (process + 1) * 1_000_000L;
   }
 
-  /** Adds a hand-written recipe's action to the lab's timeline. */
   void addToTimeline(CacheSpec spec, String kind, @Nullable String detail) {
     timeline.accept(
         new WorkerMessage.TimelineEvent(spec.name(), kind, WallClock.nowMicros(), 0, 0, detail));

@@ -88,7 +88,6 @@ final class Statistics {
     return counts.values().stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 
-  /** Counts the reads that returned a value whose load began before the given time. */
   static int countLoadedBefore(Collection<WorkerMessage.ReadResult> readResults, long micros) {
     return (int)
         readResults.stream()

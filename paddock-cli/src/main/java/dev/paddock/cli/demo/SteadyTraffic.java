@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An experiment in which reads arrive at a fixed rate. Each has a control variant without the
- * feature under test.
+ * An experiment in which reads arrive at a fixed rate. It has a control variant, which runs without
+ * the feature under test.
  */
 interface SteadyTraffic extends Experiment {
   int DURATION_SECONDS = 11;

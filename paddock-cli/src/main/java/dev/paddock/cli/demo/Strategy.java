@@ -4,7 +4,6 @@
  */
 package dev.paddock.cli.demo;
 
-/** The read strategies that the demo compares. */
 enum Strategy {
   UNPROTECTED,
   /** One load at a time in each process. */

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The Redis topologies that the demo can start. */
 enum Topology {
   STANDALONE("one server"),
   REPLICAS("a primary with 2 replicas"),

@@ -72,7 +72,7 @@ final class Verdicts {
         lock + "; " + answered + " of " + callers + " callers got a value in " + patience + " ms");
   }
 
-  /** Returns how often the lock could be granted during these loads if never released early. */
+  /** Returns the most times that the lock can be granted if every holder lets it expire. */
   static int maxLockGrants(List<Load> loads, long leaseMillis) {
     if (loads.isEmpty()) {
       return 0;
@@ -442,7 +442,7 @@ final class Verdicts {
    * @param cold the reads made while the cache was empty
    * @param staleExpected the number of reads made while it held a stale value
    * @param stale how many of those returned the stale value
-   * @param recovered the number of fresh reads after recovery, in the empty and the stale cache
+   * @param recovered the number of reads, in both caches, that got a fresh value after recovery
    * @param loads the loads of each cache
    */
   static Verdict paddockFailingSource(
@@ -477,7 +477,6 @@ final class Verdicts {
         served && apart && alone, served && apart && !alone, String.join("; ", parts));
   }
 
-  /** Returns the remark for a run whose earlier attempts were discarded because of stalls. */
   static String retriedRemark(int run) {
     return "run "
         + run

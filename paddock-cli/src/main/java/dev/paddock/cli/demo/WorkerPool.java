@@ -71,7 +71,6 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
   void updateServerPids(List<Long> pids) {
     redisPids = pids;
     workers().stream()

@@ -17,7 +17,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
   private static final Set<String> SHARDED_PUBSUB_RULES =
       Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
-  /** Returns the rules with their PREFIX placeholder. */
+  /** Returns the rules, with the PREFIX placeholder not yet replaced by a key prefix. */
   List<String> ruleTemplates() {
     return Stream.concat(
             Stream.of(Feature.COMMON_RULES),

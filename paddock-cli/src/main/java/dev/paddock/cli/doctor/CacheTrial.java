@@ -97,7 +97,7 @@ final class CacheTrial {
   private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
     BarrierRequest request =
         new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
-    // Also write the key with the time of the cache's last clear, because loads with tags need it.
+    // Also write the key that records the cache's last clear, because loads with tags need it.
     trial.await(
         Objects.requireNonNull(store.markers())
             .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));

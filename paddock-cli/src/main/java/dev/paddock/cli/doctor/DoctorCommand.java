@@ -28,7 +28,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock doctor} command. */
 @Command(
     name = "doctor",
     description = {
@@ -218,7 +217,7 @@ public final class DoctorCommand implements Callable<Integer> {
     return sections;
   }
 
-  /** Clears the server name so that equal findings merge, except for latency and clock checks. */
+  /** Clears the server name so that equal findings merge. Latency and clock findings keep it. */
   private static Finding withoutServer(Finding finding) {
     return finding.check().equals("latency") || finding.check().equals("clock")
         ? finding

@@ -59,7 +59,10 @@ enum Feature {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** Parses the values of {@code --for}, adding the defaults and what each feature builds on. */
+  /**
+   * Parses the values of {@code --for} and adds the features that they depend on. Also adds the
+   * defaults if nothing outside {@link #ADD_ON_FEATURES} is selected.
+   */
   static Set<Feature> parse(List<String> names, List<Feature> defaults, boolean redlock) {
     Set<Feature> chosen = redlock ? EnumSet.of(REDLOCK) : EnumSet.noneOf(Feature.class);
     for (String name : names) {
@@ -100,7 +103,6 @@ enum Feature {
         "must be any of " + String.join(", ", new Names()) + ", is \"" + name + "\"");
   }
 
-  /** Lists the feature names for help and shell completion. */
   static final class Names implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {

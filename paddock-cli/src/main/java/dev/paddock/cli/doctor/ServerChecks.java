@@ -84,8 +84,8 @@ final class ServerChecks {
   }
 
   /**
-   * Extends the advice with a tip on skipping the lock checks, because they run by default even if
-   * Redis is only a cache.
+   * Appends a tip on skipping the lock checks to the advice. Those checks run by default, even on a
+   * Redis that holds only caches.
    */
   private String lockAdvice(String advice) {
     return usesCaches
@@ -412,9 +412,7 @@ final class ServerChecks {
     }
   }
 
-  /**
-   * Warns about unexpected TTLs or an incomplete scan. A missing TTL or a wrong type is a fault.
-   */
+  /** Warns about wrong TTLs or an incomplete scan. A missing TTL or a wrong type is a fault. */
   void checkKeys(String address, KeyCounts keys) {
     boolean good = true;
     if (!keys.missingTtl().isEmpty()) {
@@ -529,7 +527,7 @@ final class ServerChecks {
       return "it rejoins automatically one longestLease after its start, if a client is"
           + " running and a majority votes";
     }
-    // Of the remaining errors, only connection errors need advice. The others already include it.
+    // Add advice for connection errors. The other error messages contain their own advice.
     return error.contains("could not be reached")
             || error.startsWith("no answer")
             || error.startsWith("not sent")

@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe.
  */
 final class Chromium implements AutoCloseable {
-  /** The environment variable that overrides the Chromium executable. */
   static final String PATH_VARIABLE = "PADDOCK_CHROMIUM";
 
   private static final List<String> EXECUTABLE_NAMES =
@@ -206,7 +205,6 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  /** Sets the viewport size, device pixel ratio and preferred color scheme. */
   void setViewport(int width, int height, double scale, boolean dark)
       throws IOException, InterruptedException {
     command(

@@ -17,7 +17,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock lab} command. */
 @Command(
     name = "lab",
     description = {

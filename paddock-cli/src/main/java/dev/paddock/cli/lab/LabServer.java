@@ -204,8 +204,8 @@ final class LabServer implements AutoCloseable {
         out.flush();
         lines = run.awaitEvents(known, BATCH_SIZE, KEEP_ALIVE_MILLIS);
       }
-      // Close the stream before releasing its permit, because close() stops the server as soon as
-      // all permits are free.
+      // Close the stream before releasing its permit, because LabServer.close() stops the server as
+      // soon as all permits are free.
       out.close();
     } finally {
       streamPermits.release();

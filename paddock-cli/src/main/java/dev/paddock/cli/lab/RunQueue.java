@@ -88,8 +88,8 @@ final class RunQueue implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       if (closed.get() || !run.isCancelled()) {
-        // An interrupt without a cancellation means that the lab is shutting down, even if close()
-        // has not run yet: Ctrl-C may stop the workers first.
+        // The lab is shutting down. If the run was not canceled, assume so even before close() has
+        // run, because Ctrl-C may stop the workers first.
         run.endOnShutdown();
         Thread.currentThread().interrupt();
       }

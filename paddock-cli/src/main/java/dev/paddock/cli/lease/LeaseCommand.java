@@ -12,7 +12,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Implements the {@code paddock lease} command. */
 @Command(
     name = "lease",
     description = {"Inspects and releases distributed locks, and manages Redlock groups.", ""},

@@ -23,7 +23,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options and error handling shared by the lease commands. */
 final class LeaseOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
