@@ -80,9 +80,9 @@ final class NamedPropertiesTest {
   void properties_inTheTextsOfTheSpringModule_exist() throws IOException {
     String code = code("paddock-spring-boot");
     List<String> named = find(PROPERTY, String.join("\n", find(LITERAL, code)));
-    find("CacheOptions\\.(?:property|source)\\([^\";]*\"([a-z][a-z-]*)", code)
+    find("CacheOptions\\.(?:propertyName|sourcePropertyName)\\([^\";]*\"([a-z][a-z-]*)", code)
         .forEach(name -> named.add("paddock.caches.<name>." + name));
-    find("CacheOptions\\.set\\(\\s*\"([a-z.-]+)", code)
+    find("CacheOptions\\.applyIfSet\\(\\s*\"([a-z.-]+)", code)
         .forEach(name -> named.add("paddock." + name));
 
     assertThat(named)
@@ -96,7 +96,7 @@ final class NamedPropertiesTest {
     PaddockProperties properties = new PaddockProperties();
     properties.getDefaults().setLoadLimit("<name>");
     List<String> texts =
-        find("\\.(?:reword|remedy)\\(([^;]*?\")\\s*\\)", code("paddock-core")).stream()
+        find("\\.(?:reword|rewordOrOmit)\\(([^;]*?\")\\s*\\)", code("paddock-core")).stream()
             .flatMap(argument -> find(LITERAL, argument).stream())
             .toList();
     String all =
