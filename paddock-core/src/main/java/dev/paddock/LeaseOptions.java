@@ -199,7 +199,7 @@ public final class LeaseOptions {
    *
    * <p>Once the lease is released, Redis, Redlock and etcd keep it for the rest of this time even
    * if this process exits. On ZooKeeper, the {@link LeaseLock} must stay open. If the process
-   * crashes before releasing, the hold lasts no longer than the store's longest lease.
+   * crashes before releasing, others are kept out for at most the store's maximum lease time.
    *
    * @param duration 0 to 365 days; 0 by default
    * @throws IllegalArgumentException if it is out of range

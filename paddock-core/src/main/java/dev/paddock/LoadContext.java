@@ -60,9 +60,10 @@ public interface LoadContext<K, V> {
   boolean isLeaseLost();
 
   /**
-   * Registers a callback that runs on the executor if the lease is lost during the load. It is
-   * triggered before the lease expires unless this process is paused, and immediately if the lease
-   * is already lost. It never runs if the load ends first or has no lease.
+   * Registers a callback that runs on the executor if the lease is lost during the load. Unless
+   * this process is paused, the callback is triggered before the lease expires. If the lease is
+   * already lost, the callback is triggered immediately. It never runs if the load ends first or
+   * has no lease.
    *
    * @param callback the callback; its exceptions do not affect the load
    */

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * cause. Each caller that shared the load gets its own instance.
  *
  * <p>It is also thrown without running the loader while the key is in failure backoff ({@link
- * CacheBuilder#coolDown}). The cause is then the earlier failure. It is null if that load ran in
- * another process, or if this process no longer remembers it; a cache remembers up to 1,000
- * failures.
+ * CacheBuilder#coolDown}). The cause is then the earlier failure. The cause is null if that load
+ * ran in another process, or if this process has forgotten the failure. A cache remembers up to
+ * 1,000 failures.
  */
 public class LoadFailedException extends PaddockException {
   private static final long serialVersionUID = 1;
@@ -32,10 +32,7 @@ public class LoadFailedException extends PaddockException {
     this.retryAfter = retryAfter;
   }
 
-  /**
-   * Returns how long to wait before retrying, which is the remaining failure backoff. It is never
-   * negative.
-   */
+  /** Returns how long to wait before retrying: the remaining failure backoff, never negative. */
   public Duration retryAfter() {
     return retryAfter;
   }

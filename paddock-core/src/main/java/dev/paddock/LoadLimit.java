@@ -11,29 +11,26 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * A limit on the loads that run concurrently in all processes that share a store. Caches that use
- * the same name share its permits. See {@link CacheBuilder#loadLimit(LoadLimit)}.
- *
- * <p>Nested loads borrow the outer load's permit, one at a time. A load may also wait for a cache
- * outside the limit, whose own load needs a permit. If that lasts over a second and the queue does
- * not move, each process may run one extra nested load to break the deadlock.
- *
- * <p>A Spring application may reserve one permit for calls that hold a database connection.
- * Processes that reserve none, such as plain Java ones, then see its limit as one smaller, and warn
- * of conflicting sizes. Until their running loads end, the limit can be exceeded by one.
- *
+ * A limit on the loads that run concurrently in all processes that share a store. Caches whose
+ * limits have the same name share the permits. See {@link CacheBuilder#loadLimit(LoadLimit)}.
+ * <p>Nested loads borrow the outer load's permit, one at a time. A deadlock is still possible if a
+ * permit holder waits for a cache without this limit, whose loader in turn needs a permit. If that
+ * wait lasts over a second and no queued load starts, each process may run one extra nested load.
+ * <p>A Spring application may reserve one permit for calls that hold a database connection. To
+ * processes that reserve none, such as plain Java ones, that application's limit looks one smaller,
+ * so they warn of conflicting sizes. Until their running loads end, the limit can be exceeded by
+ * one.
  * <p>If Redis loses the limit's state, it grants no permit until all processes have reported the
  * permits they hold, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded
  * briefly.
- *
  * @param name 1 to 100 ASCII letters, digits, dots, colons, underscores or hyphens
  * @param permits 1 to 1,000,000; if loading processes disagree, the smallest number applies
  * @param leaseTime how long the permits of a dead process stay taken; 100 ms to 1 minute
  */
 public record LoadLimit(String name, int permits, Duration leaseTime) {
   /**
-   * The default lease time of permits. At three seconds, it is shorter than the default {@code
-   * maxWait}, so waiters outlast a dead process's permits.
+   * The default lease time of permits: three seconds. A dead process's permits therefore expire
+   * before waiters reach the default {@code maxWait}.
    */
   public static final Duration DEFAULT_LEASE_TIME = Duration.ofSeconds(3);
 
@@ -62,9 +59,9 @@ public record LoadLimit(String name, int permits, Duration leaseTime) {
   }
 
   /**
-   * Captures the permits of the loader that is running on this thread. The returned executor runs
-   * each task directly, on any thread, and cache calls made by the task can borrow those permits.
-   * Without permits it just runs the task.
+   * Captures the permits, if any, of the loader that is running on this thread. The returned
+   * executor runs each task on the thread that submits it. Cache calls made by the task can borrow
+   * the captured permits.
    */
   public static Executor currentScope() {
     return LoadStack.capturePermits();

@@ -17,7 +17,7 @@ public interface NearWeigher<K, V> {
    * Returns the weight of an entry. It is called once, when the entry is added.
    *
    * @param value the value, or null for a negative entry
-   * @return the weight, in the same unit as the maximum; a negative weight counts as 0
+   * @return the weight, in the unit of {@code nearMaxWeight}; a negative weight counts as 0
    */
   int weigh(K key, @Nullable V value);
 }

@@ -162,9 +162,9 @@ public final class Paddock implements AutoCloseable {
    * Returns the current problems of all caches, sorted by cache name. Never blocks.
    *
    * <p>A problem ends when a command succeeds on the same key or shard, or when it has not recurred
-   * for 10 seconds. Unavailable notifications, a degraded load limit and an overflow of the replay
-   * queue last for up to 10 minutes instead. Queued invalidations are listed until the queue is
-   * empty.
+   * for 10 seconds. Three problems are listed for up to 10 minutes instead: unavailable pub/sub
+   * notifications, a degraded load limit, and an overflow of the queue of failed invalidations.
+   * Queued invalidations are listed until the queue is empty.
    */
   public List<CacheProblem> problems() {
     return engine.problems();
@@ -309,7 +309,7 @@ public final class Paddock implements AutoCloseable {
      * Sets how long a command waits without any progress from its server. After that, a read
      * continues without the store and a write fails.
      *
-     * <p>A call can take two timeouts. A {@code put} that times out then tries to invalidate its
+     * <p>A call can take twice this long. A {@code put} that times out then tries to invalidate its
      * key, and a {@code get} may also wait for a loaded value to be stored. A bulk read gets up to
      * four extra timeouts, because Redis is silent while it builds a large reply. A long queue, a
      * large reply or a JVM pause extends the deadline by up to 60 timeouts, so that a burst is not
@@ -345,8 +345,8 @@ public final class Paddock implements AutoCloseable {
      * retries in the background about once a second. Until it connects, caches behave as in any
      * outage: each process loads keys independently, and writes fail.
      *
-     * <p>The cause is logged as a warning, even if it is wrong credentials. {@link
-     * PaddockState#connected()} reports whether the connection has been made.
+     * <p>A failure to connect is only logged as a warning, even if the credentials are wrong.
+     * {@link PaddockState#connected()} reports whether the connection has been made.
      *
      * @param enabled false by default
      * @throws IllegalStateException if it was set before

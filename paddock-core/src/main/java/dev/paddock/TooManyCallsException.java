@@ -5,10 +5,10 @@
 package dev.paddock;
 
 /**
- * Signals that an asynchronous call was rejected because its {@link Paddock} already has 250,000
- * pending calls. Each key in the current chunk of a bulk read counts as one call. Nothing was read,
- * loaded or stored. If the call was a write, an invalidation is {@linkplain
- * Cache#queuedInvalidations queued for replay}.
+ * Thrown when an asynchronous call is rejected because its {@link Paddock} already has 250,000
+ * pending calls. A bulk read runs in chunks, and counts as one call for each key of its current
+ * chunk. Nothing was read, loaded or stored. If the call was a write, an invalidation is
+ * {@linkplain Cache#queuedInvalidations queued for replay}.
  */
 public final class TooManyCallsException extends PaddockException {
   private static final long serialVersionUID = 1L;

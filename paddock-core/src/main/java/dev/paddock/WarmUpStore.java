@@ -66,7 +66,7 @@ final class WarmUpStore implements FillStore {
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {
-        // Never complete, or the waiter would poll again and could lose the only notification.
+        // Never complete: the waiter would then poll, and could miss the one hint sent above.
         return new CompletableFuture<>();
       }
 

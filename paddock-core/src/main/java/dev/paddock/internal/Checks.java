@@ -30,10 +30,10 @@ public final class Checks {
 
   public static Duration defaultLeaseCap(Duration maxWait, Duration floor) {
     if (maxWait.compareTo(floor) <= 0) {
-      // No waiter could outlast even the shortest lease, so a low cap would gain nothing.
+      // A low cap would not help: waiters time out before even the shortest lease expires.
       return MAX_DEFAULT_LEASE_CAP;
     }
-    // Use 2/5 of maxWait, so that after a crash a waiter has time left for a second load.
+    // Use 2/5 of maxWait, so that a waiter still has time to load if the lease holder crashes.
     Duration cap = Collections.max(List.of(maxWait.multipliedBy(2).dividedBy(5), floor));
     return Collections.min(List.of(cap, MAX_DEFAULT_LEASE_CAP));
   }

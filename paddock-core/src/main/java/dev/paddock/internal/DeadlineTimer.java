@@ -53,10 +53,7 @@ public final class DeadlineTimer {
     private long dueNanos;
     private volatile int done;
 
-    /**
-     * Called on a timeout or by {@link DeadlineTimer#expireAll}, unless {@link #tryFinish} came
-     * first.
-     */
+    /** Called when an unfinished deadline passes, or by {@link DeadlineTimer#expireAll}. */
     protected abstract void onExpired();
 
     /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
@@ -120,7 +117,7 @@ public final class DeadlineTimer {
       }
     }
 
-    /** Caps the delay, because a JVM pause is noticed only if a check falls due during it. */
+    /** Keeps the delay short, because a JVM pause is noticed only when it makes a check late. */
     private void scheduleNextCheck(long delayNanos) {
       long delay = Math.min(delayNanos, Math.max(JVM_PAUSE_THRESHOLD_NANOS, timeoutNanos / 4));
       long planned = env.nanoTime() + delay;

@@ -55,8 +55,8 @@ public class OptionWording {
   }
 
   /**
-   * Returns the user's name for an option, or null if it does not apply. Returns any other word
-   * unchanged.
+   * Returns the name under which the user sets an option, or null if the user cannot set it. A term
+   * that is not an option is returned unchanged.
    */
   protected @Nullable String userFacingName(String term) {
     return term.equals("overloadExceptions") ? null : term;

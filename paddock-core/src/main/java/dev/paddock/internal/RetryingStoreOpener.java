@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Opens a store or its wrapper, retrying in the background until that succeeds. Thread-safe. */
+/** Opens a store, lock engine or transport, and retries in the background. Thread-safe. */
 public final class RetryingStoreOpener<S> {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -79,8 +79,8 @@ public final class RetryingStoreOpener<S> {
   }
 
   /**
-   * Opens the store in the background, and retries without logging. Use it when the store is one of
-   * several servers: the operations that need this server already report its failure.
+   * Opens the store in the background, and retries without logging. This is meant for one server
+   * among several, whose failure is already reported by the operations that need it.
    */
   public void openQuietly() {
     firstAttempt = new CompletableFuture<>();

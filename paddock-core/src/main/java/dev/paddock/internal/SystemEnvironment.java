@@ -34,10 +34,6 @@ public final class SystemEnvironment implements Environment {
             : executor;
   }
 
-  /**
-   * Starts a timer thread and an executor. The executor uses virtual threads if the JVM has them,
-   * and otherwise daemon threads that end after an idle minute.
-   */
   public static SystemEnvironment create() {
     ScheduledThreadPoolExecutor timers =
         new ScheduledThreadPoolExecutor(1, daemonThreadFactory("paddock-timer"));
@@ -87,7 +83,7 @@ public final class SystemEnvironment implements Environment {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      // Ignore failures after close(), because any task that submits more work is then rejected.
+      // After close(), a task fails if it submits more work, so failures are no longer reported.
       if (!timers.isShutdown()) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
@@ -95,7 +91,7 @@ public final class SystemEnvironment implements Environment {
     }
   }
 
-  /** Exists as a separate method so that a BlockHound rule can allow the timer queue's lock. */
+  /** This is a separate method so that BlockHound can allow it to lock the timer queue. */
   private static void cancel(Future<?> timer) {
     timer.cancel(false);
   }

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the early refreshes of one adopted cache, and reports their outcomes to the schedule. */
+/** Runs an adopted cache's early refreshes, and records them in its {@link RefreshSchedule}. */
 final class AdoptedRefresher implements EarlyRefresher {
   interface RefreshRequester {
     Claim requestLease(
@@ -149,7 +149,7 @@ final class AdoptedRefresher implements EarlyRefresher {
         : RefreshSchedule.toCappedNanos(timeToLive);
   }
 
-  /** Resets a missed key's schedule, and returns an observer that records its new expiry. */
+  /** Resets a key's refresh schedule after a miss. The observer records the new value's expiry. */
   GrantObserver trackReload(byte[] key) {
     KeyState state = schedule.stateOf(key);
     schedule.resetKey(state);

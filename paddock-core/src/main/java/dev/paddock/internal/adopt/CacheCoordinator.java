@@ -282,7 +282,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private boolean tryAdmitClaim(ClaimCall<K, V> call) {
-    // Add the call before checking the bypass field, or a concurrent releaseWaiters() may miss it.
+    // Add the call before reading bypassMode, or a concurrent releaseWaiters() may miss the call.
     pendingClaims.add(call);
     var unused =
         call.answer()

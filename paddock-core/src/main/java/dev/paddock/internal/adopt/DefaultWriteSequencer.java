@@ -51,7 +51,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   private final UnconfirmedWrites unconfirmedWrites;
   private final LoadRevoker loadRevoker;
 
-  /** Twice {@code maxLoadTime}, because an abandoned load can still store its result. */
+  /** Twice {@code maxLoadTime}, as a load that exceeds that limit can still store its result. */
   private final Duration maxTimeUntilFill;
 
   DefaultWriteSequencer(CacheContext<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
@@ -242,8 +242,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   /**
-   * Records a clear, and a separate eviction for each key whose earlier put may reach Redis after
-   * the clear. A background clear also gets a separate eviction for each key its caller is loading.
+   * Records a clear. A key with an unconfirmed put gets its own eviction, because the put may reach
+   * Redis after the clear. In a background clear, so does each key that the caller is loading.
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
@@ -279,13 +279,13 @@ final class DefaultWriteSequencer implements WriteSequencer {
     List<GrantedLoad<?, ?>> own = loadRevoker.callerLoadsOfKey(change);
     own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
     CompletableFuture<?> revoked = loadRevoker.revoke(change);
-    // Send a put on the executor, because connecting could block the Redis client's I/O thread.
+    // Sending a put may block to connect, so move it off the I/O thread that ends the revocation.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // Send a put even if the revocation failed, because another load's fill never overwrites
-          // a put (although a result that the application stores itself can). If the put comes from
-          // the key's own loader, a failed revocation fails the put too.
+          // A failed revocation fails an eviction, or a put by the key's own loader. Any other put
+          // is still sent, because a fill never overwrites a put. However, a load whose result the
+          // application stores itself can then overwrite the put.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             sendUnlessSuperseded(write, change.value(), command);
           } else {
@@ -318,7 +318,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
             });
   }
 
-  /** Records an outcome. Returns true for a failure that a replay or another write will repair. */
+  /** Returns true if the write failed, but a replay or another write will make up for it. */
   private boolean recordOutcome(
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
@@ -506,7 +506,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return unconfirmedWrites.replayQueue.size();
   }
 
-  /** Replays the queue now, and again when the running writes have ended, as they may fail too. */
+  /** Replays failed writes now, and again after the running writes end, in case those fail too. */
   CompletableFuture<?> drain() {
     return CompletableFuture.allOf(
             unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenAttemptsEnd())

@@ -26,7 +26,7 @@ final class KeyWrite {
   final boolean isPut;
   final long sequence;
 
-  /** Whether a reader started this eviction because an unconfirmed clear covers the key. */
+  /** Whether a reader started this eviction, to remove a value that a pending clear covers. */
   boolean startedByReader;
 
   ReadPolicy readPolicy = ReadPolicy.NO_WAIT;

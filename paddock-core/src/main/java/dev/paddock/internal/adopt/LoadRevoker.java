@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps loads that overlap a write from storing their values or serving later callers. It revokes
- * their leases in the store, and <em>detaches</em> them, so that no more local callers join. A load
- * that makes the write itself is exempt. Leases are revoked both on the value's key and on its
- * {@linkplain KeyRange#SIGNAL_PREFIX signal key}.
+ * their leases in the store, and <em>detaches</em> the loads, so that no more local callers join.
+ * If a loader makes the write, its own load is exempt. Leases are revoked both on the value's key
+ * and on its {@linkplain KeyRange#SIGNAL_PREFIX signal key}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks handle the failures.
 final class LoadRevoker {
@@ -58,8 +58,8 @@ final class LoadRevoker {
   }
 
   /**
-   * Returns the revocation that a reader of the key must wait for, if any. If a pattern revocation
-   * covers the key, this revokes the key separately, so that the reader need not wait for the scan.
+   * Returns the revocation that a reader of the key must wait for, if any. Revoking by pattern
+   * needs a slow scan, so a key that such a scan covers gets its own revocation here.
    */
   @Nullable WriteAttempt revocationToAwait(KeyRange key) {
     Runnable own =
@@ -196,7 +196,7 @@ final class LoadRevoker {
     flights.detachLoads(unconfirmedWrites.toStoreKey(key.toggleSignalPrefix()));
   }
 
-  /** Detaches a second time to catch the loads that began while the command was running. */
+  /** Detaches loads before the command, and again after it for those that began meanwhile. */
   private static CompletableFuture<?> detachLoadsAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
@@ -210,7 +210,7 @@ final class LoadRevoker {
       own.forEach(key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
-    // A foreground clear also deletes keys written after it began, so revoke their leases too.
+    // Ignore exemptKeys, because a foreground clear deletes even the keys written after it began.
     return CompletableFuture.allOf(keys, revokeAll(clear, own::contains));
   }
 
@@ -229,7 +229,7 @@ final class LoadRevoker {
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
-  /** Returns the caller's running loads, except those outdated by another write in this process. */
+  /** Returns the writing caller's running loads, except those that another local write outdated. */
   private Stream<GrantedLoad<?, ?>> validCallerLoads(List<Grant> grants) {
     return grants.stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)

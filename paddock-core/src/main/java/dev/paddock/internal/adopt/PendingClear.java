@@ -27,7 +27,7 @@ final class PendingClear {
     FOREGROUND,
     BACKGROUND,
     QUEUED_FOR_REPLAY,
-    /** The clear will not be replayed. This process deletes each covered key before reading it. */
+    /** The clear was given up. Instead, this process deletes a covered key before reading it. */
     DROPPED,
     REVOKING_LEASES_ONLY
   }
@@ -46,13 +46,13 @@ final class PendingClear {
 
   boolean hasLaterPut;
 
-  /** Null if the clear covers all keys that match its pattern. */
+  /** The keys whose failed writes will not be replayed. If null, the whole pattern is covered. */
   @Nullable BitSet coveredKeysBloomFilter;
 
   /** The result of the latest attempt. Each retry replaces this future. */
   volatile CompletableFuture<Boolean> attemptSucceeded = new CompletableFuture<>();
 
-  /** The keys that are being deleted, until {@link #batchEnded} completes. */
+  /** Tests whether a key is in the batch that the clear is deleting right now. */
   Predicate<KeyRange> inCurrentBatch = key -> false;
 
   CompletableFuture<Boolean> batchEnded = completedFuture(true);
@@ -84,8 +84,8 @@ final class PendingClear {
   }
 
   /**
-   * Makes this {@code DROPPED} clear cover a key. Given a pattern, the clear covers all keys in its
-   * own range.
+   * Adds a write that will not be replayed to this {@code DROPPED} clear. If that write is itself a
+   * clear, this clear covers its whole {@link #range} from now on.
    */
   void coverDroppedWrite(KeyRange dropped, long asOf) {
     sequence = asOf;
@@ -100,7 +100,7 @@ final class PendingClear {
     }
   }
 
-  /** Returns a key's bit in the filter. Fibonacci hashing spreads similar keys apart. */
+  /** Uses Fibonacci hashing, which spreads similar keys over the Bloom filter. */
   private static int bloomFilterIndex(KeyRange key) {
     return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - BLOOM_FILTER_INDEX_BITS);
   }
