@@ -29,7 +29,7 @@ final class RefreshTable {
 
     final AtomicLong nextRefreshCheckNanos;
 
-    /** If false, a hot key can request a refresh before {@link #nextRefreshCheckNanos}. */
+    /** False for a new or reset key, whose refresh check is due as soon as the key is hot. */
     volatile boolean refreshCheckScheduled;
 
     /** The hits since {@link #hitCountStartNanos}, up to {@link #HOT_KEY_MIN_HITS}. */
@@ -45,7 +45,7 @@ final class RefreshTable {
     /** The duration of this process's last load of the key after a miss; 0 if none. */
     volatile long lastMissLoadNanos;
 
-    /** Until this expiry, unchanged refresh results are discarded; see {@link SelfReadDetector}. */
+    /** The expiry of the value whose refresh {@link SelfReadDetector} rejected, or null. */
     volatile @Nullable KnownExpiry selfReadSuspectedUntil;
 
     private KeyState(long hash, long nowNanos, long nextCheckNanos) {
@@ -95,7 +95,7 @@ final class RefreshTable {
     return added;
   }
 
-  /** Ranks a key by its hits. A long overdue refresh check means an idle key, which ranks 0. */
+  /** Ranks a key by its hits, or as 0 if a long overdue refresh check shows that it is idle. */
   private static int hotness(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;

@@ -58,8 +58,8 @@ final class SelfReadDetector {
   }
 
   private boolean isSuspiciouslyFast(KeyState key, long loadNanos) {
-    // Compare with the key's last load after a miss. If that load was as fast as a read, it may
-    // have read the cache too, so use the cache's usual load time instead.
+    // The baseline is the key's last load after a miss. If even that load was as fast as a cache
+    // read, it may have been one, so use the usual load time of all keys instead.
     long missNanos =
         key.lastMissLoadNanos > maxCacheReadNanos
             ? key.lastMissLoadNanos

@@ -170,7 +170,7 @@ final class UnconfirmedWrites {
             .anyMatch(clear -> clear.hidesValuesFromReaders() && clear.covers(key));
   }
 
-  /** Exempts a key from a clear. A clear with too many exemptions is no longer tracked. */
+  /** Makes a clear skip a key. Stops tracking the clear if it has to skip too many keys. */
   private void exemptKey(PendingClear clear, KeyRange key, boolean revoked) {
     if (clear.covers(key)) {
       clear.exemptKeys.put(key, revoked);
@@ -183,7 +183,10 @@ final class UnconfirmedWrites {
     }
   }
 
-  /** Returns an eviction for the caller to send, or null if no pending clear requires one. */
+  /**
+   * If a pending clear has yet to delete a key, registers an eviction of that key and returns it.
+   * The reader sends this eviction instead of waiting for the whole clear.
+   */
   @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
     return withLock(
         () -> {
@@ -203,9 +206,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Exempts a key from running pattern revocations, so that the caller can revoke its leases
-   * without waiting for the scan. Returns the deleter to use, or null if no revocation covers the
-   * key.
+   * Makes the running scans that revoke leases by pattern skip a key. The caller revokes that key's
+   * leases itself, instead of waiting for a scan. Returns the deleter to use, or null if no scan
+   * covers the key.
    */
   @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
     return withLock(
@@ -313,7 +316,6 @@ final class UnconfirmedWrites {
         });
   }
 
-  /** Creates a clear, and tracks it unless {@link #MAX_TRACKED_CLEARS} has been reached. */
   PendingClear add(KeyRange range, Deleter deleter, State state) {
     return withLock(
         () -> {
@@ -474,7 +476,8 @@ final class UnconfirmedWrites {
             return false;
           }
           clear.state = State.QUEUED_FOR_REPLAY;
-          // The clear skips keys with later writes, so their readers must wait for those writes.
+          // The replay skips keys that were written after the clear. Until such a write is
+          // confirmed, its key may still hold the old value, which readers must not get.
           latestWrites.values().stream()
               .filter(write -> clear.matchesPattern(write.key))
               .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
@@ -515,9 +518,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Handles a full replay queue by queuing a clear of the whole cache. If the clear might delete
-   * data outside this cache or cannot be queued, this process treats the failed write's keys as
-   * misses instead. Returns whether a clear was queued.
+   * Queues a clear of the whole cache when a failed write does not fit into the replay queue.
+   * Returns false if the clear might delete data outside this cache, or cannot be queued. This
+   * process then treats the failed write's keys as misses.
    */
   boolean onReplayOverflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {

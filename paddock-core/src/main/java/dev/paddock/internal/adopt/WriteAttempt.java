@@ -15,8 +15,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A write or lease revocation in progress. A caller's wait for it times out half a command timeout
- * after {@code startNanos}, or 50 ms after the wait began, whichever is later.
+ * A write or lease revocation in progress. Callers stop waiting for it half a command timeout after
+ * {@code startNanos}, but each allows it at least 50 ms.
  *
  * @param outcome completes with false if the command fails
  * @param trustValueOnTimeout whether a reader whose wait times out may trust the stored value

@@ -101,7 +101,6 @@ final class AsideRead<V, E extends Exception> {
       AsideValue<V> stored = key.toStorable(hit);
       return stored == null ? null : new AppKey.Hit<>(hit, key.encode(hit), stored.timeToLive());
     } catch (RuntimeException e) {
-      // Skip the refresh rather than fail a call that already has a hit.
       return null;
     }
   }
@@ -140,7 +139,7 @@ final class AsideRead<V, E extends Exception> {
 
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
   private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> due) throws E {
-    // The loader's class identifies the call site. Its arguments are unknown, so pass none.
+    // The loader's class identifies the call site. A loader has no arguments to compare.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
       return new ClaimLoop<>(key, caller, ActiveLoad.current(), due).<E>get(this::loadAndStore);
@@ -169,8 +168,8 @@ final class AsideRead<V, E extends Exception> {
         result.write();
       }
     } else if (load.followsEviction() && key.writeTiming() == WriteTiming.AT_COMMIT) {
-      // Queue the write in the transaction. If it were sent now, the transaction's earlier change
-      // of the key would overwrite it at the commit.
+      // The transaction has queued an eviction of the key, so queue this write behind it. A value
+      // that was stored now would be deleted at the commit.
       result.write();
     } else if (load.changedItsKey()) {
       // The loader's own write may have revoked the lease. Write the result anyway, as hand-written
@@ -179,7 +178,7 @@ final class AsideRead<V, E extends Exception> {
     } else if (key.engineStoresValue()) {
       fill(load, result);
     } else {
-      // Overwrite an older load's value only if this transaction may have changed the row.
+      // Keep an existing value, unless the caller's transaction may have made it outdated.
       load.writeAndNotify(load.grant().isInDoubt() ? result::tryOverwrite : result::writeIfAbsent);
     }
     return value;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /** The counts are static, because an application may create a cache-aside for each call. */
+  /** Failures per value class. Static, because an application may create a cache-aside per call. */
   private static final ClassValue<AtomicLong> SERIALIZATION_FAILURE_COUNTS =
       new ClassValue<>() {
         @Override
@@ -71,7 +71,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
 
   /**
    * Runs a write, and returns false if it failed in the serializer. Serializers throw all kinds of
-   * exceptions, so the only way to find out is to serialize the value again.
+   * exceptions, so this method tests the serializer separately after any failure.
    */
   private boolean writeIfSerializable(BooleanSupplier write) {
     try {

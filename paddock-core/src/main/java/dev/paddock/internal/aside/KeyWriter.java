@@ -26,7 +26,7 @@ public interface KeyWriter<V> {
 
   Deleter deleter();
 
-  /** Starts several writes with a deleter that may combine their first commands into one. */
+  /** Calls {@code writes} with a deleter that may combine several deletes into one command. */
   default CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
     return writes.apply(deleter());
   }
@@ -37,9 +37,8 @@ public interface KeyWriter<V> {
   }
 
   /**
-   * Returns whether the caller's next write must never be replayed, and if so revokes the ranges'
-   * leases. A replay is unsafe if it could reach another tenant's key, or repeat a rolled-back
-   * change.
+   * Revokes the ranges' leases and returns true if the caller's next write must never be replayed.
+   * A replay is unsafe if it could reach another tenant's key, or repeat a rolled-back change.
    *
    * @param revokes false to skip the revocation, for a put that needs none
    */

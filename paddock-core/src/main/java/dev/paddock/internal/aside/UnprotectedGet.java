@@ -30,7 +30,7 @@ record UnprotectedGet<V, E extends Exception>(
     }
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
-      // Skip the sampling read in a pipeline or MULTI, where it would add an unexpected reply.
+      // Sampling rereads the key, which would add a reply to the caller's own pipeline or MULTI.
       if (stats != null && key.writeTiming() != WriteTiming.UNKNOWN) {
         stats.sampleAvoidableLoad(this::readCachedValue);
       }

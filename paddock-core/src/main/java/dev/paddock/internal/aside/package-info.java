@@ -7,14 +7,15 @@
  * Cache-aside on an application's own keys, for plain Java and Spring. It builds on the {@code
  * claim} and {@code client} packages.
  *
- * <p>{@code AsideRead} reads, or {@code UnprotectedGet} while protection is off, and {@code
- * AsideWrite} writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.
+ * <p>{@code AsideRead} reads, and {@code AsideWrite} writes. While protection is off, {@code
+ * UnprotectedGet} reads instead. Each Redis client implements {@code AsideKey} and {@code
+ * KeyWriter}.
  *
- * <p>If Redis fails, {@code get} runs the loader, because there is no error handler to ask, and a
- * caller cannot share a load from its own catch block. If a value is unreadable, {@code get} throws
- * and leaves it alone. It may be valid for other code, and replacing it would hide a wrong
- * serializer or a key collision. After an incompatible class change, calls therefore fail until the
- * old values expire.
+ * <p>If Redis fails, {@code get} runs the loader, because cache-aside has no error handler. If it
+ * threw, each caller would load separately in its own catch block. If a value is unreadable, {@code
+ * get} throws and leaves it alone. The value may be valid for other code, and replacing it would
+ * hide a wrong serializer or a key collision. After an incompatible class change, calls therefore
+ * fail until the old values expire.
  */
 @NullMarked
 package dev.paddock.internal.aside;

@@ -64,8 +64,8 @@ public final class CallerContext {
   }
 
   /**
-   * Runs a task in this context and returns its result. Skips the decorator on a thread that
-   * already has the context, because decorators usually clear it afterwards.
+   * Runs a task in this context and returns its result. If the thread already has the context,
+   * skips the decorator, which would usually remove the context from the thread afterwards.
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();

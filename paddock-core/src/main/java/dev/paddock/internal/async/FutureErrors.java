@@ -10,13 +10,11 @@ import java.util.concurrent.ExecutionException;
 public final class FutureErrors {
   private FutureErrors() {}
 
-  /** Removes any {@link CompletionException} wrappers. */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
   }
 
-  /** Removes any {@link CompletionException} and {@link ExecutionException} wrappers. */
   public static Throwable unwrapAll(Throwable failure) {
     Throwable inner = unwrap(failure);
     Throwable cause = inner.getCause();

@@ -128,7 +128,7 @@ final class BulkRead<K, V> {
             : null;
   }
 
-  /** Uses {@link #serialExecutor}, so that chunks that finish immediately do not recurse. */
+  /** Starts the read. {@link #serialExecutor} prevents recursion if chunks finish immediately. */
   void start() {
     int chunk = Math.min(distinctKeys.size(), cache.config().maxBulkSize());
     if (isBlocking() || engine.tryAdmitAsyncCall(cache.config().name(), completion, chunk)) {
@@ -205,7 +205,7 @@ final class BulkRead<K, V> {
     return blockingCall != null;
   }
 
-  /** Lets the batch start without a key that is waiting for another load or for a permit. */
+  /** Lets the bulk loader start without a key that is waiting for another load or for a permit. */
   void stopWaitingFor(BulkKeyCall<K, V> call) {
     foregroundLoad.stopWaitingFor(call.storeKey);
   }

@@ -50,7 +50,6 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Provider {
   final WritePath writePath;
   private final CacheCoordinator<K, V> coordinator;
 
-  /** Null if the cache has no bulk loader. */
   private final @Nullable BatchingLoader<K, V> batchingLoader;
 
   CacheEngine(CacheContext<K, V> context, Bulkhead gate) {
@@ -290,7 +289,6 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Provider {
     return call;
   }
 
-  /** Captures the calling thread's context for the loader, and rejects recursive loads. */
   private void captureCallerState(Call<K, V> call) {
     if (call.loader == null) {
       return;

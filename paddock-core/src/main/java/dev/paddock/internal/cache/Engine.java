@@ -227,7 +227,6 @@ public final class Engine {
     Runtime.getRuntime().addShutdownHook(thread);
   }
 
-  /** Closes the engine, and waits for a bounded time or until the thread is interrupted. */
   public void close() {
     CompletableFuture<@Nullable Void> done = closeAsync();
     // Do not wait inside a listener, because closing waits for the work that called the listener.

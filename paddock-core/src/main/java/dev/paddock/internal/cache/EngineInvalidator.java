@@ -205,8 +205,8 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
   }
 
   /**
-   * Sends a command directly to the store. {@code StoreGateway} would record a failure as a problem
-   * of the cache, and that problem would never be cleared if this process has not built the cache.
+   * Sends a command without {@code StoreGateway}, which would record a failure as a {@code
+   * CacheProblem}. For a cache that this process has not built, that problem would stay forever.
    */
   private <T> CompletableFuture<T> sendWithTimeout(
       StoreKey key, Supplier<CompletionStage<T>> command) {

@@ -39,7 +39,7 @@ final class GenerationCache {
     private final Set<Long> seenGenerationIds = new HashSet<>();
     private long currentGenerationId;
 
-    /** Records a generation. If an old one reappears, this shard is a proxy for several servers. */
+    /** If an earlier generation reappears, treats the shard as a proxy for several servers. */
     Generation observe(Generation generation) {
       lock.lock();
       try {
@@ -82,7 +82,7 @@ final class GenerationCache {
 
   private static CompletableFuture<Generation> shareOrReread(
       Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
-    // Read again if the shared read fails: an ACL may deny only the key that its sender used.
+    // If another caller's read fails, try this caller's key. An ACL may deny only the other key.
     return latest
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)

@@ -144,8 +144,7 @@ final class InvalidationSender {
             return;
           }
           // Drop local copies only after BarrierCache has the new timestamp. Otherwise a read could
-          // put
-          // the old value back into the near cache.
+          // put the old value back into the near cache.
           cache.local().raised(label, millis);
           cache.events().tagInvalidated(request.key(), tag);
           Runnable settled =
@@ -180,15 +179,14 @@ final class InvalidationSender {
   }
 
   /**
-   * Queues an invalidation whose caller was interrupted, so that its next read can't see the old
-   * value. A full queue is not reported, because the original command is still in progress.
+   * Queues an invalidation for replay when its caller is interrupted, so that later reads can't see
+   * the old value. Ignores a full queue, because the original command is still in progress.
    */
   void queueInterruptedKey(StoreKey key, boolean hard) {
     offerKeyForReplay(key, hard);
     flights.detachLoads(key);
   }
 
-  /** Like {@link #queueInterruptedKey}, for a tag or a clear. */
   void queueInterruptedTag(String label, @Nullable String tag) {
     offerTagForReplay(requireNonNull(cache.barriers()), label, tag);
     cache.local().raised(label, 0);
@@ -202,7 +200,7 @@ final class InvalidationSender {
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
       cache.events().invalidationQueued(key);
-      // A concurrent read may already have replayed the queue. If so, report it as empty.
+      // A concurrent read may already have replayed the invalidation, so check for an empty queue.
       onConfirmed(() -> {});
     }
     // Return false while closing, because the queue may never be replayed.

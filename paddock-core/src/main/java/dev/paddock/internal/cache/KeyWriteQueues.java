@@ -82,7 +82,7 @@ final class KeyWriteQueues {
     enqueue(key, true, write);
   }
 
-  /** Holds back the key's later writes until an interrupted caller's write has ended. */
+  /** Holds back the key's later writes until {@code result} completes. Used after an interrupt. */
   void holdWritesUntil(StoreKey key, CompletableFuture<@Nullable Void> result) {
     Sender wait =
         (outage, done) -> {
@@ -92,8 +92,8 @@ final class KeyWriteQueues {
   }
 
   /**
-   * Queues an action behind the key's pending writes. Does nothing if the key has none, or if the
-   * queue already ends with an action, which keeps the queue bounded.
+   * Queues an action behind the key's pending writes, if there are any. To keep the queue bounded,
+   * drops the action if the queue already ends with one.
    */
   void queueAfterPendingWrites(StoreKey key, Runnable action) {
     Sender run =
@@ -178,7 +178,7 @@ final class KeyWriteQueues {
       return;
     }
     if (next.kind == Kind.ACTION) {
-      // Run the action inline, before the previous write is reported as complete.
+      // Skip the executor, so that the action runs before the previous write's caller continues.
       next.send(false, again -> sendNext(key, again));
       return;
     }

@@ -58,7 +58,6 @@ final class ReadCoalescer<K, V> {
   private static final class WaitingCalls<K, V> {
     private final AtomicReference<@Nullable Object> stackTop = new AtomicReference<>();
 
-    /** Adds a call. Returns false if this stack is closed. */
     boolean add(Call<K, V> call) {
       while (true) {
         Object top = stackTop.get();
@@ -125,14 +124,13 @@ final class ReadCoalescer<K, V> {
   /**
    * Sends one GET for a linked list of calls.
    *
-   * @param mayBlock whether the current thread belongs to the only call, and may block for this
-   *     reply
+   * @param mayBlock whether the current thread may block until the reply arrives
    */
   private void sendGet(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
-    // Remember the caller's thread, because only that thread may block. If the GET has to wait for
-    // an invalidation to be replayed, an I/O thread sends it instead.
+    // Only the caller's thread may block for the reply, so remember that thread. The GET may be
+    // sent later by an I/O thread, if a failed invalidation has to be replayed first.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.callIfAvailable(
         cacheName,
@@ -144,8 +142,8 @@ final class ReadCoalescer<K, V> {
                 : gateway.store().read(key),
         (@Nullable ReadReply reply, @Nullable StoreException error) -> {
           if (reply instanceof ReadReply.Missing) {
-            // Handling a miss runs no user code, so it stays on this thread. The calls can share
-            // one lease request, because it is sent after all of them began.
+            // Handle a miss on this thread, because no user code runs. The calls can share one
+            // lease request, whose reply cannot predate any of them.
             List<Call<K, V>> calls = unlinkIntoList(first);
             shareMissWithQueuedCalls(calls, slot);
             sendNextGet(slot, key);
@@ -155,7 +153,7 @@ final class ReadCoalescer<K, V> {
           // After a timeout, fail the queued calls too, to spare them a second timeout.
           Call<K, V> more =
               error != null && gateway.hasTimeoutElapsed(sentNanos) ? slot.takeAll() : null;
-          // Send the next GET first, so that the queued calls do not wait for these answers.
+          // Send the next GET before delivering this reply, so that queued calls are not delayed.
           sendNextGet(slot, key);
           deliverReply(first, reply, error);
           deliverReply(more, reply, error);
@@ -188,8 +186,8 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * Treats the queued calls that have a loader as misses too, which saves a GET. That is safe even
-   * if a value has been stored meanwhile, because their lease request reads the key again.
+   * Passes a miss on to the queued calls that have a loader, which saves a GET. If a value has been
+   * stored meanwhile, they still get it, because their lease request reads the key again.
    */
   private void shareMissWithQueuedCalls(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.takeAll();

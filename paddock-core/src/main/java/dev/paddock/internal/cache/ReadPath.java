@@ -120,7 +120,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     return true;
   }
 
-  /** Starts calls for different keys, and batches their reads. */
   void startBatch(List<Call<K, V>> calls) {
     List<Call<K, V>> reading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
@@ -304,8 +303,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Checks an entry's schema version and tags. If it returns false, the call is being handled as a
-   * miss, or is waiting for the tags' invalidation timestamps.
+   * Returns true if an entry's schema version and tags are known to be valid. Otherwise handles the
+   * call as a miss, or first reads the tags' invalidation timestamps if they are unknown.
    *
    * @param onValid runs if the entry turns out to be valid once those timestamps have been read
    */
@@ -316,8 +315,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().subscribeToChanges();
-    // Skip the full tag check only if this same entry instance has passed it. An entry that was
-    // read again needs a new check, because it may be put into the near cache.
+    // A call checks each entry object's tags in full only once. Reading the key again yields a new
+    // object, which needs its own full check because it may be put into the near cache.
     BarrierCache.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.tagCheckedEntry() == entry);
     if (verdict == BarrierCache.Verdict.UNKNOWN) {
