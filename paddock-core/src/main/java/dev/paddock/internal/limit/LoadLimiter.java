@@ -193,9 +193,10 @@ public final class LoadLimiter {
   }
 
   /**
-   * Gives a load the priority and the permits of a call that waits for it.
+   * Records that a call waits for a key's load. The load inherits the call's priority, and may
+   * borrow the permits of any loader that made the call.
    *
-   * @param withConnection whether the load can run on a connection that the call holds
+   * @param withConnection whether the load can run on a database connection that the call holds
    */
   public void addWaiter(KeyDemand demand, Waiter call, boolean withConnection) {
     boolean urgent = call.isForeground();
@@ -271,8 +272,8 @@ public final class LoadLimiter {
   }
 
   /**
-   * Records a waiting call for the next report, so that the process it waits for can prioritize the
-   * load, give up the lease or break a deadlock.
+   * Records that a call is waiting, for the next report to the store. The process that holds the
+   * key's lease can then prioritize its load, give up the lease or break a deadlock.
    *
    * @param key the awaited key; null if its cache does not use this load limit
    * @return a task to run when the wait ends
@@ -362,8 +363,8 @@ public final class LoadLimiter {
 
   private void reportDemand() {
     int wanted = permitsInUse + queuedForeground.size() + queuedRefreshes.size();
-    // Report refreshes as urgent too while callers wait for a maxConcurrentLoads permit, because
-    // the refreshes may hold the permits that those callers need.
+    // If callers are waiting for a maxConcurrentLoads permit, count refreshes as urgent too. A
+    // refresh keeps its own maxConcurrentLoads permit while queued here, and so can block callers.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted

@@ -180,7 +180,7 @@ final class PermitLease {
     reportDue = true;
   }
 
-  /** Probes the store, and uses this process's share of the permits unless it replies promptly. */
+  /** Sends a report, and falls back on {@link #localPermitShare} if no reply arrives promptly. */
   void suspectOutage() {
     if (usingLocalShare || outageSuspected) {
       return;
@@ -342,8 +342,8 @@ final class PermitLease {
   }
 
   /**
-   * Handles a failed report. It is retried immediately, unless the previous report or another
-   * recent command failed too. In that case, a process that needs permits falls back on its share.
+   * Retries a failed report immediately, unless the previous report or another recent command also
+   * failed. In that case it retries later, and loads meanwhile use {@link #localPermitShare}.
    */
   private void onFailure(boolean lastTry) {
     lastReportFailed = !isIdle();
@@ -388,8 +388,8 @@ final class PermitLease {
   }
 
   /**
-   * Subscribes to permit notifications. A process subscribes only after it has registered, because
-   * the store takes a limit with subscribers but no record to mean that the record was lost.
+   * Subscribes to permit notifications, which must wait until this process has registered. If a
+   * limit has subscribers but no record, the store concludes that it has lost the record.
    */
   private void subscribe() {
     long now = engine.env().nanoTime();

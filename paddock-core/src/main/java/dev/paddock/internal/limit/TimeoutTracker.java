@@ -9,9 +9,9 @@ import dev.paddock.spi.ShortLock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects that the loads of a cache or load limit keep timing out. A load that times out raises a
- * balance, and any other load lowers it, each weighted by its duration. It counts time instead of
- * loads, because a timeout holds a permit for a long time and a refused connection does not.
+ * Detects that the loads of a cache or load limit keep timing out. A load that times out raises
+ * {@link #netTimeouts}, and any other load lowers it. Loads are weighted by duration, because a
+ * slow timeout ties up a permit and a quick failure, such as a refused connection, does not.
  * Thread-safe.
  */
 public final class TimeoutTracker {
@@ -20,7 +20,7 @@ public final class TimeoutTracker {
   /** Caps {@link #netTimeouts}, so that a recovery is noticed quickly. */
   public static final int MAX_NET_TIMEOUTS = 3;
 
-  /** If no further load ends, the balance expires after this multiple of the last timeout. */
+  /** Unless another load ends, a timeout stays recent for this multiple of its duration. */
   private static final int IDLE_EXPIRY_FACTOR = 10;
 
   private static final int RECOVERY_EXPIRY_FACTOR = 2;
@@ -57,7 +57,7 @@ public final class TimeoutTracker {
     }
   }
 
-  /** Returns whether {@link #netTimeouts} has not expired, and rounds to at least this number. */
+  /** Returns whether {@link #netTimeouts} is recent and rounds to at least {@code timeouts}. */
   public boolean hasRecentTimeouts(int timeouts) {
     return Math.round(netTimeouts) >= timeouts && isLastTimeoutRecent();
   }

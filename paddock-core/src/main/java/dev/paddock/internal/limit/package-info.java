@@ -6,7 +6,8 @@
  * Limits on how many loads run concurrently, in one process and across the fleet.
  *
  * <p>{@code Bulkhead} is the limit of one process. {@code LoadLimiter} queues loads for a {@code
- * Permit} of a fleet-wide limit, and {@code PermitLease} reports to Redis.
+ * Permit} of a fleet-wide limit, and {@code PermitLease} leases the process's permits from Redis by
+ * sending reports.
  *
  * <p>A process keeps its fair share of permits for as long as it wants them. If each load acquired
  * a semaphore in Redis, every permit would be idle for two round trips between loads. Each report
@@ -17,10 +18,10 @@
  * such keys. A queued refresh of such a key moves ahead in the queue. If a permit holder needs the
  * key, the queued load releases its lease.
  *
- * <p>The permit that is reserved for callers with a database connection is a limit of its own. With
- * equal shares of one limit, a process whose share is stuck waiting for its pool would never get
- * another permit. The permit is reserved at startup, because by the time it is needed every permit
- * may be stuck.
+ * <p>One permit can be reserved for callers that hold a database connection. Redis tracks it as a
+ * separate limit, because the main limit is divided equally. A process whose loads all wait for its
+ * connection pool already has its share, and would get no more. The reservation is made at startup,
+ * because by the time it is needed every permit may be stuck.
  */
 @NullMarked
 package dev.paddock.internal.limit;

@@ -68,7 +68,7 @@ final class AcquireStage<K, V> {
     return storeCondition;
   }
 
-  /** Sets whether the next attempt skips the store, because it has failed for every caller. */
+  /** Sets whether the next attempt skips the store, as it does after a store failure. */
   void setSkipStore(boolean skip) {
     storeCondition = skip ? StoreCondition.FAILED : StoreCondition.HEALTHY;
   }
@@ -77,7 +77,7 @@ final class AcquireStage<K, V> {
     return new LoadAttempt.StartConditions(storeCondition, staleEntry, requests.tagVersions);
   }
 
-  /** Returns the owner ID that this flight's lease requests use until one is granted, or null. */
+  /** Returns the owner ID of a lease that was requested but not yet granted, or null. */
   @Nullable String pendingOwner() {
     return requests.ownerId;
   }
@@ -86,7 +86,7 @@ final class AcquireStage<K, V> {
     return requests.nanosUntilHolderExpiry();
   }
 
-  /** Requests the value or the lease, unless the load is private or the store has failed. */
+  /** Requests the value or the lease, unless the mode is UNCACHED or the store has failed. */
   void requestValueOrLease() {
     holderWatch.onPollSent();
     staleEntry = null;
@@ -227,8 +227,8 @@ final class AcquireStage<K, V> {
   /**
    * Serves a stale value to the callers that accept one.
    *
-   * @param toRefresh whether to serve callers of {@code Cache.refresh} too, as they cannot load now
-   * @param granted whether this flight loads next, for which it needs one caller's loader
+   * @param toRefresh whether callers of {@code Cache.refresh} get the stale value too
+   * @param granted whether this flight got the lease, and so must keep a caller or its loader
    */
   private void serveStale(@Nullable StoredEntry entry, boolean toRefresh, boolean granted) {
     if (entry == null) {
@@ -307,11 +307,11 @@ final class AcquireStage<K, V> {
   }
 
   /**
-   * Answers with the value in a notification, which saves a poll. Returns false if it cannot.
+   * Serves the value that a notification carries, which saves a poll. Returns false if it cannot.
    *
-   * <p>The value must be from the epoch of the last reply. An invalidation changes the epoch, so
-   * this proves that there was none between the start of the load and that reply. The value is
-   * therefore current for all callers that arrived before that request was sent.
+   * <p>The value must have the epoch that the last poll returned. An invalidation changes the
+   * epoch, so the key was not invalidated between the start of the load and that poll. The value is
+   * therefore current for all callers that arrived before the poll was sent.
    */
   private boolean tryServeNotifiedEntry(StoredEntry entry) {
     if (flight.state() != FlightState.WAITING
@@ -323,7 +323,7 @@ final class AcquireStage<K, V> {
       flight.onHit(entry);
       return true;
     }
-    // Poll again for callers that joined after the last poll, as the value may be too old for them.
+    // Poll again for later callers, since the key may have been invalidated before they joined.
     List<Call<K, V>> served = callers.earlyArrivals();
     served.forEach(callers::remove);
     responder.serve(served, entry);
@@ -352,7 +352,6 @@ final class AcquireStage<K, V> {
     loadWithoutStore();
   }
 
-  /** Serves values that were loaded earlier in the outage, or else loads without a lease. */
   private void loadWithoutStore() {
     responder.serveOutageValues();
     loadWithoutLease(storeTimeoutMillis());
@@ -403,7 +402,7 @@ final class AcquireStage<K, V> {
         failure == null ? null : failure.cause());
   }
 
-  /** Serves a stale value or fails if a {@link FlightMode#DEGRADED} load cannot run. */
+  /** Ends a {@link FlightMode#DEGRADED} flight that cannot load, with a stale value or an error. */
   private void failDegraded() {
     responder.failAll(flight.finish(), Reason.MAX_WAIT, flight.retryAfter(), null);
   }

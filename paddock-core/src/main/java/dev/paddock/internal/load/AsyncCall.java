@@ -16,9 +16,8 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that does not block. Its steps and its future's callbacks run on the executor, to keep
- * them off store and timer threads. Only if the executor rejects a task is the future completed
- * inline.
+ * A call that does not block. Its steps and its future's callbacks run on the executor, not on
+ * store or timer threads. The future is completed inline only if the executor rejects a task.
  */
 public final class AsyncCall<K, V> extends Call<K, V> {
   private final Executor executor;

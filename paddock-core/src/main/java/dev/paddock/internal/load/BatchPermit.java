@@ -37,7 +37,6 @@ final class BatchPermit<K, V> {
             outcome -> serial.execute(() -> onPermit(outcome)));
   }
 
-  /** Creates the permit request for a batch. Returns null if its loads need no permit. */
   static <K, V> @Nullable BatchPermit<K, V> of(CacheContext<K, V> cache, List<LoadRun<K, V>> runs) {
     List<Permit.KeyDemand> demands = new ArrayList<>();
     for (LoadRun<K, V> run : runs) {
@@ -48,7 +47,10 @@ final class BatchPermit<K, V> {
     return demands.isEmpty() ? null : new BatchPermit<>(cache, runs, demands);
   }
 
-  /** Requests the permit, and passes on the remaining loads when it is granted or not needed. */
+  /**
+   * Requests the permit. Once it is granted, or no load needs it any longer, calls {@code then}
+   * with the loads that have not left the batch.
+   */
   void request(Consumer<Set<LoadRun<K, V>>> then) {
     serial.execute(
         () -> {

@@ -87,7 +87,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
       first = current == null;
       batch = current == null ? new Batch() : current;
       batch.keys.add(storeKey);
-      // Adding the key under the lock is safe, because a paused batch runs no user code.
+      // Calling loadAsync under the lock is safe: an open batch is paused, so no user code runs.
       value = batch.load.loadAsync(key, context);
       full = batch.keys.size() >= config.maxBulkSize();
       openBatch = full ? null : batch;
@@ -145,7 +145,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
       timer.cancel();
     }
     if (engine.isClosed()) {
-      // Drop the batch, because closing has already failed its callers.
+      // Drop the batch, because closing the engine has already failed its callers.
       batch.load.onCallerLeft();
     } else {
       batch.load.resume();

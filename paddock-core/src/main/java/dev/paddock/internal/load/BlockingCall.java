@@ -22,9 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BlockingCall<K, V> extends Call<K, V> {
   /*
-   * The mailbox is a lock-free stack that the caller's thread empties in one step. The outcome is set once, by the first answer, failure or interrupt.
+   * The mailbox is a lock-free stack that the caller's thread empties atomically. The outcome is
+   * set once, by the first answer, failure or interrupt.
    *
-   * An accepted step is always either run or dropped: when the thread leaves, it sets the mailbox to CLOSED and drops the remaining steps. A dropped load passes to another caller.
+   * An accepted step is always either run or dropped. When await() ends, it sets the mailbox to
+   * CLOSED and drops the remaining steps. If a load is dropped, another caller takes it over.
    */
   private static final class QueuedStep {
     static final QueuedStep CLOSED = new QueuedStep(() -> {}, null);
@@ -162,7 +164,6 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     return result();
   }
 
-  /** Runs queued steps until the call ends, and drops the rest. */
   private void runOldestFirst(QueuedStep newest) {
     QueuedStep oldest = reversed(newest);
     try {

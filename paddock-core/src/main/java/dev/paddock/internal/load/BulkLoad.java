@@ -96,8 +96,8 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
    * Creates an empty bulk load.
    *
    * @param callerContext the context to restore around the bulk loader
-   * @param onKeysCollected runs when no key is expected any longer, before the ready keys are
-   *     loaded
+   * @param onKeysCollected runs once each key from {@link #expectKeysOf} has been added or skipped,
+   *     before the added keys are loaded
    * @param onIdle runs when no key is expected, ready or loading; new keys may arrive concurrently
    */
   public BulkLoad(

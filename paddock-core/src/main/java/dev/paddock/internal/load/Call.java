@@ -73,9 +73,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether the call has waited for a load or a permit. Written by {@link FlightCallers}. */
   public volatile boolean waited;
 
-  /**
-   * Ends the wait of a cancelled or released caller, on any thread. Set by {@link FlightCallers}.
-   */
+  /** Ends the wait of a caller that has left, from any thread. Set by {@link FlightCallers}. */
   volatile @Nullable Runnable onCallerLeft;
 
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
@@ -105,8 +103,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /** Reports an avoided load if the call missed or waited. Returns false if it was a hit. */
   public boolean reportAvoidedLoad(CacheEvents events) {
-    // Emit no event for a ClaimCall, but still return true. Its caller may yet reject the value, so
-    // the caller reports the avoided load itself.
+    // A ClaimCall counts as a miss, but emits no event here. Its caller may still reject the value,
+    // and therefore reports the avoided load itself.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
       events.loadAvoided(storeKey, waited);
@@ -209,15 +207,15 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
   public void onWaitStarted() {}
 
-  /** Ends a {@link ClaimCall} without a value or a lease. The reply is null if there was none. */
+  /** Ends a {@link ClaimCall} without a value or a lease, passing on the store's reply, if any. */
   void onNotGranted(@Nullable AcquireReply reply) {}
 
-  /** Fails the call with another load's original exception. Returns false if unsupported. */
+  /** Passes another load's original exception to a {@link ClaimCall}. Other calls return false. */
   boolean tryPassFailure(Claim.Failure failure) {
     return false;
   }
 
-  /** Asks the caller to start a load of its own. Returns false if the engine must start it. */
+  /** Tells a {@link ClaimCall}'s caller to request its own load. Other calls return false. */
   boolean tryLoadAlone() {
     return false;
   }
@@ -326,7 +324,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     }
   }
 
-  /** Reports this wait to the limiter of each enclosing loader's permit, except {@code own}. */
+  /**
+   * Registers a nested call's wait with each limiter whose permit an enclosing loader holds. Skips
+   * {@code own}, the limiter of the call's own cache.
+   */
   void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
     if (!enclosingLoadPermits.isEmpty()) {
       endOtherLimitWaits =

@@ -118,7 +118,7 @@ final class CallerResponder<K, V> {
    * Decides whether each caller keeps waiting, loads or fails, after the loads that it waited for
    * have ended without storing a value.
    *
-   * @param tally the number of loads per outcome, as {@link UnstoredOutcome#decodeCount} decodes it
+   * @param tally the packed counts of loads per outcome; see {@link UnstoredOutcome#decodeCount}
    * @param granted whether this flight has the lease now, so that one caller can load here
    */
   void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
@@ -186,8 +186,7 @@ final class CallerResponder<K, V> {
       call.nextAttempt.onStoreFailed();
     }
     if (table.waitPolicy.acceptsUncachedResults(call)) {
-      // Callers of the Cache API keep sharing one load, even if an annotated method uses the same
-      // key.
+      // Start over instead of loading alone, because callers of the Cache API keep sharing loads.
       table.readCallbacks.startOver(List.of(call));
     } else if (next.failure() != null) {
       table.fallbacks.shareTimeout(call, next.failure(), () -> table.loadWithoutWaiting(call));

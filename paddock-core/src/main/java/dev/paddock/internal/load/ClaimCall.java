@@ -84,7 +84,6 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
-  /** Ends the wait, so that the caller requests a load of its own, on its own thread. */
   @Override
   boolean tryLoadAlone() {
     onNotGranted(null);

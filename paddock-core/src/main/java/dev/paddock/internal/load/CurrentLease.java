@@ -25,7 +25,6 @@ final class CurrentLease {
     lease = granted;
   }
 
-  /** Returns the lease, whether owned or borrowed. */
   @Nullable FillLease get() {
     return lease;
   }

@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes an overloaded source from a failure that may be specific to one caller. It goes by
- * type and code, never by message or duration, because a wrong match would give one caller's
- * exception to other callers. Types are matched by name, because core depends on none of their
- * libraries.
+ * Distinguishes an overloaded source from a failure that may be specific to one caller. An
+ * overload's exception can be shared with other callers, so a match must be reliable. Rules
+ * therefore use exception types and error codes, never messages or durations. Types are matched by
+ * name, because core depends on none of their libraries.
  *
  * <p>This runs in serialized tasks, so it calls only getters of the JDK and of those libraries. The
  * Spring module's runtime hints list the types whose getters it calls by reflection.
@@ -67,7 +67,7 @@ public final class FailureClassifier {
           overloadRule("com.mongodb.MongoExecutionTimeoutException"), // maxTimeMS
           overloadRule("com.mongodb.MongoSocketReadTimeoutException"),
           overloadRule(
-              "com.mongodb.MongoTimeoutException"), // timeoutMS, the pool, server selection
+              "com.mongodb.MongoTimeoutException"), // timeoutMS, pool wait, server selection
 
           // HTTP clients and their pools
           overloadRule("java.io.InterruptedIOException", FailureClassifier::isOkHttpCallTimeout),
@@ -235,8 +235,8 @@ public final class FailureClassifier {
   }
 
   /**
-   * Tells HikariCP's timeout from MariaDB's statement errors, such as a SIGNAL, which have the same
-   * type. The timeout carries the cause and SQL state of the last failure to connect, if any.
+   * Recognizes HikariCP's pool timeout, whose type MariaDB also uses for statement errors such as a
+   * SIGNAL. The timeout carries the cause and SQL state of the last failure to connect, if any.
    */
   private static boolean gotNoConnection(Throwable failure) {
     return failure.getCause() != null || isAboutTheConnection(failure);

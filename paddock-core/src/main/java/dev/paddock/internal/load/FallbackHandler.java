@@ -68,8 +68,8 @@ final class FallbackHandler<K, V> {
   /**
    * Ends a call's wait for a permit, because the loads ahead of it keep timing out.
    *
-   * @param timeout the key's latest timeout, if any. The caller gets it instead of a rejection,
-   *     because it would probably have got that exception without the load limit
+   * @param timeout the key's latest timeout exception, if any. It replaces the usual rejection,
+   *     because without a load limit the caller's own load would probably have timed out too
    */
   void refusePermit(Call<K, V> call, Claim.@Nullable Failure timeout) {
     if (timeout == null || hasFallback(call)) {
@@ -82,11 +82,11 @@ final class FallbackHandler<K, V> {
   }
 
   /**
-   * Serves a stale value if there is one. Otherwise passes another call's timeout to this caller,
-   * provided that their method arguments are equal.
+   * Serves a stale value if there is one. Otherwise fails the call with another call's timeout
+   * exception, provided that both calls have equal method arguments.
    *
-   * @param ifNotShared runs if the arguments differ; the caller of a {@link ClaimCall} handles that
-   *     case itself
+   * @param ifNotShared runs if the arguments differ. It is unused for a {@link ClaimCall}, whose
+   *     caller compares the arguments itself
    */
   void shareTimeout(Call<K, V> call, Claim.Failure timeout, Runnable ifNotShared) {
     if (serveStale(call) || call.tryPassFailure(timeout)) {

@@ -30,10 +30,7 @@ final class FillWriter {
   private final StoreGateway gateway;
   private final LeaseSizing leaseSizing;
 
-  /**
-   * The lease owner of each key's latest release that reports an {@link UnstoredOutcome}. An entry
-   * is removed when that release succeeds or fails.
-   */
+  /** By key, the lease owner whose release with an {@link UnstoredOutcome} is still in progress. */
   private final Map<StoreKey, String> pendingOutcomeReports = new ConcurrentHashMap<>();
 
   FillWriter(CacheContext<?, ?> cache, LeaseSizing leaseSizing) {
@@ -170,7 +167,7 @@ final class FillWriter {
   /**
    * Replaces a lease's {@link LoadStatus}, or releases the lease if it was revoked. Never fails.
    *
-   * @param minMillis how long the lease is to last from now, if that exceeds its usual length
+   * @param minMillis the minimum time from now for which to extend the lease
    */
   CompletionStage<Boolean> publishLoadStatus(
       StoreKey key, FillLease lease, long note, long minMillis) {
@@ -195,7 +192,7 @@ final class FillWriter {
     return done;
   }
 
-  /** Checks that an invalidation has not revoked the lease, and then releases it. */
+  /** Releases a lease, and tells {@code then} whether the store confirmed it was still held. */
   void confirmAndRelease(StoreKey key, FillLease lease, Consumer<Boolean> then) {
     long millis = lease.leaseMillis();
     gateway.callIfAvailable(

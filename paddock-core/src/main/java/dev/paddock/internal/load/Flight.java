@@ -175,7 +175,6 @@ public final class Flight<K, V> {
     return lease.isPresent();
   }
 
-  /** Returns how long the load has been running, or 0 if none is. */
   public long loadingNanos() {
     LoadAttempt<K, V> load = supervisor.attempt();
     return load != null && state.expectsResult() ? load.elapsedNanos() : 0;
@@ -190,7 +189,6 @@ public final class Flight<K, V> {
     return table.isJoinable(key, this);
   }
 
-  /** Records in the current load, if any, that this process has changed the key. */
   void markKeyChanged() {
     LoadAttempt<K, V> load = supervisor.attempt();
     if (load != null) {
@@ -323,7 +321,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Refreshes in the background with this call's loader, if no other caller is left to load. */
+  /** Keeps this call's loader for a background refresh, if no caller is left to run the load. */
   void keepLoaderForRefresh(Call<K, V> call) {
     if (callers.isEmpty() && backgroundLoad == null) {
       backgroundLoad = BackgroundLoad.of(call);
@@ -381,11 +379,11 @@ public final class Flight<K, V> {
     timer.start(Math.max(millis, 1) * 1_000_000L, this::endIfBackingOff);
   }
 
-  /** Serves the callers that arrived before the request. Later ones read the key again. */
+  /** Serves the callers that joined before the store was asked. Later ones read the key again. */
   void onHit(@Nullable StoredEntry entry) {
     List<Call<K, V>> served = callers.earlyArrivals();
     List<Call<K, V>> again = callers.lateArrivals();
-    // Serve the callers first, because finish() makes a system call to unsubscribe.
+    // Serve the callers before finish(), whose system call to unsubscribe would delay them.
     table.makeUnjoinable(key, this);
     table.unregister(this);
     responder.serve(served, entry);
