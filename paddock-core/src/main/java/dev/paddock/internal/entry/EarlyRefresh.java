@@ -13,10 +13,7 @@ import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Decides at each hit whether to refresh the value before it expires, and reports if refreshes
- * happen much too early. Thread-safe.
- */
+/** Decides at each hit whether to refresh the value before it expires. Thread-safe. */
 public final class EarlyRefresh {
   /** The minimum load time for XFetch, because a time of 0 would never trigger a refresh. */
   private static final double MIN_LOAD_MILLIS = 1;

@@ -94,10 +94,7 @@ public final class EntryCoder<V> {
     return new Payload(config.copyValues() ? plain.clone() : plain, plain.length, false, false);
   }
 
-  /**
-   * Decodes an entry, which must hold a value and have this cache's schema version. Throws if
-   * decoding fails.
-   */
+  /** Decodes an entry that holds a value and has this cache's schema version. Throws on failure. */
   public V decode(StoredEntry entry) {
     byte[] bytes = entry.payload();
     if (entry.compressed()) {

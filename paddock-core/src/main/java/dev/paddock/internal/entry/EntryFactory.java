@@ -59,8 +59,8 @@ public final class EntryFactory {
     long soft = jittered(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Checks.millisRoundedUp(window);
-    // If the store cannot detect lost invalidation records, cap the TTL so that the value expires
-    // before they do. Otherwise an invalidated value could become valid again.
+    // Without marker versions, nobody notices that an invalidation timestamp has expired. Make the
+    // value expire first, so that an invalidated value cannot become valid again.
     return new Ttl(
         soft,
         barriers == null || usesMarkers() ? hard : Math.min(hard, barriers.retentionMillis()));
@@ -75,8 +75,8 @@ public final class EntryFactory {
   }
 
   /**
-   * Combines the tags of a loader and a call. A reload that names none keeps those of the entry it
-   * replaces, so that invalidating those tags still affects the value.
+   * Combines the tags of a loader and a call. If neither has tags, a reload keeps the replaced
+   * entry's tags, so that invalidating them still affects the value.
    *
    * @param inherit whether to keep the replaced entry's tags in any case
    */
@@ -92,8 +92,8 @@ public final class EntryFactory {
         && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       all.addAll(replaced.tags());
     }
-    // If there are too many tags, drop inherited ones from the front. That preserves the tags from
-    // the original call's options, which come last.
+    // If there are too many tags, drop the first of the inherited tags. The last ones are kept,
+    // because they come from the options of the call that loaded the replaced entry.
     List<String> tags = new ArrayList<>(all);
     while (tags.size() > 2 * Checks.MAX_TAGS) {
       tags.remove(ofLoader.size() + ofCall.size());

@@ -21,14 +21,17 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Bypasses the change log while Redis refuses it, or while only the log's shard is down. */
+/**
+ * Bypasses the outbox's {@link ChangeLog} while Redis denies access to it, or while the log's shard
+ * is down and the cached key's shard is up.
+ */
 public final class FailOpenChangeLog implements ChangeLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long REPLY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  /** The store operations that the change log needs. Their stages always complete. */
+  /** The store operations that the change log needs. No stage may stay incomplete forever. */
   public interface Store {
     CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
 
@@ -99,8 +102,9 @@ public final class FailOpenChangeLog implements ChangeLog {
   }
 
   /**
-   * Waits for the log's reply to one request, and bypasses the log if the key's shard answers two
-   * pings first. One ping is not enough, because an outage of both shards may have just ended.
+   * Waits for the change log's reply to one request. If the reply is late or fails, pings the
+   * cached key's shard, and bypasses the log if two pings succeed before the log answers. One ping
+   * is not enough, because the log's shard and the key's may both be just recovering.
    */
   private final class ReplyWatchdog {
     final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -156,8 +160,8 @@ public final class FailOpenChangeLog implements ChangeLog {
   }
 
   /**
-   * Schedules another request to a log that has never answered, to find out whether Redis denies
-   * access to it. Until the log answers or is bypassed, no load that checks it can store its value.
+   * Schedules another request to a change log that has never answered, in case Redis denies access.
+   * Loads that check the log cannot store their values until the log answers or is bypassed.
    */
   private void scheduleProbe() {
     if (!store.isClosed() && probeScheduled.compareAndSet(false, true)) {

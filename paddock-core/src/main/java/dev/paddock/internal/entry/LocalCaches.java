@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The local data that an invalidation discards: the near cache, values loaded during an outage, and
- * recent failures. Each write carries the {@link #invalidationCount} taken before its load and is
- * dropped if the key was invalidated since.
+ * recent failures. A load reads {@link #invalidationCount} before it starts, and its result is not
+ * kept here if that count has changed.
  */
 public final class LocalCaches<K, V> implements ChangeListener {
   private static final int STRIPES = 1024;
@@ -79,7 +79,6 @@ public final class LocalCaches<K, V> implements ChangeListener {
     return near;
   }
 
-  /** Subscribes to other processes' changes if the near cache or tags need them. */
   public void subscribeToChanges() {
     if (changeSubscription != null) {
       changeSubscription.start();

@@ -50,9 +50,9 @@ public final class MarkerSnapshot {
   }
 
   /**
-   * Adds the {@link MarkerVersions} to a loaded entry, and extends the markers' TTLs beyond its
-   * own. An entry that can't be shown to be valid gets a load start of 0, which every reader treats
-   * as invalidated.
+   * Adds the {@link MarkerVersions} to a loaded entry, and makes its markers outlive the entry. An
+   * entry that can't be shown to be valid gets a load start of 0, which every reader treats as
+   * invalidated.
    */
   public void addVersionsToLoad(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
     Consumer<Boolean> finish =
@@ -89,7 +89,7 @@ public final class MarkerSnapshot {
     List<String> doubtful = new ArrayList<>();
     replies.forEach(
         (label, reply) -> {
-          // Keep a version that was read before the load, so that readers notice a later change.
+          // Keep a marker that was read before the load, so that readers notice any later change.
           if (knownMarkers.putIfAbsent(label, reply) == null
               && !predatesLoad(label, reply.marker())) {
             doubtful.add(label);
@@ -115,14 +115,13 @@ public final class MarkerSnapshot {
   }
 
   private boolean isInvalidated(String label, TagLog log) {
-    // An incomplete log matches every tag, so ignore it if the tag still has its invalidation
-    // timestamp. Readers check the entry against that timestamp anyway.
+    // An incomplete log reports every tag as invalidated. Ignore such a log if the tag still has an
+    // invalidation timestamp, because readers check the entry against that timestamp anyway.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
   }
 
   /**
    * Adds the {@link MarkerVersions} to a put's entry, and dates it after all earlier invalidations.
-   * If a tag or the cache was invalidated after the put was called, marks the entry as invalid.
    *
    * @param invalidationCount the {@link BarrierCache#invalidationCount()} when the put was called
    */
@@ -134,7 +133,8 @@ public final class MarkerSnapshot {
       if (barriers.wasInvalidatedSince(each.getKey(), invalidationCount)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
-        // The put predates an invalidation. Store it as invalid, in case Redis loses that record.
+        // An invalidation came after the put was called. Mark the entry itself as invalid, so that
+        // it stays invalid even if Redis loses the invalidation's marker.
         return entry.withLoadStart(0);
       }
       start = Math.max(start, marker.barrierMillis() + 1);
@@ -143,14 +143,15 @@ public final class MarkerSnapshot {
   }
 
   /**
-   * Moves a load's start time past the invalidation timestamps that were read before the load. They
-   * can be later than its real start, because {@code tagSkew} is added to them.
+   * Moves a load's start time past the invalidation timestamps that were read before the load.
+   * Those timestamps include {@code tagSkew}, so they can be later than the real start.
    */
   private long adjustedLoadStart(List<String> tags, long loadStartMillis) {
     long start = loadStartMillis;
     for (String label : BarrierCache.labelsOf(tags)) {
       Reply reply = initialMarkers.get(label);
-      // Skip an invalidation under 1 ms old, because a later one could get the same timestamp.
+      // Do not move the start past an invalidation that was under 1 ms old. A second invalidation
+      // during the load could get the same timestamp, and would then be missed.
       if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
         start = Math.max(start, reply.marker().barrierMillis() + 1);
       }
@@ -170,7 +171,6 @@ public final class MarkerSnapshot {
     return requireNonNull(knownMarkers.get(label)).marker();
   }
 
-  /** Returns whether callers that arrived during the load may share its value. */
   boolean mayShareLoadedValue(List<String> tags, long loadStartMillis) {
     if (verificationFailed
         || !barriers.mayShareLoadedValue(tags, adjustedLoadStart(tags, loadStartMillis))) {

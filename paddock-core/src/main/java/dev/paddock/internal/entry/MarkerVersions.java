@@ -21,9 +21,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that the store has lost a marker, the record of a tag's or cache's last invalidation, by
- * comparing the versions in a value with the last ones that this process saw. {@link BarrierCache}
- * refreshes the versions together with the timestamps.
+ * Detects that the store has lost a marker, the record of a tag's or cache's last invalidation.
+ * Each value stores its markers' versions, which are compared with those that this process saw
+ * last. {@link BarrierCache} refreshes the versions together with the timestamps.
  *
  * <p>Versions are unordered, so a mismatch may also mean that this process or a replica is behind.
  * Only the primary can reject a value.
@@ -95,8 +95,8 @@ final class MarkerVersions {
   }
 
   /**
-   * Checks an entry that has no marker versions. A tag's marker counts as lost if the tag is in the
-   * log but has no timestamp.
+   * Checks an entry that has no marker versions. A tag's marker counts as lost if the tag appears
+   * in the log of tag invalidations but has no invalidation timestamp.
    */
   private Verdict checkUnversioned(StoredEntry entry) {
     SeenMarker cache = lastSeen(BarrierCache.CACHE_LABEL);

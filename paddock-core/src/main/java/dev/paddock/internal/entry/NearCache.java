@@ -62,7 +62,6 @@ public final class NearCache<K, V> {
     }
   }
 
-  /** Limits the cache to {@code maximum} entries, or to that total weight if it has a weigher. */
   public NearCache(
       Environment env,
       long ttlNanos,
@@ -87,9 +86,8 @@ public final class NearCache<K, V> {
     return by == null ? 1 : by.weigh(key, near.answer.value());
   }
 
-  /** Returns the cached result for a key, or null if it is missing, expired or invalidated. */
   public @Nullable Lookup<V> get(K key) {
-    // Read the clock first: it is most of a hit's cost, and is slower after the lookups.
+    // Read the clock first. That call is most of a hit's cost, and is slower after the map lookup.
     long now = env.nanoTime();
     Entry<V> near = values.getIfPresent(key);
     if (near == null) {
@@ -131,7 +129,7 @@ public final class NearCache<K, V> {
     return ((long) clearCount.get() << 32) | (keyInvalidationCounters.get(stripe) & 0xffffffffL);
   }
 
-  /** Returns the tags' invalidation counters for {@link #put}. Call it before the tag check. */
+  /** Returns the tags' counters for {@link #put}. Call it before validating the entry's tags. */
   public int @Nullable [] tagInvalidationCounts(List<String> tags) {
     if (tags.isEmpty()) {
       return null;
@@ -180,7 +178,7 @@ public final class NearCache<K, V> {
     keyInvalidationCounters.incrementAndGet(stripe(key.hashCode()));
   }
 
-  /** Invalidates a tag's entries, or all entries. Update {@link BarrierCache} first. */
+  /** Invalidates a tag's entries, or all entries. Call it after updating {@link BarrierCache}. */
   public void invalidateTagOrAll(String label) {
     if (label.equals(BarrierCache.CACHE_LABEL)) {
       clear();

@@ -20,8 +20,8 @@
  * versions of its markers. A missing marker is either new or lost. Creating it with the current
  * time would load every value with a new tag twice, and creating it with the load's start time
  * would forget an invalidation during that load. Each cache therefore logs its recent tag
- * invalidations, which tells the two cases apart. Every write reads its markers first, because
- * after a flush, values stored with cached versions would be rejected.
+ * invalidations, which tells the two cases apart. Every write first reads its markers from Redis.
+ * Cached versions are wrong after a flush, and readers would reject a value stored with them.
  */
 @NullMarked
 package dev.paddock.internal.entry;

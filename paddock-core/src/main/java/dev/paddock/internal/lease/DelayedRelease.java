@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** Keeps a released lease in the store until its minimum hold or its release delay is over. */
 final class DelayedRelease {
   /*
-   * The hold ends with an ordinary release, because a store's own expiry can be late and notifies
-   * nobody. Until then the store is asked to keep the lease: by setting its expiry if the store can,
-   * so that the hold outlives this process, and otherwise by renewal. One step runs at a time.
+   * Until the delay is over, this class keeps the lease by setting its expiry, which works even if
+   * this process dies. If the store cannot do that, the lease is renewed instead. An ordinary
+   * release follows, because a store's own expiry can be late and notifies nobody. One step runs at
+   * a time.
    */
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long MIN_RETRY_DELAY_NANOS = 20_000_000L;
@@ -84,9 +85,9 @@ final class DelayedRelease {
                 warnIfEarly(
                     engine.env().nanoTime(),
                     "the store has lost it, so another holder may already have run");
-                // If an earlier extension succeeded, release only when the hold ends. A minority of
-                // Redlock servers may still have the lease, which keeps other holders out while the
-                // restarted servers cannot vote.
+                // After a successful extension, wait out the delay before releasing. On Redlock,
+                // the loss may mean that some servers have restarted and cannot vote yet. The lease
+                // on the remaining servers then still keeps other holders out.
                 if (extensionConfirmed) {
                   scheduleExtendOrRelease(Long.MAX_VALUE);
                 } else {
@@ -115,7 +116,7 @@ final class DelayedRelease {
     } else if (expires && engine.delayedReleases().size() > MAX_DELAYED_RELEASES) {
       engine.delayedReleases().remove(this);
     } else if (grantedMillis > longestMillis) {
-      // Repeat the request, to restore the lease on Redlock servers that have restarted.
+      // Send the expiry again later, to restore the lease on any Redlock server that restarts.
       scheduleExtendOrRelease(longestMillis * 1_000_000L / 3);
     } else {
       scheduleExtendOrRelease(Long.MAX_VALUE);

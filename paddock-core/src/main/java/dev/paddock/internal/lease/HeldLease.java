@@ -132,7 +132,6 @@ final class HeldLease implements Lease {
     return holdAtLeastNanos - (now - acquiredNanos);
   }
 
-  /** Returns the lease time, or the rest of the minimum hold if that is longer. */
   private long wantedLeaseMillis() {
     return Math.max(leaseTimeMillis, (minHoldLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
   }
@@ -184,7 +183,7 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** Returns whether the lease has expired on either clock. Once true, it stays true. */
+  /** Checks both the monotonic and the wall clock. Once true, the result stays true. */
   private boolean isExpired() {
     expired =
         expired
@@ -195,8 +194,8 @@ final class HeldLease implements Lease {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // Stop renewing up to 10% of a lease time early, because renewFor is only an upper bound. If
-    // the holder needs the full duration, stop only about 1% early.
+    // The renewFor option is only an upper bound, so the lease may fall short of it by 10% of a
+    // lease time. If the holder needs the full duration, allow only about 1%.
     long leaseMillis = clampedLeaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
@@ -568,11 +567,12 @@ final class HeldLease implements Lease {
                               ? LeaseOutcome.RELEASED
                               : lockAndCheckExpired() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
                   leftNanos);
-      // Retry for the lease's longest possible TTL, because etcd restarts the TTL after an outage.
+      // Retry a failed release for at least the whole minimum hold, even if part of it has passed,
+      // because etcd restarts a lease's TTL after an outage.
       long retryNanos =
           Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
               + engine.gateway().timeoutMillis() * 1_000_000L;
-      // Delay the release even if the lease has expired here, as the store keeps it a bit longer.
+      // Honor the delay even if our clock says the lease has expired: the store may still have it.
       if (delayNanos > 0) {
         new DelayedRelease(
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)

@@ -249,8 +249,8 @@ public final class LeaseEngine {
   }
 
   /**
-   * Acquires a lease for an asynchronous caller, who stops the wait by completing its future in any
-   * way. A failure to acquire fails that future.
+   * Acquires a lease without blocking, and fails the {@code caller} future if that goes wrong.
+   * Completing or cancelling {@code caller} stops the wait.
    *
    * @param receiver receives the result on the executor, and returns false to have the lease
    *     released
@@ -334,8 +334,8 @@ public final class LeaseEngine {
 
   /**
    * Makes the only attempt of a caller that does not wait. An empty result tells the caller that
-   * someone else is doing the work. The attempt therefore fails instead if it may have been blocked
-   * by a lease that this process is still releasing.
+   * someone else is doing the work. So if the only obstacle may have been a lease that this process
+   * is still releasing, the attempt fails with an exception instead.
    */
   private void acquireWithoutWaiting(String name, LeaseOptions options, AcquireFuture result) {
     CompletionStage<Boolean> mayHaveReleased = flushBackgroundReleases(name);
@@ -455,9 +455,9 @@ public final class LeaseEngine {
             }
             answer.accept(null, error);
           } else if (reply != null && reply.contested()) {
-            // Retry here and not in the store, because each attempt needs a new owner. Otherwise a
-            // delayed release of this attempt could delete a vote of the next, and admit two
-            // holders.
+            // Retry here, not inside the store, so that each attempt gets a new owner ID. With the
+            // same ID, a late release of this attempt could delete the next attempt's lease on a
+            // Redlock server, and so admit a second holder.
             long since = contestedSinceNanos == null ? env.nanoTime() : contestedSinceNanos;
             if (env.nanoTime() - since < gateway.timeoutMillis() * 1_000_000L) {
               requestLease(name, options, waiting, null, since, answer);

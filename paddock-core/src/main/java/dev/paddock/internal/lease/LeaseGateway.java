@@ -63,7 +63,7 @@ final class LeaseGateway {
       deadlines.start(name, sent);
       stage = send.get();
     } catch (RuntimeException e) {
-      // Fail the operation. deadlines.start() can throw too, if the lock has just been closed.
+      // deadlines.start() is inside the try, because it throws if the LeaseLock has just closed.
       sent.accept(null, e);
       return;
     }
@@ -133,7 +133,6 @@ final class LeaseGateway {
     if (!(cause instanceof StoreException known)) {
       return new StoreException(operation + subject + " failed", cause, true);
     }
-    // Errors from the connection do not name the lease, so add its name.
     return String.valueOf(known.getMessage()).contains(subject)
         ? known
         : new StoreException(

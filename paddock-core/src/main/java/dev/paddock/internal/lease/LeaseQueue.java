@@ -62,7 +62,7 @@ final class LeaseQueue {
   private Environment.@Nullable Timer pollTimer;
   private @Nullable StoreException lastError;
 
-  /** The number of waiters, plus one during {@link #linger}. Guarded by the engine's queue map. */
+  /** One for each waiter, plus one while lingerTimer runs. Guarded by the engine's queue map. */
   int referenceCount;
 
   LeaseQueue(LeaseEngine engine, String name) {
@@ -202,8 +202,8 @@ final class LeaseQueue {
         DirectLeaseOps.releaseUnused(lease);
       }
       leftMillis = grant.validMillis();
-      // Start a new turn, with a fresh allowance of local handovers, only if this process had to
-      // wait for the lock.
+      // A turn is a limited run of handovers within this process. Start a new turn only if this
+      // process had to wait for the lock.
       if (waitedForTurn && !handingOver) {
         handoversThisTurn = 0;
         turnStartNanos = engine.env().nanoTime();
@@ -211,8 +211,8 @@ final class LeaseQueue {
         handoversThisTurn++;
       }
       waitedForTurn = false;
-      // Send another request, so that the store learns of the remaining waiters. Skip it if a new
-      // subscription or the local holder's release will trigger one anyway.
+      // Send another request, so that the store learns of the remaining waiters. That is needless
+      // if the queue is about to subscribe or has a local holder: both lead to a request anyway.
       retryImmediately = !storeKnowsOfWaiters && subscription != null && localHolder == null;
     } else {
       storeKnowsOfWaiters = error == null;
@@ -290,7 +290,6 @@ final class LeaseQueue {
     }
   }
 
-  /** Schedules the next poll, at the latest for when the holder's lease expires. */
   private void schedulePoll(long leftMillis) {
     if (requestingWaiter != null) {
       return;

@@ -22,11 +22,11 @@ public final class LeaseScope {
   private static final ThreadLocal<@Nullable LeaseScope> CURRENT = new ThreadLocal<>();
 
   /**
-   * A lease shared with nested calls. It takes over the release, because a nested call may outlive
-   * the enclosing work.
+   * A lease that is shared with nested calls. The enclosing work leaves the release to this object,
+   * because a nested call may outlive that work.
    */
   public interface NestedCallLease {
-    /** Called when the work ends. The future may complete on a store's I/O thread. */
+    /** Called when the enclosing work ends. The future may complete on a store's I/O thread. */
     CompletableFuture<LeaseOutcome> leave();
   }
 

@@ -31,14 +31,12 @@ public final class LeaseWorkRunner {
     this.engine = engine;
   }
 
-  /** Runs the work, or skips it if the lease is still taken after the wait time. */
   public <T, X extends Exception> LeaseRun<T> run(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
     Optional<Lease> acquired = engine.tryAcquire(name, options);
     return acquired.isEmpty() ? LeaseRun.skipped() : runWithLease(acquired.get(), options, work);
   }
 
-  /** Runs the work, or throws if the lease is still taken after the wait time. */
   public <T, X extends Exception> LeaseRun<T> runExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
     long startNanos = engine.env().nanoTime();

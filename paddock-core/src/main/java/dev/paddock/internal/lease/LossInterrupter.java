@@ -43,7 +43,7 @@ public final class LossInterrupter {
     }
   }
 
-  /** Ends the work, and clears the interrupt sent to it unless enclosing work must stop too. */
+  /** Call this when the work ends. Clears our interrupt, unless enclosing work must stop too. */
   public void end() {
     CURRENT.set(outer);
     lock.lock();
@@ -59,7 +59,8 @@ public final class LossInterrupter {
       if (each.interrupted) {
         thread.interrupt();
       } else if (each.enabled && each.lease.equals(lease)) {
-        // Interrupt enclosing work that lost the same lease, without waiting for its callback.
+        // The enclosing work has lost the same lease. Interrupt it now, because its own loss
+        // callback may not have run yet.
         each.interrupt();
       }
     }

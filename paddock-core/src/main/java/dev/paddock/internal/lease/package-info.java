@@ -16,9 +16,9 @@
  *   <li>{@code LeaseScope} lets a nested call find the lease of the work around it.
  * </ul>
  *
- * <p>A lease is handed over within a process, because each release would otherwise wake every
- * waiting process, only for the first to lose against the local waiter. The handover still goes
- * through the store, since each holder needs its own token.
+ * <p>A released lease is handed directly to the next waiter in this process. An ordinary release
+ * would wake the other waiting processes in vain, because the local waiter would ask first. The
+ * handover still goes through the store, since each holder needs its own token.
  */
 @NullMarked
 package dev.paddock.internal.lease;

@@ -12,24 +12,25 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks this process's waiting calls, and encodes them as tokens for the other processes that
- * share a load limit. A load keeps its key's lease while it is queued for a permit, so its process
- * must learn of remote waiters to raise the load's priority or give up the lease. Confined to the
- * limiter's serialized tasks.
+ * Tracks this process's waiting calls, and encodes them as short strings (tokens) for the other
+ * processes that share a load limit. A load keeps its key's lease while it is queued for a permit,
+ * which blocks callers in other processes. Their tokens tell the load's process to raise the load's
+ * priority or give up the lease. Only the limiter's serialized tasks use this class.
  */
 final class BlockedCalls {
-  /** Prefix for a key that a caller waits for, so that a refresh of it gets priority. */
+  /** Token prefix for a key that a caller waits for. A queued refresh of the key gets priority. */
   static final String CALLER_WAIT_PREFIX = "F";
 
-  /** Prefix for a key that a loader waits for, and could load with its own permit. */
+  /** Token prefix for a key that a nested call waits for, but could load with a permit it holds. */
   static final String LOADER_WAIT_PREFIX = "N";
 
-  /** Token for a possible deadlock: a permit holder is stuck on a cache outside this limit. */
+  /** Sent if a loader with a permit has waited 1 s for a cache that does not use this limit. */
   static final String POSSIBLE_DEADLOCK_TOKEN = "B";
 
   /**
-   * Token sent while the reserved permit is in use. It keeps this process's report active, so that
-   * processes without a reserved permit continue to leave one permit free.
+   * Sent while this process uses the permit that is reserved for loads with a database connection.
+   * It keeps this process reporting to Redis, so that processes that reserve no permit themselves
+   * continue to leave one free.
    */
   static final String RESERVED_PERMIT_TOKEN = "R";
 
@@ -72,7 +73,7 @@ final class BlockedCalls {
     return waitsWithoutPermit.isEmpty() && waitsWithPermit.isEmpty();
   }
 
-  /** Encodes the oldest waits for the other processes, starting with those of permit holders. */
+  /** Returns a token for each of the oldest waiting calls. Calls that hold a permit come first. */
   List<String> waitTokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
     for (Wait wait : waitsWithPermit) {

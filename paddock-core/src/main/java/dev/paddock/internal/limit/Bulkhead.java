@@ -58,8 +58,8 @@ public final class Bulkhead {
     }
 
     /**
-     * Reserves one permit of the cache's limit and one of the process's for loads that have a
-     * database connection. A limit of 1 reserves nothing.
+     * Reserves one permit for loads that have a database connection, both in this cache's limit and
+     * in the process-wide limit. A limit of 1 reserves nothing.
      */
     public void reservePermit() {
       lock.lock();
@@ -219,8 +219,8 @@ public final class Bulkhead {
   }
 
   /**
-   * Runs a task on the executor once a permit is free. The task must run its argument to release
-   * the permit. Returns false if the queue is full.
+   * Runs a task on the executor once a permit is free. The task receives a {@code Runnable} that it
+   * must call to release the permit. Returns false if the queue is full.
    */
   public boolean submit(EngineContext engine, Consumer<Runnable> task) {
     CompletableFuture<Ticket> issued = new CompletableFuture<>();
