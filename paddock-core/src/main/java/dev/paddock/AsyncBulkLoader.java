@@ -26,9 +26,9 @@ public interface AsyncBulkLoader<K, V> extends BulkLoader<K, V> {
   CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> loadAsync(
       Set<K> keys, BulkContext<K, V> context) throws Exception;
 
-  /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
+  /** Blocks until {@link #loadAsync} completes. Paddock itself calls only {@code loadAsync}. */
   @Override
-  // Safe, because the engine checks the loader's type before it chooses which method to call.
+  // Safe, because Paddock checks for an AsyncBulkLoader and calls its loadAsync directly.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")
   default Map<? extends K, ? extends @Nullable V> load(Set<K> keys, BulkContext<K, V> context)
       throws Exception {

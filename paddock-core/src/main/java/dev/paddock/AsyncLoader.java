@@ -26,9 +26,9 @@ public interface AsyncLoader<K, V> extends Loader<K, V> {
   CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context)
       throws Exception;
 
-  /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
+  /** Blocks until {@link #loadAsync} completes. Paddock itself calls only {@code loadAsync}. */
   @Override
-  // Safe, because the engine checks the loader's type before it chooses which method to call.
+  // Safe, because Paddock checks for an AsyncLoader and calls its loadAsync directly.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")
   default @Nullable V load(K key, LoadContext<K, V> context) throws Exception {
     try {

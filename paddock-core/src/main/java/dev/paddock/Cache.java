@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * call waits for Redis.
  *
  * <p><b>Clocks.</b> Expiry follows the Redis server's clock, not the application's. If that clock
- * steps forward, values and leases expire early. If it steps back, values and hold-offs last
- * longer, and earlier leases count as expired.
+ * steps forward, values and leases expire early. If it steps back, values and {@link
+ * CacheBuilder#holdOff} periods last longer, and leases granted before the step count as expired.
  *
  * <p><b>Threads.</b> Caches are thread-safe. By default, a loader runs on the thread that called
  * {@code get}. Asynchronous calls, background refreshes, caches with a load timeout and batches of
@@ -192,9 +192,9 @@ public interface Cache<K, V> {
    * immediately and refreshed together in the background.
    *
    * <p>The loader runs on the calling thread, except in background refreshes and in caches with a
-   * load timeout. If another caller's load fails, the loader may be called again for those keys,
-   * once its first call has ended or reached {@code maxLoadTime}. Each key's lease is renewed
-   * separately, so give slow bulk loads a long lease.
+   * load timeout. If another caller's load fails, the loader may be called again for that load's
+   * keys. The second call waits until the first has ended or reached {@code maxLoadTime}. Each
+   * key's lease is renewed separately, so give slow bulk loads a long lease.
    *
    * <p>Concurrent calls share their loads, but each sends its own {@code MGET}. On a Cluster, it is
    * split by slot, so expect nearly one command per key unless the keys share a hash tag. A key of
@@ -263,8 +263,8 @@ public interface Cache<K, V> {
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * Returns the cached value of a key without loading it or waiting for a load. It returns a stale
-   * value whenever {@code get} would do so immediately, but starts no refresh.
+   * Returns the cached value of a key without loading it or waiting for a load. If {@code get}
+   * would return a stale value immediately, so does this method, but it starts no refresh.
    *
    * @return the value, or null on a miss, on a negative entry or if the store is unavailable; use
    *     {@link #lookup} to distinguish these
@@ -333,7 +333,8 @@ public interface Cache<K, V> {
   /**
    * Removes the value of a key. Call it after the change to the source has been committed. A read
    * that starts after this method returns never gets a value whose load began earlier, even if that
-   * load is still in progress. The {@linkplain Cache class documentation} lists the exceptions.
+   * load is still in progress. The {@linkplain Cache class documentation} lists what weakens this
+   * guarantee.
    *
    * @throws StoreException if the store did not confirm the invalidation, which is then {@linkplain
    *     #queuedInvalidations queued for replay}

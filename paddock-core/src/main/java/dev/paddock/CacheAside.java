@@ -46,9 +46,9 @@ public interface CacheAside<K, V> {
    * stored.
    *
    * <p>If the loader reads its own key through this cache-aside, the inner loader runs directly. If
-   * it puts or deletes that key, its result is written by a plain {@code SET}, which other callers
-   * cannot stop. If it sets the key through a template, that value stays, and the result is not
-   * stored.
+   * the loader puts or deletes that key, its result is written by a plain {@code SET}, which other
+   * callers' writes cannot prevent. If the loader sets the key through a template, that value
+   * stays, and the result is not stored.
    *
    * @param <T> the type of this key's value. As in a cast, a stored value of another type causes a
    *     {@link ClassCastException}
@@ -124,10 +124,10 @@ public interface CacheAside<K, V> {
    *
    * <p>If Redis fails, this method throws, and Paddock deletes the key once Redis is back. The
    * exception is a {@link StoreException}, or in Spring the template's own. The repeated delete
-   * keeps the value of a later {@code put} of this cache-aside, but can remove what other code,
-   * such as a template, has written to the key since.
+   * keeps the value of a later {@code put} of this cache-aside. However, it can remove what other
+   * code, such as a template, has written to the key since.
    *
-   * <p>In Spring, a failed write is not replayed if the template routes by tenant, or if a session
+   * <p>In Spring, a failed write is not repeated if the template routes by tenant, or if a session
    * or transaction has bound the thread to a Redis connection. Such a write first waits up to half
    * of the command timeout for running loads to be stopped, and then goes ahead regardless.
    */

@@ -56,7 +56,7 @@ public final class CacheAsideBuilder<V> {
 
   /**
    * Sets how long a caller waits for another caller's load before it fails with a {@link
-   * FillTimeoutException}. By default, a caller that has waited too long runs its own loader.
+   * FillTimeoutException}. By default, it runs its own loader after {@link #maxLoadTime} instead.
    *
    * @see CacheBuilder#maxWait
    */

@@ -123,11 +123,11 @@ public final class CacheBuilder<K, V> {
    * Sets the loader for {@link Cache#getAll(java.util.Collection)}, which also batches single
    * reads. Keys that {@link Cache#get(Object)} and {@link Cache#refresh(Object)} need to load
    * within one {@link #bulkWindow} go to a single call of this loader, on the executor. Each key
-   * still has its own lease. It cannot be combined with {@link #loader(Loader)}.
+   * still has its own lease. This option cannot be combined with {@link #loader(Loader)}.
    *
    * <p>The loader may read other keys of its cache. If such a key is already being loaded, the
-   * nested read loads it separately and does not store it, because batches could otherwise wait for
-   * each other. A real cycle throws {@link RecursiveLoadException}.
+   * nested read loads it separately and does not store it. If it waited instead, two batches could
+   * deadlock. A real cycle throws {@link RecursiveLoadException}.
    *
    * @param function reads up to {@link #maxBulkSize} keys from the source
    */
@@ -171,8 +171,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Makes callers wait for a fresh value even if the cache keeps stale ones. A call can still opt
-   * in with {@link CallOptions#allowStale()}. It cannot be combined with a near cache or {@link
-   * #softLoadTimeout}.
+   * in with {@link CallOptions#allowStale()}. This option cannot be combined with a near cache or
+   * {@link #softLoadTimeout}.
    */
   public CacheBuilder<K, V> alwaysFresh() {
     alwaysFresh = setOnce("alwaysFresh", alwaysFresh, Boolean.TRUE);
@@ -232,14 +232,15 @@ public final class CacheBuilder<K, V> {
   /**
    * Enables probabilistic early refresh (the XFetch algorithm), so that hot keys are reloaded
    * before they expire. Each hit may start a background refresh, which only one process runs. The
-   * probability grows as the expiry approaches, and with the value's load time, which counts as at
-   * least 1 ms and at most a tenth of the TTL. It cannot be combined with {@link #earlyRefreshAt}.
+   * probability grows as the expiry approaches, and with the value's load time. That time counts as
+   * at least 1 ms and at most a tenth of the TTL. This option cannot be combined with {@link
+   * #earlyRefreshAt}.
    *
    * <p>With slow loads, high traffic and a high beta, values are {@linkplain
    * CacheEvent.RefreshTooEarly refreshed too early}. A value from {@code put} counts as having
    * loaded in 1 ms, so under light traffic it may expire without a refresh. A failed refresh keeps
-   * the value, and is retried after {@link #coolDown}. If its result was skipped or too large, the
-   * retry waits at least a second.
+   * the value, and is retried after {@link #coolDown}. If its result was too large or marked with
+   * {@link LoadContext#skipCaching}, the retry waits at least a second.
    *
    * @param beta 0 (off) to 10; 0 by default. Start with 1; higher values refresh earlier.
    */
@@ -303,9 +304,9 @@ public final class CacheBuilder<K, V> {
    *
    * <p>If the loading process crashes, another takes over only when the {@linkplain #leaseTime fill
    * lease} has expired. By default, that lease lasts no more than {@linkplain #leaseCap two fifths
-   * of this wait}, which leaves time for the next load. The default wait covers a crash for loads
-   * of up to 1.6 seconds. A loader that hangs keeps its lease until {@link #maxLoadTime}, so its
-   * waiters time out unless {@link #adaptiveWaiting} is on.
+   * of this wait}, which leaves time for the next load. With the defaults, waiters outlast a crash
+   * if loads take at most 1.6 seconds. A loader that hangs keeps its lease until {@link
+   * #maxLoadTime}, so its waiters time out unless {@link #adaptiveWaiting} is on.
    *
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    */
@@ -316,17 +317,17 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets whether callers may stop waiting for a load that hangs, or whose result they cannot use.
-   * If not, callers wait for a load in progress until {@link #maxWait}.
+   * With this option off, callers wait for a load in progress until {@link #maxWait}.
    *
-   * <p>When a load takes three times as long as usual (at least 1 second, or 5 seconds before the
-   * first load has ended), one waiter in the fleet starts a <em>hedged</em> load. More follow at
-   * doubling intervals, and the first result answers all waiters. The newest waiter takes over an
-   * interrupted load, and nobody waits for more than two loads that are invalidated. With {@link
-   * #shareUncachedResults shareUncachedResults(false)}, callers of a key whose results are not
-   * stored stop waiting for each other for a while.
+   * <p>When a load takes three times as long as usual, one waiter in the fleet starts a second,
+   * <em>hedged</em> load. That threshold is at least 1 second, and is 5 seconds until the first
+   * load has ended. More hedged loads follow at doubling intervals, and the first result answers
+   * all waiters. The newest waiter takes over an interrupted load, and nobody waits for more than
+   * two loads that are invalidated. With {@link #shareUncachedResults shareUncachedResults(false)},
+   * callers of a key whose results are not stored stop waiting for each other for a while.
    *
-   * <p>These loads respect invalidation and the load limits, and emit {@link CacheEvent.ExtraLoad}.
-   * Set {@link #maxWait} well above the time at which hedging starts.
+   * <p>The extra loads respect invalidation and the load limits, and emit {@link
+   * CacheEvent.ExtraLoad}. Set {@link #maxWait} well above the time at which hedging starts.
    *
    * @param on false by default, and true in Spring
    */
@@ -341,12 +342,12 @@ public final class CacheBuilder<K, V> {
    * #renewal renewal}.
    *
    * <p>By default the duration is adaptive: twice the slowest of the process's last 100 loads, or
-   * 10 seconds before its first. Failed loads do not count. The duration is clamped between {@link
-   * #leaseFloor} and {@link #leaseCap}, which makes it 1 to 2 seconds with the default {@link
-   * #maxWait}.
+   * 10 seconds if there has been no load yet. Failed loads do not count. The duration is clamped
+   * between {@link #leaseFloor} and {@link #leaseCap}, which makes it 1 to 2 seconds with the
+   * default {@link #maxWait}.
    *
-   * <p>Keep a fixed duration plus the time of one load below {@code maxWait}. Otherwise callers get
-   * a {@link FillTimeoutException} after a crash.
+   * <p>A fixed duration and one load together should take less than {@code maxWait}. Otherwise
+   * callers get a {@link FillTimeoutException} after a crash.
    *
    * @param duration 1 ms to 1 day; {@link #build()} also checks that it is between {@link
    *     #leaseFloor} and {@link #leaseCap}
@@ -363,7 +364,7 @@ public final class CacheBuilder<K, V> {
    * because a lost lease can cause a duplicate load.
    *
    * @param duration 1 ms to 1 day. The default is 1 second or {@link #leaseCap}, whichever is
-   *     shorter, or 100 ms if {@link #leaseTime} is set.
+   *     shorter. If {@link #leaseTime} is set, the default is 100 ms.
    */
   public CacheBuilder<K, V> leaseFloor(Duration duration) {
     leaseFloor =
@@ -375,9 +376,10 @@ public final class CacheBuilder<K, V> {
    * Sets the maximum duration of a fill lease, and so the longest time that a crashed process can
    * block a key. Slower loads keep their lease by {@linkplain #renewal renewal}.
    *
-   * @param duration 1 ms to 1 day. The default is two fifths of {@link #maxWait}, between {@link
-   *     #leaseFloor} and 5 minutes, so that waiters outlast a crash. It is 5 minutes if {@link
-   *     #leaseTime} is set, renewal is off, or {@code maxWait} does not exceed the floor.
+   * @param duration 1 ms to 1 day. The default is two fifths of {@link #maxWait}, so that waiters
+   *     have time to take over after a crash. It is clamped between {@link #leaseFloor} and 5
+   *     minutes. The default is 5 minutes if {@link #leaseTime} is set, renewal is off, or {@code
+   *     maxWait} does not exceed the floor.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
     leaseCap = setOnce("leaseCap", leaseCap, Checks.checkPositiveUpToOneDay(duration, "leaseCap"));
@@ -459,8 +461,8 @@ public final class CacheBuilder<K, V> {
    * An application's own retry therefore gets the old failure unless it waits longer than this.
    *
    * <p>A failed load starts the backoff only if it still holds the key's lease. A {@linkplain
-   * #adaptiveWaiting hedged load} takes that lease over, so the failure of the slow load that it
-   * hedges starts no backoff.
+   * #adaptiveWaiting hedged load} takes that lease from the slow original load. If the original
+   * then fails, no backoff starts.
    *
    * @param duration 0 (no backoff) to 1 day; 1 second by default
    */
@@ -470,7 +472,7 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long after a key is invalidated its loaded values are returned but not stored. If
+   * Sets a period after a key's invalidation in which loaded values are returned but not stored. If
    * loaders read from a database replica, set this above the replication lag, so that old data is
    * not cached again. It does not apply to {@link Cache#invalidateTag} or {@link Cache#clear}.
    *
@@ -483,8 +485,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets how long this process keeps the values that it loads during a store outage, so that not
-   * every call reaches the source. A cache keeps at most 10,000 such values, and none beyond its
-   * TTL. An invalidation in this process discards them. Invalidations by other processes are
+   * every call reaches the source. A cache keeps at most 10,000 such values, and no value outlives
+   * its TTL. An invalidation in this process discards them. Invalidations by other processes are
    * missed, unless Redis is merely out of memory. The values can therefore be outdated, and
    * {@linkplain CallOptions#alwaysFresh() always-fresh calls} never get them.
    *
@@ -735,8 +737,8 @@ public final class CacheBuilder<K, V> {
    * value. Near cache hits are always shared.
    *
    * @param on false to give all callers of a load the same object. Passing true is stricter than
-   *     leaving the option unset: a waiter runs its own loader if the value can't be copied or was
-   *     marked with {@link LoadContext#skipCaching}
+   *     leaving the option unset. With true, a waiter runs its own loader if the value can't be
+   *     copied or was marked with {@link LoadContext#skipCaching}
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
     copyValues = setOnce("copyValues", copyValues, on);

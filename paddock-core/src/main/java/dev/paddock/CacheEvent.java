@@ -117,8 +117,8 @@ public sealed interface CacheEvent {
       implements CacheEvent {}
 
   /**
-   * This process stopped using a fill lease, because the load ended or was abandoned. Degraded
-   * loads have no lease and do not emit this event.
+   * This process stopped using a fill lease, because the load ended or was abandoned. Loads from
+   * {@link Otherwise#loadDegraded()} have no lease and do not emit this event.
    *
    * @param leaseTime the duration of each grant and renewal
    * @param held how long the lease was held, from when it was requested
@@ -128,9 +128,9 @@ public sealed interface CacheEvent {
       implements CacheEvent {}
 
   /**
-   * Fill leases are too short: more than a tenth of the cache's last 50 leases expired during their
+   * More than a tenth of the cache's last 50 fill leases were too short. They expired during their
    * load, or had a fixed duration and needed renewal. Raise {@link CacheBuilder#leaseFloor} or a
-   * fixed {@link CacheBuilder#leaseTime}. It is emitted at most once in ten minutes.
+   * fixed {@link CacheBuilder#leaseTime}. The event is emitted at most once in ten minutes.
    *
    * @param key the key of the most recent lease
    * @param leaseTime the duration of that lease
@@ -141,8 +141,8 @@ public sealed interface CacheEvent {
 
   /**
    * Values are refreshed too early: the cache's last 16 early refreshes left more than half of the
-   * TTL on average. Lower {@link CacheBuilder#earlyRefresh}. It is emitted at most once in ten
-   * minutes.
+   * TTL on average. Lower {@link CacheBuilder#earlyRefresh}. The event is emitted at most once in
+   * ten minutes.
    *
    * @param key the key of the most recent refresh
    * @param gap the average time left until expiry
@@ -165,7 +165,7 @@ public sealed interface CacheEvent {
   record ExtraLoad(String cache, String key, Cause cause) implements CacheEvent {
     /** Why a caller does not take the result of another load. */
     public enum Cause {
-      /** The other load is overdue, or may be blocked by a resource that this caller holds. */
+      /** The running load is overdue, or may be blocked by a resource that this caller holds. */
       HEDGED,
       /** The caller does not wait, for example because recent loads failed or were uncacheable. */
       BYPASSED,
@@ -178,8 +178,8 @@ public sealed interface CacheEvent {
    * Loads of a key keep timing out or finding their source unavailable. As long as that lasts, only
    * one load of the key runs at a time, and the callers that wait for it share its failure.
    *
-   * <p>It is also emitted, with the latest key, when the loads of 32 keys in a row have failed in
-   * that way.
+   * <p>This event is also emitted when the loads of 32 keys in a row have failed for those reasons.
+   * It then names the last of the keys.
    */
   record SourceOverloaded(String cache, String key) implements CacheEvent {}
 
@@ -236,16 +236,13 @@ public sealed interface CacheEvent {
     CANCELLED
   }
 
-  /**
-   * A caller could not get a fresh value, and got a stale value or what its {@link Otherwise}
-   * specifies instead.
-   */
+  /** A caller got no fresh value, but a stale one or the outcome of its {@link Otherwise}. */
   record Degraded(String cache, String key, How how) implements CacheEvent {
     /** The result that the caller got instead of a fresh value. */
     public enum How {
       /** An exception. */
       FAILED,
-      /** A fallback. */
+      /** The result of the caller's {@linkplain Otherwise#fallback fallback}. */
       FALLBACK,
       /** Permission to run the extra load of {@link Otherwise#loadDegraded()}. */
       LOAD,
@@ -313,8 +310,8 @@ public sealed interface CacheEvent {
   record InvalidationOverflow(String cache, String key, boolean cleared) implements CacheEvent {}
 
   /**
-   * A value counted as a miss because the invalidation record (marker) of one of its tags, or of
-   * its cache, was evicted, expired or deleted. {@link Outdated} is reported too.
+   * A value counted as a miss because the invalidation timestamp of its cache or of one of its tags
+   * was missing (evicted, expired or deleted). {@link Outdated} is reported too.
    */
   record MarkerLost(String cache, String key) implements CacheEvent {}
 

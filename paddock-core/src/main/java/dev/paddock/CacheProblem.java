@@ -16,9 +16,7 @@ public record CacheProblem(String cache, Kind kind, String message) {
   public enum Kind {
     /** Reads fail or commands time out. */
     STORE_UNAVAILABLE,
-    /**
-     * The store rejects leases or writes, for example because of an ACL or because it is a replica.
-     */
+    /** The store rejects leases or writes, for example because of an ACL or its replica role. */
     WRITES_REJECTED,
     /** The store is out of memory. */
     STORE_FULL,

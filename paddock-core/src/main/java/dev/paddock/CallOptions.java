@@ -94,17 +94,14 @@ public final class CallOptions<K, V> {
     return new CallOptions<>(maxWait, otherwise, true, timeToLive, missExpected, bypassed, tags);
   }
 
-  /**
-   * Accepts only a fresh value. The call also skips the near cache and values kept locally during
-   * an outage.
-   */
+  /** Accepts only a fresh value, and skips the near cache and the values kept during an outage. */
   public CallOptions<K, V> alwaysFresh() {
     return new CallOptions<>(maxWait, otherwise, false, timeToLive, missExpected, bypassed, tags);
   }
 
   /**
    * Sets the TTL of the value that the call stores. A TTL set through {@link
-   * LoadContext#timeToLive} takes precedence, and a loader's null result keeps the cache's {@link
+   * LoadContext#timeToLive} takes precedence. A loader's null result is still cached for {@link
    * CacheBuilder#negativeTimeToLive}.
    *
    * @param duration 1 ms to 10 years

@@ -10,9 +10,10 @@ package dev.paddock;
  *
  * <p>A plain {@code DEL}, as from {@code RedisTemplate.delete}, does not stop a load that has
  * already read the old row. A key that may get such deletes is <em>in doubt</em>. Callers that
- * arrive during its load do not take that value. They share one <em>confirming</em> load, which
- * replaces it. Without such callers there is no second load. In Spring, a caller in a read-write
- * transaction runs its own method, because it may have changed the row itself.
+ * arrive while it is loading do not take that load's value. They share one <em>confirming</em>
+ * load, which replaces the value. If no caller arrives, there is no second load. In Spring, a
+ * caller in a read-write transaction runs its own method, because it may have changed the row
+ * itself.
  *
  * <p>This applies to a {@link CacheAside} and to adopted Spring caches.
  *
@@ -20,18 +21,20 @@ package dev.paddock;
  */
 public enum ConfirmLoads {
   /**
-   * A key is in doubt for an hour after another client's delete. Paddock notices the delete by a
-   * <em>receipt</em>, a small key that expires just before the value. Every load that had waiters
-   * leaves one, and so do up to 1,000 other loads per cache, process and TTL.
+   * Treats a key as in doubt for an hour after another client has deleted it. To notice deletes,
+   * Paddock stores a <em>receipt</em>: a small key that expires just before the value. A receipt
+   * without its value reveals a delete. Every load that had waiters leaves a receipt, and so do up
+   * to 1,000 other loads per cache, process and TTL.
    */
   AUTO,
 
   /**
-   * Every key is in doubt, so a stampede usually costs two loads. This also covers keys that were
-   * not cached before. The extra keys that this mode writes expire within seconds.
+   * Treats every key as in doubt, even if it was not cached before, so a stampede usually costs two
+   * loads. Every load leaves a {@linkplain #AUTO receipt}, which expires within seconds.
    *
-   * <p>If a transaction deletes a key through a template and loads it again, another request's old
-   * row can still end up in the cache. To avoid that, evict through the cache, after the commit.
+   * <p>If a transaction deletes a key through a template and loads it again, the old row that
+   * another request has read can still end up in the cache. To avoid that, evict through the cache,
+   * after the commit.
    */
   ALWAYS,
 

@@ -21,10 +21,7 @@ public class FillTimeoutException extends PaddockException {
     this.retryAfter = retryAfter;
   }
 
-  /**
-   * Returns a suggested delay before retrying, for example for a {@code Retry-After} header. It is
-   * never negative.
-   */
+  /** Returns a suggested retry delay of zero or more, as for a {@code Retry-After} header. */
   public Duration retryAfter() {
     return retryAfter;
   }

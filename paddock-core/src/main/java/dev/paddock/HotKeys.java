@@ -36,7 +36,7 @@ public final class HotKeys implements PaddockListener {
   private record CacheAndKey(String cacheName, String key) {}
 
   private static final class KeyStats {
-    /** Grows with each event and decays at each eviction, so that formerly hot keys drop out. */
+    /** Grows with each event and shrinks in {@link #evictColdest}, so idle keys drop out. */
     final AtomicLong hotnessScore = new AtomicLong();
 
     final LongAdder loads = new LongAdder();

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Runs one load and one wait in the background, on a private cache that has no Redis behind it.
+ * Exercises the code for loading and waiting in the background, on a private cache without Redis.
  *
  * <p>The JVM loads classes and links lambdas when the code first runs. Without a warm-up, all
  * callers of a new process's first stampede would wait for that.

@@ -47,8 +47,9 @@ public interface Lease extends AutoCloseable {
    * next. It stays the same when the lease is extended. Tokens from different stores are comparable
    * only if the stores have different {@linkplain LeaseLock.Builder#tokenEpoch token epochs}.
    *
-   * <p>On a single Redis primary, a failover to a replica with a slow clock can produce a smaller
-   * token, unless this {@link LeaseLock} has seen the previous holder's token or a later one.
+   * <p>On a single Redis primary, a failover to a replica with a slow clock can produce a token
+   * smaller than the previous holder's. That cannot happen if this {@link LeaseLock} has seen the
+   * previous holder's token or a later one.
    */
   long fencingToken();
 
@@ -67,10 +68,7 @@ public interface Lease extends AutoCloseable {
    */
   boolean isValid();
 
-  /**
-   * Returns how long the lease remains valid without another extension, or zero if it is no longer
-   * valid.
-   */
+  /** Returns the time left until the lease expires, or zero if it is no longer valid. */
   Duration remaining();
 
   /**
@@ -87,9 +85,9 @@ public interface Lease extends AutoCloseable {
 
   /**
    * Keeps the lease for the given time from now, even beyond {@code renewFor}. Never shortens it.
-   * If the store cannot grant that much in one step, the lease is renewed in the background until
-   * then, and {@link #remaining()} reports only the part granted so far. If the holder crashes,
-   * that part still blocks others, for up to a day on Redis and etcd.
+   * If the store cannot grant that much in one step, the lease is renewed in the background to
+   * cover the rest. {@link #remaining()} reports only the time granted so far. If the holder
+   * crashes, others stay blocked for the granted time, which is up to a day on Redis and etcd.
    *
    * @param duration 1 ms to 365 days
    * @throws IllegalArgumentException if the duration is out of range
@@ -131,10 +129,10 @@ public interface Lease extends AutoCloseable {
 
   /**
    * Registers a callback that runs on the executor when the lease is lost. If the lease is about to
-   * expire, the callback is triggered early by a tenth of the lease time, up to 100 ms, so that the
-   * work can stop in time. A release within that margin still counts as on time. A pause of this
-   * process or a jump of its wall clock can delay the callback, so it cannot replace a fencing
-   * token.
+   * expire, the callback is triggered early, so that the work can stop in time. The margin is a
+   * tenth of the lease time, up to 100 ms. A release within that margin still counts as on time. A
+   * pause of this process or a jump of its wall clock can delay the callback, so it cannot replace
+   * a fencing token.
    *
    * <p>The callback runs immediately if the lease is already lost, and is not triggered once the
    * lease has been released. You can register several callbacks, and each runs at most once.

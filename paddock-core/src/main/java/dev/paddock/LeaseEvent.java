@@ -22,8 +22,8 @@ public sealed interface LeaseEvent {
   record Acquired(String name, long token, Duration waited) implements LeaseEvent {}
 
   /**
-   * A caller did not get the lease because someone else held it. One slow holder or many short ones
-   * can use up its {@code waitTime}.
+   * A caller did not get the lease because someone else held it. The caller may have spent its
+   * {@code waitTime} behind one slow holder or many quick ones.
    *
    * @param waited how long the caller waited, including the request
    */
@@ -71,15 +71,15 @@ public sealed interface LeaseEvent {
       implements LeaseEvent {}
 
   /**
-   * A store operation failed. If an acquire or a release may have taken effect, Paddock retries a
-   * release in the background.
+   * A store operation failed. If a failed acquire or release may have left a lease in the store,
+   * Paddock releases that lease in the background.
    *
    * @param operation {@code ACQUIRE}, {@code EXTEND}, {@code RELEASE} or {@code INSPECT}
    */
   record StoreFailed(String name, String operation, StoreException error) implements LeaseEvent {}
 
   /**
-   * A background release has finished. It follows a failed acquire or release.
+   * Paddock has finished trying to release a lease that a failed acquire or release may have left.
    *
    * @param owner the {@linkplain Lease#uniqueId() unique ID} of the lease
    * @param released whether the store had a lease to release; null if it did not respond before the

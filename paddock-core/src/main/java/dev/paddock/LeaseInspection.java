@@ -28,8 +28,8 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
     /** One owner holds the lease on the only node, or on a majority of nodes. */
     HELD,
     /**
-     * Some nodes have a holder, but no holder has a majority. An attempt is in progress or has left
-     * records behind.
+     * Some nodes have a holder, but no holder has a majority. An attempt to acquire the lease is in
+     * progress or has left records behind.
      */
     SPLIT,
     /**

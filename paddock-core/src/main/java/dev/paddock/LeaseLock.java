@@ -96,7 +96,8 @@ public final class LeaseLock implements AutoCloseable {
 
   /**
    * Returns the number that separates the tokens of a {@linkplain Builder#tokenEpoch token epoch}
-   * from all earlier ones. Pass it to a fence's {@code raiseFloor} to reject old holders.
+   * from all earlier ones. Pass it to {@link FencingGate#raiseFloor}, for example, to reject
+   * earlier epochs.
    *
    * @param epoch 0 to 127
    * @return the epoch times 2<sup>56</sup>
@@ -118,8 +119,9 @@ public final class LeaseLock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed, the lease time is outside the
    *     store's limits, or {@code renewFor} is shorter than the lease time
    * @throws StoreException if the store failed, timed out, or granted the lease too late for it to
-   *     be valid, or if an earlier lease that is still being released may have blocked the only
-   *     attempt; a lease that the store may have granted is released in the background
+   *     be valid. Also thrown if the call does not wait and may have been blocked by a lease that
+   *     this process was still releasing. A lease that the store may have granted is released in
+   *     the background
    * @throws PaddockInterruptedException if the thread was interrupted; a lease that the store may
    *     have granted is released in the background
    * @throws PaddockClosedException if this lock is closed before or during the call
@@ -263,7 +265,7 @@ public final class LeaseLock implements AutoCloseable {
 
   /**
    * Closes the connection to the store. Waiting calls fail with a {@link PaddockClosedException},
-   * and held leases are reported as lost. Calling it again has no effect.
+   * and held leases are reported as lost. Closing again has no effect.
    *
    * <p>Held leases are <em>not</em> released, because their work may still be running. Release them
    * first, or the next holder may have to wait until they expire. A release that the store has not
@@ -301,7 +303,7 @@ public final class LeaseLock implements AutoCloseable {
      * Sets the store by its URI. See {@link LeaseLock#connect(String)} for the formats.
      *
      * @throws IllegalArgumentException if no module on the class path accepts the URI, or several
-     *     do; in that case, choose one with {@link #store(LeaseStoreFactory)}
+     *     do; if several do, choose one with {@link #store(LeaseStoreFactory)}
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(String uri) {
