@@ -104,14 +104,14 @@ public final class StoreCacheAside<V> implements Deleter {
     return true;
   }
 
-  /** Deletes the key even if its value matches {@code keep}, which only costs an extra load. */
+  /** Ignores {@code keep} and always deletes the key. At worst, that costs an extra load. */
   @Override
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
     StoreKey storeKey = storeKey(key);
     return sendCommand("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
-  /** Revokes the leases by deleting their keys, which the caller is about to delete anyway. */
+  /** Revokes leases by invalidating the leased keys, which the caller is about to delete anyway. */
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
     Predicate<KeyRange> matches = KeyRange.pattern(pattern).matcher();
@@ -139,7 +139,7 @@ public final class StoreCacheAside<V> implements Deleter {
     return done;
   }
 
-  /** Deletes a SCAN page and starts the next. Pages share one future, to keep memory bounded. */
+  /** Deletes the keys of each SCAN page in turn. Pages share one future, which bounds memory. */
   private void scanAndDelete(
       StoreKey pattern,
       boolean leased,

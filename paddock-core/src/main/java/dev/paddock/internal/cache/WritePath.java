@@ -71,7 +71,7 @@ final class WritePath {
     this.writeQueues = new KeyWriteQueues(engine);
   }
 
-  /** Replays queued invalidations now, and again after the pending writes, which may queue more. */
+  /** Replays queued invalidations, and again after the pending writes, in case any write fails. */
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pendingWrites.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
@@ -83,7 +83,6 @@ final class WritePath {
             .thenCompose(ended -> invalidations.flush());
   }
 
-  /** Fails the remaining writes once the store is closed. */
   void close() {
     for (CompletableFuture<@Nullable Void> write : new ArrayList<>(pendingWrites.values())) {
       write.completeExceptionally(
@@ -124,8 +123,8 @@ final class WritePath {
   }
 
   /**
-   * Queues an invalidation in place of a write that the overloaded engine rejected. It could be
-   * replayed before the key's pending puts are sent, so a second one is queued after those puts.
+   * Queues an invalidation in place of a write that the overloaded engine rejected. Earlier puts of
+   * the key may still be unsent, so a second invalidation is queued to follow them.
    */
   private void queueInvalidationInstead(StoreKey key, boolean hard) {
     writeQueues.queueAfterPendingWrites(key, () -> invalidations.queueFailedKey(key, true));
@@ -186,8 +185,8 @@ final class WritePath {
 
   /**
    * Replays queued tag invalidations and clears before a blocking put, so that they cannot
-   * invalidate its value later. An asynchronous put skips this and risks a miss, because the
-   * caller's next tag invalidation could overtake it while it waits.
+   * invalidate the new value later. An asynchronous put skips this and risks a miss. If that put
+   * waited, the caller's next tag invalidation could overtake it.
    */
   private void awaitTagReplay(List<String> tags) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
@@ -304,7 +303,7 @@ final class WritePath {
     return submitInvalidation(key, true, blocking, returnWhenQueued);
   }
 
-  /** Invalidates a key, ignoring {@code returnWhenQueued}. May complete on an I/O thread. */
+  /** Invalidates a key, and fails unless the store confirms that. May complete on an I/O thread. */
   CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
     return submitInvalidation(key, true, true, false);
   }
@@ -421,7 +420,7 @@ final class WritePath {
             : failure.toStoreException(what.get()));
   }
 
-  /** Waits for a blocking write. After an interrupt, the key's later writes queue behind it. */
+  /** Waits for a write. If the wait is interrupted, later writes to the key still stay in order. */
   void awaitInOrder(
       Supplier<StoreKey> key,
       CompletableFuture<@Nullable Void> done,

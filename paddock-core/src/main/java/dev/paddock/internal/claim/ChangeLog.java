@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  * A log of recent invalidations by all instances. It shows whether a value that was read some time
  * ago, as from a transaction's snapshot, may still be stored.
  *
- * <p>A writer records a change after its commit, and invalidates the key afterwards. A check is
- * therefore conclusive once the value is stored or its lease is granted: any change that it does
- * not see will still remove the value or revoke the lease.
+ * <p>A writer records a change after its commit, and invalidates the key afterwards. A reader
+ * should therefore check once it has stored its value or got the lease. If the check misses a
+ * change, that change's invalidation will still remove the value or revoke the lease.
  *
  * <p>The log is bypassed while Redis denies access to it, or while its shard is down but the key's
- * shard is up. Recording then succeeds and checks pass. If both shards are down, both fail.
+ * shard is up. Recording then succeeds and checks pass. If both shards are down, both calls fail.
  *
  * <p>No method blocks. Futures complete on a thread of the store.
  */
 public interface ChangeLog {
-  /** Checks never treat this writer's changes as the reader's own. */
+  /** The ID of an unknown writer, whose changes {@link #isUnchanged} never ignores. */
   long ANONYMOUS_WRITER = 0;
 
   String REDIS_KEY = "pdk:outbox:changes";
@@ -65,6 +65,6 @@ public interface ChangeLog {
   CompletableFuture<Boolean> isUnchanged(
       List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target);
 
-  /** Returns false while the log is skipped, because Redis refuses it or its shard is down. */
+  /** Returns false while the log is bypassed, because Redis denies access or its shard is down. */
   boolean isAvailable();
 }

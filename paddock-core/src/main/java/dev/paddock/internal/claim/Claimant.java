@@ -12,17 +12,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes a caller that has asked to load a key, so that the engine can decide how it waits.
  *
- * @param method identifies the code that loads, whose load times are compared; null if unknown
+ * @param method identifies the loading code, by which load times are grouped; null if unknown
  * @param arguments the method's arguments; null if callers with equal arguments may be different
  *     tenants, who must not share a failure
  * @param holdsDbConnection whether the caller holds a database connection that its load would use
- * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
- * @param loadsWithoutWaiting whether it loads beside any other load of the key instead of waiting
- *     for it
- * @param holdsLock whether it may hold a lock that a load is waiting for. The engine may call it on
- *     any thread
- * @param mayWrite whether its transaction may have changed the row; see {@link Grant#isInDoubt}
- * @param hasDeferredPuts whether values that it has loaded are waiting for its transaction's commit
+ * @param waitedNanos how long the call has already waited, which counts towards {@code maxWait}
+ * @param loadsWithoutWaiting whether the caller loads even while another load of the key is running
+ * @param holdsLock whether the caller may hold a lock that a load needs; evaluated on any thread
+ * @param mayWrite whether the caller's transaction may have changed the key's database row; see
+ *     {@link Grant#isInDoubt}
+ * @param hasDeferredPuts whether the caller has loaded values that will be stored at its commit
  * @param observer is notified of the call's waits, unless its loader is an observer itself
  */
 public record Claimant(
@@ -55,8 +54,8 @@ public record Claimant(
   }
 
   /**
-   * A loader that supplies its caller's {@link Claimant}. Its result is shared with waiters only if
-   * it can be stored.
+   * A loader that supplies its caller's {@link Claimant}. Waiters get the loaded value only if that
+   * value can be stored.
    */
   public interface Provider {
     Claimant claimant();

@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes lease records and values over the same connection as the application's writes. No method
- * blocks, and every stage completes. A revocation fails only if the store is unreachable. It
- * ignores ACL errors, so that the value is still deleted. The default methods revoke nothing, which
- * suits a store whose writes revoke leases themselves.
+ * blocks, and every stage completes. Revoking a lease fails only if the store is unreachable. ACL
+ * errors are ignored there, so that the value is still deleted. The default methods revoke nothing,
+ * which suits a store whose writes revoke leases themselves.
  */
 public interface Deleter {
   /** Keeps a clear from deleting keys that this process wrote after the clear began. */
   interface ClearGuard {
-    /** Returns the keys to delete. Later writes to them wait until {@link #endBatch}. */
+    /** Returns which of the found keys to delete. Writes to them wait until {@link #endBatch}. */
     default List<byte[]> beginBatch(List<byte[]> found) {
       return found;
     }
@@ -64,8 +64,8 @@ public interface Deleter {
   }
 
   /**
-   * Revokes a key's leases when a loader writes its own key. The lease record is kept if that load,
-   * identified by {@code owner} and {@code epoch}, is the only one that was granted a lease.
+   * Revokes the other loads of a key when a loader writes that key itself. The lease record is kept
+   * if only the writing load, identified by {@code owner} and {@code epoch}, got a lease.
    *
    * @param replaces the digest of a value that the owner's fill may then replace, or null
    */
@@ -89,9 +89,8 @@ public interface Deleter {
   /** Deletes a value, unless it has the given {@link RawValues#digest digest}. */
   CompletionStage<?> delete(byte[] key, @Nullable String keep);
 
-  /** Deletes the values that match, one batch at a time. */
   CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep);
 
-  /** Returns the pattern of the cache that contains a range, or null if its prefix is unknown. */
+  /** Returns the pattern of the cache that a range is in, or null if the key prefix is unknown. */
   @Nullable CachePattern cachePatternOf(KeyRange range);
 }

@@ -17,7 +17,7 @@ final class Glob {
   /** The pattern's elements other than stars, in order. Each matches one byte. */
   private final List<IntPredicate> byteMatchers = new ArrayList<>();
 
-  /** The indexes of the byte matchers that follow a star. A trailing star is one past the last. */
+  /** The indexes of the matchers that follow a star. A trailing star has the index past the end. */
   private final BitSet starPositions = new BitSet();
 
   Glob(String pattern) {

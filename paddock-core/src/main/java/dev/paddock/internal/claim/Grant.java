@@ -10,9 +10,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to load a key. The first call of {@link #fill}, {@link #skip}, {@link #fail} or {@link
- * #giveUp} ends it. Their futures complete inside the engine, once no new claim can join this load,
- * and never fail.
+ * The right to load a key. It ends with the first call of {@link #fill}, {@link #skip}, {@link
+ * #fail} or {@link #giveUp}. The futures of these methods never fail. They complete inside the
+ * engine, once no new caller can join this load.
  */
 public non-sealed interface Grant extends Claim.Answer {
 
@@ -36,7 +36,7 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Returns whether the load has no lease because the store failed or was skipped. */
   boolean isDegraded();
 
-  /** Returns whether this is an early refresh of a value that has expired meanwhile. */
+  /** Returns whether this is an early refresh whose old value has expired during the load. */
   boolean hasOldValueExpired();
 
   /**
@@ -46,8 +46,8 @@ public non-sealed interface Grant extends Claim.Answer {
   boolean isConfirmingLoad();
 
   /**
-   * Returns whether the caller's transaction may have changed the row and deleted the key without
-   * Paddock. Waiters do not get the value of such a load.
+   * Returns whether the caller's transaction may have changed the key's database row and deleted
+   * the key without Paddock. Waiters do not get the value of such a load.
    */
   boolean isInDoubt();
 

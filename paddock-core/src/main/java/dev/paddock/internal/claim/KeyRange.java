@@ -16,7 +16,7 @@ public record KeyRange(String text, boolean isPattern) {
 
   /**
    * The prefix of signal keys. If only the application can store a value, the engine takes the
-   * lease on such a key instead, and writes a short-lived entry there to wake the waiters.
+   * lease on a signal key, and writes a short-lived entry there to wake the waiters.
    */
   public static final String SIGNAL_PREFIX = "pdk:adopted:signal:";
 
@@ -64,7 +64,6 @@ public record KeyRange(String text, boolean isPattern) {
     return text.chars().allMatch(c -> GLOB_CHARACTERS.indexOf(c) < 0);
   }
 
-  /** Returns a predicate for the keys in this range, following Redis's glob rules. */
   public Predicate<KeyRange> matcher() {
     if (!isPattern) {
       return this::equals;

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 
 /**
  * Marks a store that uses the application's connection, and must send nothing until it is needed.
- * With {@code startWithoutStore}, it is opened in the background by its first command or by {@link
- * #openNow}, and commands wait for that attempt.
+ * With {@code startWithoutStore}, the first command or {@link #openNow} opens the store in the
+ * background. Commands wait until that attempt has ended.
  */
 public final class LazyStoreFactory implements StoreFactory {
   private final StoreFactory factory;

@@ -30,7 +30,7 @@ public final class ObserveModeStats {
    * The totals since the cache was opened.
    *
    * @param checkedLoads the loads for which it is known, or estimated, whether they were avoidable
-   * @param loadNanos the time of all loads that have ended
+   * @param loadNanos the total duration of all loads that have ended
    */
   public record Counts(
       long reads,
@@ -61,7 +61,7 @@ public final class ObserveModeStats {
     this.windowStartNanos = new AtomicLong(clock.getAsLong());
   }
 
-  /** Runs one of the application's reads, for which null is a miss. */
+  /** Runs one of the application's reads, and counts it as a miss if it returns null or throws. */
   public <T> @Nullable T readAndCount(Supplier<@Nullable T> read) {
     T found;
     try {
@@ -110,7 +110,7 @@ public final class ObserveModeStats {
     sampleAvoidableLoadAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
   }
 
-  /** Asynchronous {@link #sampleAvoidableLoad}. The read must reach Redis before the write. */
+  /** Asynchronous {@link #sampleAvoidableLoad}. The read must reach Redis before the load's put. */
   public void sampleAvoidableLoadAsync(Supplier<CompletableFuture<?>> read) {
     int weight = samplingSuspended ? 0 : nextSampleWeight();
     if (weight > 0) {
@@ -129,7 +129,7 @@ public final class ObserveModeStats {
     }
   }
 
-  /** Counts a load that was checked by its own write: it was avoidable if that found a value. */
+  /** Counts a load that needs no reread, because its put has shown whether a value existed. */
   public void recordCheckedLoad(boolean avoidable) {
     recordCheckedLoad(avoidable, 1);
   }

@@ -73,7 +73,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return entry(0, payload(bytes, null));
   }
 
-  /** Returns a stand-in for the value to refresh, whose remaining TTL must be in this range. */
+  /** Returns an entry that matches any stored value whose remaining TTL is in the given range. */
   public static StoredEntry placeholderWithTtlRange(long shortestMillis, long longestMillis) {
     return entry(shortestMillis, wrap(new byte[0], 0, Math.max(1, longestMillis)));
   }

@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.LongAdder;
 public final class UnprotectedLoadCounter {
   private static final int MAX_KEYS = 1_024;
 
-  /** Maps a key's hash code to the number of its misses that no put has followed yet. */
   private final LruMap<Integer, Integer> pendingMissesByHash = new LruMap<>(MAX_KEYS);
 
   private final ShortLock lock = new ShortLock();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the application's puts, evictions and clears of one cache, and replays failed ones as
- * evictions. Of two writes to a key, the one that began later wins, and no replay removes it.
+ * evictions. Of two writes to a key, the one that began later wins, and no replay undoes it.
  */
 public interface WriteSequencer {
   /**
@@ -43,7 +43,7 @@ public interface WriteSequencer {
 
     /**
      * Completes when earlier commands on the same keys have finished, so that none can undo this
-     * change, or after a short timeout.
+     * change. Stops waiting for them after a short timeout.
      */
     CompletableFuture<?> whenReadyToSend();
 
@@ -99,14 +99,14 @@ public interface WriteSequencer {
   boolean hasBackgroundPut(KeyRange range);
 
   /**
-   * Returns whether a background or failed write could still change a key. If so, a put must go
-   * through this interface even while protection is off, or that write could undo it.
+   * Returns whether a background or failed write could still change a key. If so, new puts must use
+   * this sequencer even while protection is off, so that the older write cannot undo them.
    */
   boolean hasUnfinishedWrite(KeyRange key);
 
   /**
-   * Returns whether a put has to revoke leases. It need not if its value outlives the loads in
-   * progress, because their fills find that value and give up.
+   * Returns whether a put has to revoke leases. That is unnecessary if the put's value outlives the
+   * loads in progress, because they find the value and do not overwrite it.
    *
    * @param timeToLive null, zero or negative for no expiry
    */
@@ -118,9 +118,9 @@ public interface WriteSequencer {
   Write begin(Change change);
 
   /**
-   * Revokes the leases of a change, sends it, and queues it for replay if it fails. If the
-   * revocation cannot reach the store, the change fails without being sent, so the caller waits for
-   * only one timeout.
+   * Revokes the leases on the changed keys, sends the change, and queues a replay if that fails. If
+   * the revocation cannot reach the store, the change fails without being sent, so the caller waits
+   * for only one timeout.
    *
    * @param command null to let the change's deleter remove the values
    * @param quiet whether to return null in place of a failure that will be replayed
@@ -131,12 +131,11 @@ public interface WriteSequencer {
   /** Sends a put in the background, unless a later write makes it obsolete first. */
   void putInBackground(Change change, Supplier<CompletionStage<?>> send);
 
-  /** Evicts or clears in the background. */
   void evictInBackground(Change change);
 
   /**
-   * Resends unconfirmed writes as evictions on a spare connection, if the usual one is stuck at
-   * shutdown. It skips values that only the application can write, and does not wait for the
+   * Resends unconfirmed writes as evictions on a spare connection, for when the main connection is
+   * stuck at shutdown. Skips values that only the application can write, and does not wait for
    * commands in progress.
    */
   CompletableFuture<?> resendUnconfirmed(Deleter spare);

@@ -110,15 +110,14 @@ public final class ActiveLoad {
     return CURRENT.get();
   }
 
-  /** Returns whether loads are nested so deeply that protecting more could overflow the stack. */
   public static boolean isDeeplyNested() {
     return LoadDepth.get() >= MAX_PROTECTED_DEPTH;
   }
 
   /**
-   * Returns whether a miss should run its method and a plain put, to avoid a stack overflow in
-   * deeply nested loads. A call that needs a permit stays protected. That adds little stack,
-   * because the calls nested in it share its permit.
+   * Returns whether a deeply nested miss should just run its method and put the result, to avoid a
+   * stack overflow. A call that still needs a permit stays protected. This uses little stack,
+   * because the calls nested in it share that permit and can skip protection.
    */
   public static boolean skipsProtection(Cache<?, ?> engine) {
     return isDeeplyNested() && !Coordinator.of(engine).needsPermit();
@@ -136,7 +135,10 @@ public final class ActiveLoad {
     return found;
   }
 
-  /** Returns whether this thread is refreshing or confirming the key, so its reads must miss. */
+  /**
+   * Returns whether this thread runs a refresh or confirming load of the key. If so, nested reads
+   * of the key must miss.
+   */
   public static boolean isReloadingKey(Supplier<Object> id) {
     ActiveLoad load = CURRENT.get() == null ? null : findEnclosingLoad(id.get(), CURRENT.get());
     return load != null
@@ -181,7 +183,7 @@ public final class ActiveLoad {
     return grants;
   }
 
-  /** Records that this thread wrote a key that it is loading, which may have revoked its lease. */
+  /** Records that this thread wrote a key while loading it. The load may have lost its lease. */
   public static void markKeyChanged(Object id) {
     ActiveLoad load = findEnclosingLoad(id, CURRENT.get());
     if (load != null) {
@@ -194,7 +196,7 @@ public final class ActiveLoad {
   }
 
   /** Returns the result of a task run in a same-thread executor, such as a permit scope. */
-  @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
+  @SuppressWarnings({"unchecked", "NullAway"}) // Passes on the task's own result or exception.
   public static <T extends @Nullable Object, E extends Throwable> T callInScope(
       Executor scope, Method<T, E> task) throws E {
     @Nullable Object[] outcome = new Object[2];
@@ -212,7 +214,6 @@ public final class ActiveLoad {
     return (T) outcome[0];
   }
 
-  /** Runs the cached method with this load as the thread's {@link #current} one. */
   public <T extends @Nullable Object, E extends Throwable> T run(Method<T, E> method) throws E {
     ActiveLoad before = CURRENT.get();
     // The engine has already counted its own loads in LoadDepth, so do not count them twice.
@@ -245,7 +246,6 @@ public final class ActiveLoad {
     return requireNonNull(grant);
   }
 
-  /** Returns whether the method has put or evicted the key that it is loading. */
   public boolean changedItsKey() {
     return changedItsKey;
   }
@@ -263,7 +263,7 @@ public final class ActiveLoad {
   /**
    * Lets the engine store the value.
    *
-   * @param current completes with false if the value may be older than a change of the key
+   * @param current completes with false if the value may already be outdated
    * @param sends whether this thread may block to send the fill's commands; see {@link AppKey#send}
    */
   public CompletableFuture<Fill> fill(
@@ -290,8 +290,8 @@ public final class ActiveLoad {
   }
 
   /**
-   * Ends a {@linkplain #deferUntilCommit deferred} load after its transaction. Its background write
-   * is awaited only here, so that the writes of one commit run concurrently.
+   * Ends a {@linkplain #deferUntilCommit deferred} load after its transaction. Any wait for the
+   * load's background write happens here, so that all writes of one commit run concurrently.
    */
   public void afterTransaction() {
     skip();

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One call's access to a key that the application has not found, or wants to refresh. */
+/** Gives {@link ClaimLoop} access to the application's key during one miss or early refresh. */
 public interface AppKey<V> {
   /** A cached value, which may be null. */
   record Found<V>(@Nullable V value) {}
@@ -24,11 +24,11 @@ public interface AppKey<V> {
 
   enum SharingScope {
     FLEET,
-    /** Only callers in this process, because the read from Redis failed. */
+    /** The load is shared only within this process, because the read from Redis failed. */
     PROCESS_IN_OUTAGE,
-    /** Only callers in this process, because the value in Redis is unusable. */
+    /** The load is shared only within this process, because the value in Redis is unusable. */
     PROCESS,
-    /** Nobody. Only the load limit applies. */
+    /** The load is not shared. Only the load limit applies. */
     CALLER
   }
 
@@ -50,7 +50,7 @@ public interface AppKey<V> {
 
   Cache<?, ?> engine();
 
-  /** Identifies the key within this process, for annotations and cache-asides alike. */
+  /** Returns the key's ID in this process. Annotated methods and cache-asides use the same ID. */
   Object id();
 
   /** Returns which callers can share the load. The result may change between two attempts. */
@@ -76,7 +76,7 @@ public interface AppKey<V> {
     return null;
   }
 
-  /** Returns the stored bytes that the caller has read and rejected. It is called once. */
+  /** Returns the bytes of a cached value that the caller's policy rejected. Called once. */
   default byte @Nullable [] rejectedBytes() {
     return null;
   }
@@ -100,8 +100,8 @@ public interface AppKey<V> {
   }
 
   /**
-   * Returns a task that evicts the key, and blocks only for a blocking caller. A transaction may
-   * retain the task, so it must not refer to the call's arguments or value.
+   * Returns a task that evicts the key, and blocks only for a blocking caller. Since a transaction
+   * may retain it, the task must not refer to the call's arguments or value.
    */
   default Runnable evictionTask() {
     return () -> {};

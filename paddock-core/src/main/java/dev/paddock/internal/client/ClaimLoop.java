@@ -79,11 +79,11 @@ public final class ClaimLoop<V> {
   /** Whether the caller loads without a lease, and so asks only for a load limit's permit. */
   private boolean permitOnly;
 
-  /** Stored bytes that this caller cannot use, and that its value may replace. */
+  /** Stored bytes that this caller cannot use, and may overwrite with the value it loads. */
   private byte @Nullable [] unusableBytes;
 
   /**
-   * Prepares a call.
+   * Creates the loop for one call.
    *
    * @param parent the load whose method makes this call, if any
    * @param hitToRefresh the cached value in an early refresh, which is returned unless a new one is
@@ -127,8 +127,8 @@ public final class ClaimLoop<V> {
   private Claimant nextClaimant() {
     Claimant claimant = caller.get();
     if (key.signalledValue() != null) {
-      // Drop the arguments so that failures are not shared: callers with equal keys and arguments
-      // may be different tenants.
+      // Drop the arguments, so that this caller shares no failure with others. Callers with the
+      // same signal key and equal arguments may still be different tenants.
       claimant = claimant.withInvocation(claimant.method(), null);
     }
     if (claimCount == 1) {
@@ -179,8 +179,8 @@ public final class ClaimLoop<V> {
       failure = passed.forOtherCallers();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
-      // Hide the exception if the application stores the value itself. Tenants may then share the
-      // engine's key, so the exception could be another tenant's.
+      // Hide the original exception if the application stores the value itself. Several tenants may
+      // then use one signal key, so the exception could be another tenant's.
       throw key.signalledValue() == null
           ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(
@@ -302,7 +302,6 @@ public final class ClaimLoop<V> {
         : unexpiredHit(load);
   }
 
-  /** Returns the value, blocking this thread while it waits or loads. */
   public <E extends Throwable> @Nullable V get(Loader<V, E> loader) throws E {
     LoadOrValue<V> step = null;
     while (step == null) {

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * Keeps the cache correct after a load that may read a row which its transaction has not committed.
  *
  * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With
- * Paddock, one load's value is stored and the others are rejected. That is wrong if the two loads
- * see different rows, and nobody knows yet which row will last. An empty key is right either way,
+ * Paddock, one load's value is stored and the others are rejected. That is wrong if two loads see
+ * different versions of a row, and nobody knows yet which will last. An empty key is right either way,
  * so a transaction that has evicted the key:
  *
  * <ol>
  *   <li>frees its lease, because nobody may wait for a row that can be rolled back. A put that
  *       waits for the commit keeps the lease, since its waiters get only committed values;
- *   <li>evicts again if its value is rejected. The other value may be the old row, which would hide
+ *   <li>evicts again if its value is rejected. The stored value may be the old row, which would hide
  *       the change from the transaction and outlast the commit;
  *   <li>evicts at a rollback, because it has stopped the loads that would have repaired the key.
  * </ol>
@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
  * the put both wait for the commit.
  *
  * <p>On a {@linkplain dev.paddock.ConfirmLoads key in doubt}, any read-write transaction may have
- * changed the row, but most have not. If they all evicted, those of a herd would keep removing each
+ * changed the row, but most have not. If they all evicted, concurrent transactions would keep removing each
  * other's values. So:
  *
  * <ul>
  *   <li>Step 2 applies only if the miss follows another client's delete, and a different value is
- *       stored. The eviction removes the receipt, so it does not repeat without a further delete.
+ *       stored. The eviction removes the receipt, so only another delete can trigger it again.
  *   <li>Step 3 applies only if no later load has begun, whose value would replace this one. That
  *       also holds for a confirming load, which runs in place of all later ones.
  * </ul>
@@ -151,9 +151,9 @@ public final class UncommittedLoad {
   }
 
   /**
-   * Makes a blocking caller wait for {@link #afterFill} even with background writes, because the
-   * caller's next read and rollback depend on the outcome. Also waits for any resulting eviction,
-   * so that other instances do not find the old row after the commit.
+   * Makes a blocking caller wait for {@link #afterFill}, even if writes run in the background. The
+   * caller's next read and any rollback depend on the outcome. Also waits for any resulting
+   * eviction, so that other instances do not read an outdated value after the commit.
    */
   void awaitFillAndEviction() {
     if (callerBlocks && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {
@@ -174,7 +174,6 @@ public final class UncommittedLoad {
     }
   }
 
-  /** Cancels the eviction at rollback, because nothing is stored before the transaction ends. */
   void cancelRollbackEviction() {
     evictsAtRollback.set(false);
   }

@@ -49,14 +49,14 @@ public final class BarrierCache {
    *
    * Barriers are set tagSkew into the future, which would also outdate loads that begin just after
    * an invalidation. But a load that begins after this process has seen a barrier is certainly
-   * newer, so its start time is moved past that barrier. This applies only after CLOCK_TICK_WAIT_NANOS,
-   * because a second invalidation in the same millisecond would get the same timestamp and miss
-   * the load. invalidateTag waits that long, so its caller's next load counts as newer.
+   * newer, so its start time is moved past that barrier. The load must begin at least
+   * CLOCK_TICK_WAIT_NANOS later, or a second invalidation could get the same timestamp and miss it.
+   * invalidateTag waits that long, so its caller's next load counts as newer.
    */
   public enum Verdict {
     VALID,
     OUTDATED,
-    /** The store has lost an invalidation timestamp, so an invalidation may have been missed. */
+    /** The store has lost an invalidation timestamp, or cannot prove that it has lost none. */
     MARKER_LOST,
     UNKNOWN
   }
@@ -68,8 +68,8 @@ public final class BarrierCache {
   private static final String TAG_LABEL_PREFIX = "t";
 
   /**
-   * The delay before loads count as newer than an invalidation: just over two ticks of the store's
-   * millisecond clock.
+   * A load counts as newer than an invalidation if it begins this long after the process saw the
+   * invalidation. The delay is just over two ticks of the store's millisecond clock.
    */
   public static final long CLOCK_TICK_WAIT_NANOS = 2_100_000L;
 
@@ -79,17 +79,17 @@ public final class BarrierCache {
   private static final long MIN_RETENTION_MILLIS = 24L * 3600 * 1000;
 
   /**
-   * How long the timestamp of a clear is kept. It equals the longest possible TTL, because values
-   * without {@link MarkerVersions} would become valid again if it expired.
+   * How long the timestamp of a clear is kept: as long as any value can live. If the timestamp
+   * expired, cleared values without {@link MarkerVersions} would become valid again.
    */
   private static final long CLEAR_MARKER_TTL_MILLIS = 3650 * MIN_RETENTION_MILLIS;
 
   /**
    * The locally known invalidation timestamp of a tag or the cache.
    *
-   * @param invalidatedAtMillis its timestamp; 0 if it has no known invalidation
-   * @param readSentNanos when the latest read of it was sent
-   * @param loadsValidFromNanos the local time from which a starting load counts as newer
+   * @param invalidatedAtMillis the time on the store's clock; 0 if no invalidation is known
+   * @param readSentNanos when the latest read of the timestamp was sent
+   * @param loadsValidFromNanos the local time from which new loads count as valid
    */
   private record KnownTimestamp(
       long invalidatedAtMillis, long readSentNanos, long loadsValidFromNanos) {}
@@ -130,7 +130,7 @@ public final class BarrierCache {
   private boolean readInFlight; // guarded by lock
   private ReadBatch nextBatch = new ReadBatch(); // guarded by lock
 
-  /** Takes {@code lifeMillis} as the default time for which the cache's values are kept. */
+  /** Creates an instance. {@code lifeMillis} is the cache's default TTL plus its stale window. */
   public BarrierCache(
       EngineContext engine,
       String cacheName,
@@ -165,7 +165,7 @@ public final class BarrierCache {
     return labels;
   }
 
-  /** Returns the longest TTL of a value if the store cannot detect lost invalidation records. */
+  /** Returns the cap on a value's TTL, for stores that cannot detect lost invalidation records. */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -220,7 +220,6 @@ public final class BarrierCache {
         });
   }
 
-  /** Returns the number of invalidations that this process has started. */
   long invalidationCount() {
     return startedInvalidations.get();
   }
@@ -238,7 +237,7 @@ public final class BarrierCache {
     return marker.nowMillis() + tagSkewMillis - marker.barrierMillis();
   }
 
-  /** Caches a marker that was read from the primary. It does not postpone the periodic reread. */
+  /** Caches a {@link Marker} read from the primary, without postponing the periodic reread. */
   void cacheMarker(String label, Marker marker, long sentNanos) {
     versions.observe(label, marker.version(), marker.logLength(), sentNanos);
     cacheTimestamp(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
@@ -292,7 +291,6 @@ public final class BarrierCache {
     return Verdict.VALID;
   }
 
-  /** Rereads the invalidation timestamps in the background, unless a read is in progress. */
   private void refreshInBackground(List<String> tags) {
     lock.lock();
     try {
@@ -311,7 +309,7 @@ public final class BarrierCache {
         && checkTimestamps(tags, loadStartMillis, env.nanoTime()) == Verdict.VALID;
   }
 
-  /** Returns whether a known invalidation covers an entry, or its tags are unreadable. */
+  /** Returns whether an entry is known to be invalidated, or has unreadable tags. */
   public boolean isOutdated(StoredEntry entry) {
     if (entry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       return true;
@@ -328,7 +326,7 @@ public final class BarrierCache {
 
   /**
    * Returns the start time to store for a load, moved past every invalidation timestamp that was
-   * known when it began.
+   * known when the load began.
    *
    * @param earliestMillis a lower bound for the start on the store's clock
    * @param nanos the start on the local clock
@@ -406,7 +404,7 @@ public final class BarrierCache {
 
   /**
    * Overwrites an unreadable invalidation record with a new invalidation, because the unreadable
-   * data may have replaced a real one.
+   * data may have replaced a real invalidation.
    */
   private void repairMarker(
       String label,

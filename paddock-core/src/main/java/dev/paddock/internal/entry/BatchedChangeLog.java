@@ -39,8 +39,8 @@ final class BatchedChangeLog {
   private static final int CLOCK_DRIFT_DIVISOR = 100;
 
   /**
-   * A queued request. Its reply is the earliest local time that is certainly after the last change
-   * of its key or cache.
+   * A queued request. The reply says when the key or cache last changed, as an upper bound on this
+   * process's clock.
    */
   private record QueuedRequest(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
@@ -60,9 +60,9 @@ final class BatchedChangeLog {
   private volatile @Nullable ClockSample bestClockSample;
 
   /**
-   * Maps the server time of this process's recent changes to the local time of their replies, which
-   * is more exact than converting between clocks. Replies are handled one at a time, so no lock is
-   * needed.
+   * Maps the server time of each recent change by this process to the local time when its reply
+   * arrived. A lookup here is more exact than converting between the clocks. Replies are handled
+   * one at a time, so no lock is needed.
    */
   private final TreeMap<Long, Long> ownChangeTimes = new TreeMap<>();
 
@@ -142,8 +142,8 @@ final class BatchedChangeLog {
       while (taken.size() < most && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
-      // Only a failed batch asks for more than BATCH_SIZE. Keep `sending` set in that case, because
-      // the failure handler calls sendNext() afterwards.
+      // Only the failure handler in sendNext() asks for more than BATCH_SIZE. Keep `sending` set in
+      // that case, because the handler is about to call sendNext() again.
       sending = !taken.isEmpty() || most > BATCH_SIZE;
     } finally {
       lock.unlock();
@@ -206,8 +206,8 @@ final class BatchedChangeLog {
   }
 
   /**
-   * Returns the best clock sample. That is the fastest reply so far, unless the new one shows that
-   * the server's clock has jumped.
+   * Updates and returns the sample for converting server time to local time. The fastest reply so
+   * far is kept, unless the new sample shows that the server's clock has jumped.
    */
   private ClockSample bestSample(ClockSample sample, long sentNanos) {
     ClockSample known = bestClockSample;

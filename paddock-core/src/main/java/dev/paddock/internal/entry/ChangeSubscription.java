@@ -40,7 +40,6 @@ final class ChangeSubscription implements ChangeListener {
     this.barriers = barriers;
   }
 
-  /** Subscribes on the first call. Never blocks. */
   void start() {
     if (!started.get() && started.compareAndSet(false, true)) {
       subscribe();
@@ -91,7 +90,8 @@ final class ChangeSubscription implements ChangeListener {
     if (barriers != null) {
       barriers.onInvalidationNotified(label, barrierMillis);
     }
-    // Invalidate the near cache last, so that new entries are checked against this invalidation.
+    // Invalidate the near cache last. A value that enters it afterwards is then checked against the
+    // new timestamp.
     if (near != null) {
       near.invalidateTagOrAll(label);
     }

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Coalesces identical commands. Callers that arrive while one is in flight share the next, so every
- * reply is newer than the calls it answers.
+ * Coalesces identical commands. Callers that arrive while a command is in flight share the next
+ * command, so nobody gets the reply to a command that was sent before their call.
  */
 final class CommandCoalescer<T> {
   private final ShortLock lock = new ShortLock();
