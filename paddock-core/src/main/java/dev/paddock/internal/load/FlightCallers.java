@@ -102,7 +102,10 @@ final class FlightCallers<K, V> {
     return earlyArrivals.contains(call);
   }
 
-  /** Reports the waiters to the load limit, because the lease holder may be queued for a permit. */
+  /**
+   * Reports these callers as waiters to the fleet-wide load limit. If the lease holder's load is
+   * queued for a permit, its process can then give that load priority.
+   */
   void reportWaitToLimiter() {
     if (limiter != null) {
       all().forEach(this::reportWaitToLimiter);
@@ -164,7 +167,8 @@ final class FlightCallers<K, V> {
             ? 0
             : call.options.maxWait().toNanos()
                 - (now - call.firstStartNanos() - timers.queuedNanos);
-    // Use the timer even if no time is left, so that no caller is removed during an iteration.
+    // Use the timer even if no time is left. Timing out here would remove the caller while the
+    // flight may be iterating over its callers.
     timers.maxWait = timer.start(() -> timeOutWait(call), left);
   }
 
@@ -211,7 +215,6 @@ final class FlightCallers<K, V> {
     }
   }
 
-  /** Cancels a caller's timers, and reports the end of its wait. */
   void endWait(Call<K, V> call, WaitEnd end) {
     Timers timers = call.timers();
     call.unregisterWaits();

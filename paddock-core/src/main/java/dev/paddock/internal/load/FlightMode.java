@@ -23,14 +23,12 @@ enum FlightMode {
   /** One caller's early refresh in an adopted cache. It is skipped if it gets no lease. */
   REFRESH;
 
-  /** Returns whether the caller loads even while another load holds the lease. */
   boolean skipsWaiting() {
     return this == BYPASS || this == IN_DOUBT;
   }
 
-  /** Returns whether the {@link WaitPolicy} records this load's failure or unstored result. */
   boolean affectsWaitPolicy() {
-    // Ignore refreshes, whose key still has a value, and uncached loads, which nobody can join.
+    // A refreshed key still has a value, and an UNCACHED load is not meant to store one.
     return this != REFRESH && this != UNCACHED;
   }
 }

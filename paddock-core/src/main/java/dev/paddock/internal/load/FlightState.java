@@ -28,7 +28,6 @@ enum FlightState {
   ABANDONED,
   DONE;
 
-  /** Returns whether the flight would still use the result of its loader. */
   boolean expectsResult() {
     return this == LOADING || this == ABANDONED;
   }

@@ -181,7 +181,7 @@ public final class FlightTable<K, V> {
     registerAndStart(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
   }
 
-  /** Runs a background batch, which counts as one refresh; false if too many are queued. */
+  /** Submits a bulk load as one background refresh. Returns false if it is rejected. */
   public boolean trySubmitRefreshBatch(Call.Step step) {
     if (cache.limiter() != null) {
       // Skip the refresh queue, where the batch could deadlock: it already holds a fleet-wide
@@ -212,12 +212,10 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** Starts one load for several calls. Nobody can join it, and nothing is stored. */
   void loadUncachedTogether(List<Call<K, V>> calls) {
     registerAndStart(newFlight(calls.get(0).storeKey, FlightMode.UNCACHED, null), calls, null);
   }
 
-  /** Starts a flight for one caller. No other caller can join it. */
   void loadAlone(Call<K, V> call, FlightMode mode) {
     registerAndStart(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
@@ -307,7 +305,6 @@ public final class FlightTable<K, V> {
     return true;
   }
 
-  /** Answers with another caller's value, or with a copy of it. */
   void shareValue(Call<K, V> call, LoadedValue<V> loaded) {
     shareValue(call, loaded, () -> loadAlone(call, FlightMode.UNCACHED));
   }
@@ -350,7 +347,10 @@ public final class FlightTable<K, V> {
     }
   }
 
-  /** Returns a live view. Removing a key from it keeps new callers from joining its flight. */
+  /**
+   * Returns a live view of the keys that are being loaded without the store. Removing a key from
+   * the view keeps new callers from joining that key's flight.
+   */
   public Set<StoreKey> localOnlyFlightKeys() {
     return localOnlyFlights.keySet();
   }

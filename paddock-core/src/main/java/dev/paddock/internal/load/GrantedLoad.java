@@ -49,7 +49,6 @@ public final class GrantedLoad<K, V> implements Grant {
     return KeyRange.key((byte[]) run.key());
   }
 
-  /** Returns whether the load is still running, and shares an engine with the given cache. */
   public boolean isRunningInEngine(CacheContext<?, ?> cache) {
     return attempt.sharesEngineWith(cache) && !ended.get();
   }
@@ -66,13 +65,12 @@ public final class GrantedLoad<K, V> implements Grant {
     attempt.loadAvoided = true;
   }
 
-  /** Keeps new callers from joining the other loads of its key in this process. */
+  /** Keeps new callers from joining any other load of the same key in this process. */
   public void detachOtherLoads() {
     attempt.flight.detachOtherFlights();
     attempt.ignoreOwnWrite();
   }
 
-  /** Returns the lease's owner ID, or null if the load owns no lease. */
   public @Nullable String leaseOwner() {
     return attempt.leaseOwner();
   }

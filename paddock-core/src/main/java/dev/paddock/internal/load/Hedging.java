@@ -25,11 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Starts a second load, a <em>hedge</em>, when the {@link WaitPolicy} finds a load overdue.
  * Confined to the flight's serialized tasks.
  *
- * <p>A hedged load takes over the lease, so the store lets only one waiter in the fleet start it,
- * and treats the earlier load as if its lease had expired. Either load may end first. Therefore
- * neither keeps any waiters: they move to another flight, which watches the store. This flight
- * remembers them as <em>former</em> waiters, so that they get its result even if that cannot be
- * stored, as in an outage.
+ * <p>A hedge takes over the lease, so only one waiter in the fleet can start it. The store treats
+ * the earlier load as if its lease had expired. Either load may end first, so the waiters move to
+ * another flight, which watches the store for the first value. This flight remembers them as
+ * <em>former</em> waiters, so that they get its result even if the fill fails.
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
@@ -42,8 +41,8 @@ final class Hedging<K, V> {
   private record FormerWaiter<K, V>(Call<K, V> call, boolean arrivedBeforeLoad) {}
 
   /**
-   * The delay before waiters learn that a value awaits a commit. Most commits come sooner, which
-   * saves a command and lets every waiter get the value.
+   * The delay before waiters are notified that a value awaits a commit. Most commits come sooner,
+   * so no notification is sent and no waiter leaves to load for itself.
    */
   private static final long COMMIT_NOTIFICATION_DELAY_NANOS = 20_000_000L;
 
@@ -125,9 +124,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Makes the next request take over the given lease. Returns false if a takeover was already
-   * tried. In that case the current holder started after this caller, so borrowing its lease is
-   * enough.
+   * Makes the next lease request take over the given lease. Returns false if this flight has tried
+   * a takeover before. The current holder's load then began after this flight's caller arrived, so
+   * the caller can borrow that lease instead.
    */
   boolean tryScheduleTakeover(AcquireReply held) {
     boolean first = leaseToTakeOver == null;
@@ -143,7 +142,6 @@ final class Hedging<K, V> {
     return most;
   }
 
-  /** Records that another flight holds the lease, and since when its load has been running. */
   void onHeldByAnother(AcquireReply reply) {
     if (!policy.isAdaptive()) {
       return;
@@ -175,7 +173,6 @@ final class Hedging<K, V> {
     }
   }
 
-  /** Returns how long the lease holder's load has been running, or 0 if unknown. */
   long holderElapsedNanos() {
     return holder == null ? 0 : engine.env().nanoTime() - holder.loadStartNanos;
   }
@@ -196,9 +193,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Notifies waiters that the loaded value awaits a commit, unless the commit comes quickly. The
-   * same command extends the lease for the whole wait, because a large transaction would otherwise
-   * renew thousands of leases.
+   * Notifies waiters that the loaded value awaits a commit, unless the commit comes quickly. Also
+   * extends the lease once to cover {@code waitNanos}, so that a large transaction need not keep
+   * renewing thousands of leases.
    */
   void onCommitPending(@Nullable FillLease lease, long waitNanos) {
     LoadAttempt<K, V> deferred = runningLoad;
@@ -296,7 +293,6 @@ final class Hedging<K, V> {
     waiters().forEach(this::scheduleOverdueCheck);
   }
 
-  /** Updates the {@link LoadStatus} in the store if its phase or hedge count has changed. */
   private void publishLoadStatus(@Nullable FillLease lease, LoadStatus actual, long minMillis) {
     LoadStatus stored = LoadStatus.decode(acquireArgs.encodedStatus);
     if (lease != null
@@ -328,8 +324,9 @@ final class Hedging<K, V> {
 
   private long nanosUntilOverdue(Call<K, V> waiter) {
     LoadStatus running = requireNonNull(loadStatus);
-    // If this load owns the lease, use the shortest hedge delay that any waiter in the fleet could
-    // have. Local waiters are then already watching the store when another process starts a hedge.
+    // A waiter that holds a database connection hedges sooner. If this load owns the lease, another
+    // process may have such a waiter, so apply that shorter delay to local waiters too. They are
+    // then already watching the store when the other process starts its hedge.
     boolean early =
         ownedLease != null
             ? policy.waitersMayHoldDbConnections()
@@ -364,8 +361,8 @@ final class Hedging<K, V> {
     List<Call<K, V>> due = waiters().stream().filter(call -> nanosUntilOverdue(call) <= 0).toList();
     List<Call<K, V>> nested = due.stream().filter(this::mayBeNested).toList();
     if (!nested.isEmpty()) {
-      // The running load may be waiting for these calls, so they load separately. Their result is
-      // not stored, so that it cannot displace the running load's.
+      // The running loader may have made these calls on other threads and be waiting for them, so
+      // give them a separate load. Do not store its result, which could displace the loader's.
       nestedLoadCount++;
       loadOverdue = true;
       nested.forEach(this::removeWaiter);
@@ -407,9 +404,8 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Returns the waiters that moved to another flight but can still use this load's result.
-   *
-   * @param late tests whether a waiter that joined after the load began may use the result
+   * Returns the waiters that moved to another flight but can still use this load's result. Those
+   * that joined after the load began must also pass the {@code late} test.
    */
   List<Call<K, V>> eligibleFormerWaiters(Predicate<Call<K, V>> late) {
     List<Call<K, V>> waiters = new ArrayList<>();
@@ -427,8 +423,8 @@ final class Hedging<K, V> {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // Do not record the duration if a second load may have finished first. That load may have
-    // blocked this one, which would inflate the duration.
+    // Do not record the duration if a hedge or a nested load may have finished first. This load may
+    // have been blocked by the other load, and would look slower than it is.
     if (nestedLoadCount == 0 && (first || (outcome == null && !loadOverdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),
@@ -443,7 +439,7 @@ final class Hedging<K, V> {
     runningLoad = null;
   }
 
-  /** Counts the load in each waiter's history when its caller is interrupted or gives up. */
+  /** Handles an interrupted or cancelled load, which counts as one that each caller waited for. */
   void onLeaderLeft() {
     FillLease lost = ownedLease;
     if (lost != null) {

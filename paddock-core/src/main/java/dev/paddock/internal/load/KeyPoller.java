@@ -44,7 +44,7 @@ final class KeyPoller {
   private long nextPollNanos;
 
   /**
-   * Creates an idle watch. Both callbacks run in the flight's serialized tasks.
+   * Creates an idle poller. Both callbacks run in the flight's serialized tasks.
    *
    * @param tryServeValue serves the value in a notification, or returns false if it can't be used
    */
@@ -97,7 +97,6 @@ final class KeyPoller {
     schedulePoll(Math.min(delay, takeover));
   }
 
-  /** Reschedules the next poll if it is due later than the given delay. */
   void pollWithin(long nanos) {
     if (awaitingNextPoll && nanos < nextPollNanos - engine.env().nanoTime()) {
       schedulePoll(Math.max(0, nanos));
@@ -143,7 +142,7 @@ final class KeyPoller {
     }
   }
 
-  /** Stops watching. Idempotent; a new wait may follow. */
+  /** Stops polling and unsubscribes. It is idempotent, and the poller can be used again. */
   void close() {
     onPollSent();
     if (subscription != null) {

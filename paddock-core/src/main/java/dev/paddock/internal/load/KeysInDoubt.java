@@ -48,7 +48,7 @@ public final class KeysInDoubt {
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
       deleteNoticedAtNanos.put(key, engine.env().nanoTime());
       if (anyDeleteNoticed.compareAndSet(false, true)) {
-        // Log only at INFO, as a clear during a load or a Redis eviction also looks like a delete.
+        // Log only at INFO: the cause may be just a clear during a load, or Redis freeing memory.
         LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + unseenDeleteMessage());
       }
     }
@@ -78,7 +78,10 @@ public final class KeysInDoubt {
         || (noticed != null && engine.env().nanoTime() - noticed < DOUBT_DURATION_NANOS);
   }
 
-  /** Returns whether the caller's transaction may have changed the row and deleted the key. */
+  /**
+   * Returns whether a caller must not share a load. Its transaction may have changed the key's
+   * database row and deleted the key without Paddock noticing.
+   */
   public boolean needsOwnLoad(StoreKey key, Claimant caller) {
     return caller.mayWrite() && isInDoubt(key);
   }

@@ -58,7 +58,7 @@ final class LeaseRequests<K, V> {
   private int releasesSeen;
   private boolean contentionReported;
 
-  /** The {@link UnstoredOutcome} counter when the lease was last found taken, or -1 if unknown. */
+  /** The {@link UnstoredOutcome} counter from the last reply, or -1 if it is not being tracked. */
   private long lastUnstoredCounter = -1;
 
   LeaseRequests(FlightTable<K, V> table, StoreKey key) {
@@ -190,8 +190,8 @@ final class LeaseRequests<K, V> {
    */
   long takeUnstoredCounterDelta(AcquireReply reply) {
     long before = lastUnstoredCounter;
-    // Do not start counting while this process is still reporting its own failed load to the store,
-    // or that failure would be counted twice.
+    // Take no first reading of the counter while this process is adding its own load to it. That
+    // load is already recorded locally, and would be counted again as growth of the counter.
     boolean reporting = before < 0 && table.fillWriter.isReportingOutcome(key);
     lastUnstoredCounter = isHeldByAnother(reply) && !reporting ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
@@ -202,7 +202,8 @@ final class LeaseRequests<K, V> {
   }
 
   void recordHolder(AcquireReply reply) {
-    // Count a release if the holder changed before its lease expired, unless a hedge took over.
+    // If the holder changed before the lease expired, the earlier holder released it without
+    // storing a value. The exception is a hedge, which takes over a lease that is still held.
     if (reply.epoch() == holderEpoch
         && reply.seq() > holderSeq
         && nanosUntilHolderExpiry() > 0
@@ -262,7 +263,7 @@ final class LeaseRequests<K, V> {
       events.reportUnstorableValue(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
-    // Skip this limit under adaptive waiting, which uses WaitPolicy.MAX_AWAITED_LOADS instead.
+    // Adaptive waiting ignores MAX_RELEASES_PER_WAIT and uses WaitPolicy.MAX_AWAITED_LOADS.
     return releasesSeen >= MAX_RELEASES_PER_WAIT && !table.waitPolicy.isAdaptive()
         ? "two loads in other processes stored nothing"
         : null;

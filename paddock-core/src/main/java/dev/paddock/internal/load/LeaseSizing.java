@@ -65,8 +65,8 @@ final class LeaseSizing {
   }
 
   /**
-   * Returns the delay before the first renewal. Nearly all loads end within half of an adaptive
-   * lease, so waiting that long saves them a command.
+   * Returns the delay before the first renewal. An adaptive lease is not renewed until halfway,
+   * because nearly all loads have ended by then and need no renewal.
    */
   long firstRenewalDelayNanos(long grantedMillis) {
     return grantedMillis * 1_000_000L / (adaptive ? 2 : 3);

@@ -26,11 +26,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to load a key: who runs the loader, and how the result is stored. Every kind of load
- * takes its loader, options and context from one call. Confined to its flight's serialized tasks.
+ * One attempt to load a key: who runs the loader, and how the result is stored. The loader, options
+ * and context all come from {@link #loadingCall}. Confined to its flight's serialized tasks.
  */
 final class LoadAttempt<K, V> {
-  /** A loader to run for a call that no longer waits for it. */
+  /** A load that runs without a waiting caller, such as the refresh after a stale hit. */
   record BackgroundLoad<K, V>(Call<K, V> call, Loader<K, V> loader) {
     static <K, V> BackgroundLoad<K, V> of(Call<K, V> call) {
       return new BackgroundLoad<>(call, requireNonNull(call.backgroundLoader()));
@@ -48,7 +48,7 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * The information from the lease request that a load starts with.
+   * What a load learns from its lease request.
    *
    * @param replacedEntry the old value that came with the grant, if any
    * @param tagVersions the tags' versions when the lease was granted; null if the cache uses none
@@ -90,7 +90,6 @@ final class LoadAttempt<K, V> {
   /** The caller that runs the loader; null for a background load or a cache with load timeouts. */
   @Nullable Call<K, V> leader;
 
-  /** The call that supplies the loader and the options. */
   @Nullable Call<K, V> loadingCall;
 
   @Nullable LoadPermits<K, V> permits;
@@ -254,7 +253,7 @@ final class LoadAttempt<K, V> {
     return requireNonNull(lease).epoch;
   }
 
-  /** Returns whether callers could still use the old value when the lease was granted. */
+  /** Returns whether the key still had a usable value when this load got its lease. */
   boolean isRefresh() {
     return oldEntry != null;
   }
@@ -292,10 +291,10 @@ final class LoadAttempt<K, V> {
   }
 
   /**
-   * Returns whether a caller that joined during the load may share its result without a
-   * confirmation from the store. It may if its call began before the load. It also may if the call
-   * and the load both skip the store, because such callers would otherwise wait for one load after
-   * another.
+   * Returns whether a caller that joined mid-load may use the result, although the store has not
+   * ruled out an invalidation. That is allowed if the call began before the load. It is also
+   * allowed if the call and the load both skip the store, because such callers would otherwise wait
+   * for one load after another.
    */
   boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0
@@ -314,7 +313,6 @@ final class LoadAttempt<K, V> {
             .mayShareLoadedValue(tagVersions, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
-  /** Returns whether a waiter may be given the result of this successful load. */
   boolean mayShareWith(Call<K, V> call) {
     boolean plain = !call.hasClaimant() && !requireNonNull(loadingCall).hasClaimant();
     return isCacheable()

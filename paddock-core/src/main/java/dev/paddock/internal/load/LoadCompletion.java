@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * enough get it even if the store fails to write it.
  */
 final class LoadCompletion<K, V> {
-  /** The minimum pause between two refreshes whose values cannot be stored. */
   private static final long MIN_REFRESH_BACKOFF_MILLIS = 1_000;
 
   private final Flight<K, V> flight;
@@ -118,7 +117,7 @@ final class LoadCompletion<K, V> {
     boolean proven =
         FillWriter.provesNotInvalidated(outcome)
             || (outcome == FillOutcome.REFUSED && loadingCall instanceof ClaimCall);
-    // Make callers that joined mid-load read again if another client may have deleted the key.
+    // UNCONFIRMED means that another client may have deleted the key, so late callers read again.
     boolean confirmed = request.receipt() != FillRequest.Receipt.UNCONFIRMED;
     answerCallers(proven && confirmed && load.areTagsCurrent(request));
     load.resultHandled.complete(outcome);
@@ -145,7 +144,7 @@ final class LoadCompletion<K, V> {
     if (callers.isEmpty()
         && flight.backgroundLoad() != null
         && flight.state() == FlightState.LOADING) {
-      // Pause, or every stale hit would start another refresh whose value can't be stored.
+      // This refresh stored nothing. Back off, or every stale hit would start another refresh.
       flight.backOff(
           Math.max(
               Checks.millisRoundedUp(table.cache.config().coolDown()), MIN_REFRESH_BACKOFF_MILLIS));
@@ -192,9 +191,9 @@ final class LoadCompletion<K, V> {
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
-    // Start no failure backoff if only this caller was denied access. Also start none after an
-    // adopted cache's early refresh: the backoff could outlast the cached value and make later
-    // misses fail, so RefreshSchedule delays the next refresh instead.
+    // Skip the failure backoff if access was denied, because other callers may have access. Also
+    // skip it after an adopted cache's early refresh, because the backoff could outlast the cached
+    // value and make later misses fail. RefreshSchedule delays the next refresh instead.
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.accessDenied())
             ? Duration.ZERO
@@ -203,7 +202,6 @@ final class LoadCompletion<K, V> {
     Duration retryAfter =
         lease.isPresent() || load.storeCondition.isOutage() ? coolDown : Duration.ZERO;
     load.keepFailureForBackoff(failure, retryAfter);
-    // Let the WaitPolicy handle the failure only if no failure backoff applies.
     UnstoredOutcome ending =
         coolDown.isZero()
                 && mode.affectsWaitPolicy()

@@ -74,7 +74,6 @@ public final class LoadStack {
     return TOP_FRAME.get() != null;
   }
 
-  /** Returns whether this thread is part of a load that has one of a limit's permits. */
   public static boolean holdsPermit(LoadLimiter limiter) {
     return Permit.union(List.of(), borrowablePermits()).stream()
         .anyMatch(permit -> permit.limiter == limiter);
@@ -105,7 +104,6 @@ public final class LoadStack {
     }
   }
 
-  /** Returns whether the innermost loader is the cache's own bulk loader. */
   public static boolean isInBulkLoader(KeySpace space) {
     Frame frame = TOP_FRAME.get();
     return frame != null && frame.space == space && frame.reentrant;

@@ -35,7 +35,6 @@ final class LoadTimeouts<K, V> {
     }
   }
 
-  /** Starts the soft timeout. Returns false if none is set or the caller has no stale value. */
   boolean startSoftTimeout(Call<K, V> call) {
     Duration soft = table.cache.config().softLoadTimeout();
     if (soft == null || call.staleFallback() == null) {

@@ -54,7 +54,7 @@ public final class LoadWarnings {
     suggestedLimitSetting = setting;
   }
 
-  /** Emits an event but no warning for a normal extra load (a transaction or a key in doubt). */
+  /** Reports an extra load that a transaction is expected to need, with an event but no warning. */
   void reportExpectedExtraLoad(Call<?, ?> call) {
     emitExtraLoad(call, Cause.BYPASSED);
   }

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * load.
  */
 final class ReceiptPolicy {
-  /** The most receipts that this process keeps at a time for loads that nobody waited for. */
+  /** The most receipts per cache that this process keeps for loads that nobody waited for. */
   private static final int MAX_UNCONTENDED_RECEIPTS = 1_000;
 
   /** A receipt expires this long before its value, so an expiry never looks like a delete. */
@@ -41,7 +41,7 @@ final class ReceiptPolicy {
   private final KeysInDoubt keysInDoubt;
   private final long startNanos;
 
-  /** When each slot of {@link #tryReserveReceipt} becomes free, relative to {@link #startNanos}. */
+  /** A ring of the expiry times of receipts for loads without waiters, relative to startNanos. */
   private final AtomicLongArray slotExpiryNanos;
 
   private final AtomicInteger nextSlot = new AtomicInteger();
@@ -56,9 +56,8 @@ final class ReceiptPolicy {
   }
 
   /**
-   * Returns the fill with a request for a {@linkplain ReceiptPolicy receipt}, if it needs one.
-   *
-   * @param awaited whether callers in this process wait for the load
+   * Adds a receipt to the fill if one is needed. {@code awaited} is true if callers in this process
+   * wait for the load.
    */
   FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
     if (confirmLoads == ConfirmLoads.NEVER
@@ -92,7 +91,8 @@ final class ReceiptPolicy {
   }
 
   private long lifetimeMillis(long ttlMillis) {
-    // With ConfirmLoads.ALWAYS, keep the receipt only until the waiters have polled again.
+    // ConfirmLoads.ALWAYS does not use receipts to detect deletes, so a receipt is needed only
+    // until the waiters have polled again.
     long longest =
         confirmLoads == ConfirmLoads.ALWAYS
             ? 2
@@ -102,7 +102,6 @@ final class ReceiptPolicy {
     return ttlMillis == 0 ? longest : Math.min(longest, ttlMillis - EXPIRY_MARGIN_MILLIS);
   }
 
-  /** Counts a receipt towards {@link #MAX_UNCONTENDED_RECEIPTS}, if the next slot is free. */
   private boolean tryReserveReceipt(long millis) {
     int slot = nextSlot.getAndUpdate(last -> (last + 1) % MAX_UNCONTENDED_RECEIPTS);
     long now = engine.env().nanoTime() - startNanos;

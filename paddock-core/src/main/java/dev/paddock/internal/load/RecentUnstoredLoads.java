@@ -53,7 +53,6 @@ public final class RecentUnstoredLoads {
 
     boolean bypassed;
 
-    /** Set when this entry is removed because the key has a value. */
     volatile boolean hasValue;
 
     volatile @Nullable FailureTypes failureTypes;
@@ -102,10 +101,7 @@ public final class RecentUnstoredLoads {
     }
   }
 
-  /**
-   * Returns a supplier that becomes true once {@link #onValueAvailable} reports that the key has a
-   * value.
-   */
+  /** Returns a supplier that becomes true once a key remembered here gets a value. */
   BooleanSupplier watchForValue(StoreKey key) {
     KeyHistory known = historyByKey.get(key);
     return () -> known != null && known.hasValue;
@@ -129,8 +125,8 @@ public final class RecentUnstoredLoads {
    * Records that a load in this or another process has stored nothing.
    *
    * @param again whether an earlier load of the key is known to have stored nothing too
-   * @param fromStore whether the store reported the load, in which case this process may already
-   *     have recorded it
+   * @param fromStore whether the load is known from the store's {@link UnstoredOutcome} counter,
+   *     which may include loads that this process has already recorded
    */
   void onNothingStored(
       StoreKey storeKey, UnstoredOutcome ending, long loadNanos, boolean again, boolean fromStore) {
@@ -143,7 +139,7 @@ public final class RecentUnstoredLoads {
           key.bypassed = ending == UnstoredOutcome.NOT_CACHEABLE || again || follows;
           key.bypassUntilNanos =
               now + Math.max(key.bypassUntilNanos - now, BYPASS_LOAD_TIME_MULTIPLE * loadNanos);
-          // Remember the key after its bypass ends, because a running load may renew the bypass.
+          // Keep the history beyond the bypass, because a running load may store nothing too.
           extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
           if (ending == UnstoredOutcome.NOT_CACHEABLE) {
             key.failureTypes = null;
