@@ -40,9 +40,9 @@ public final class JedisRedis {
   /**
    * Connects to the server, Sentinels or cluster that a URI names.
    *
-   * @param uri {@code redis://user:password@host:6379/0}, or {@code rediss://} for TLS; special
-   *     characters of user and password percent-encoded; with the parameters {@code clientName} and
-   *     {@code verifyPeer} (FULL by default, CA or NONE). Several hosts, {@code
+   * @param uri {@code redis://user:password@host:6379/0}, or {@code rediss://} for TLS.
+   *     Percent-encode special characters in the user and password. The query parameters are {@code
+   *     clientName} and {@code verifyPeer} (FULL by default, CA or NONE). Several hosts, {@code
    *     redis://host1:6379,host2:6379}, are nodes of a cluster; a single cluster node works too.
    *     {@code redis-sentinel://host1:26379,host2:26379/0#name} asks Sentinels for the primary of
    *     that name; the user and password apply only to the primary
@@ -73,9 +73,9 @@ public final class JedisRedis {
    * Connects to the primary that Sentinels name, with the application's settings.
    *
    * @param primary the primary's name in the Sentinels' configuration
-   * @param sentinels at least one of them
+   * @param sentinels the address of at least one Sentinel
    * @param config as for {@link #connect(HostAndPort, JedisClientConfig)}
-   * @param sentinelConfig the same for connecting to Sentinels
+   * @param sentinelConfig the settings for connecting to the Sentinels
    * @throws IllegalArgumentException if there is no Sentinel, or no name
    */
   public static JedisStore connectSentinels(

@@ -17,7 +17,7 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** The connection to one Sentinel, which is replaced after any failure. */
+/** A client for one Sentinel. It opens a new connection after any failure. */
 final class JedisSentinel implements SentinelWatch.SentinelClient {
   private final JedisExecutor workers;
   private final HostAndPort address;

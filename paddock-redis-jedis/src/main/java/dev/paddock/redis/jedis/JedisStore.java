@@ -235,8 +235,8 @@ public final class JedisStore implements StoreFactory {
           try {
             return JedisReplies.flatten(connection.getOne());
           } catch (JedisDataException e) {
-            // Rethrow authentication errors as connection failures, because Jedis's handshake does
-            // not detect a missing password.
+            // Jedis's handshake does not detect a missing password. Rethrow an authentication error
+            // unchanged, so that it fails the connect instead of only this command.
             String text = String.valueOf(e.getMessage());
             throw ConnectionPolicy.isUnauthenticated(text) ? e : new RedisReplyException(text);
           }

@@ -39,7 +39,6 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   private final Consumer<Token> onTokenRenewal = this::reauthenticate;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  /** Creates a transport that owns the workers and routes, and closes them when it is closed. */
   JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager authManager) {
     this.workers = context.workers();
     this.routes = routes;

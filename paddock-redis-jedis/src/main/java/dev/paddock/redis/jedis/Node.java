@@ -32,8 +32,8 @@ final class Node {
    *
    * Up            Commands take an idle connection, or open one.
    * Reconnecting  A connect has failed. Commands retry after a pause, so a brief disconnect fails
-   *               no read. This lasts for one command timeout from the first failure, so an outage
-   *               costs a caller that wait at most once.
+   *               no read. This grace period lasts for one command timeout from the first failure,
+   *               so a caller waits at most once during an outage.
    * Down          One command at a time tries to connect, after a backoff. All others fail
    *               immediately, without being sent.
    *
@@ -89,8 +89,8 @@ final class Node {
   }
 
   /**
-   * Returns an object that identifies the server. It is replaced after a connection failure other
-   * than a read timeout, because the address may now lead to another server with another clock.
+   * Returns an object that identifies the server. A connection failure other than a read timeout
+   * replaces the object, because the address may now lead to another server with another clock.
    */
   Object serverIdentity() {
     return serverIdentity;
@@ -123,7 +123,7 @@ final class Node {
     try {
       return connections.borrow(Duration.ZERO);
     } catch (Exception e) {
-      // Usually, another thread took the idle connection first. The caller then uses a pipeline.
+      // Another thread probably took the idle connection. The caller falls back to a pipeline.
       return null;
     }
   }
@@ -194,7 +194,7 @@ final class Node {
         < commandTimeout.toNanos();
   }
 
-  /** Replaces the connections if that may fix the error. Call it after reading all replies. */
+  /** Reconnects if the error calls for it. Read all of the connection's replies first. */
   void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
         && reconnectPolicy.tryAcquireReconnectPermit()) {

@@ -50,7 +50,7 @@ abstract class NodePool {
         jedisPool().returnResource(connection);
       }
     } catch (JedisException e) {
-      // The pool could not open a replacement. The next borrower retries and reports any error.
+      // The pool could not replace a discarded connection. The next borrower tries again.
       System.getLogger(NodePool.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "a connection was not replaced");
     }

@@ -57,8 +57,8 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
-        // forceDisconnect() is missing in Jedis 6.0, but is safe to call here. This connection
-        // comes from the application's RedisClient, a class that exists only in later versions.
+        // Jedis 6.0 lacks forceDisconnect(), but never reaches this branch. Only an application's
+        // RedisClient supplies such connections, and Jedis 6.0 lacks that class too.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

@@ -102,7 +102,6 @@ record RedisTarget(
     }
   }
 
-  /** Names the server, the Sentinels or the cluster, without credentials. */
   String description() {
     String list =
         hosts.stream()

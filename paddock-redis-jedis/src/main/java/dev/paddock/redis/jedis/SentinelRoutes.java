@@ -29,12 +29,11 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 final class SentinelRoutes implements Routes {
   /*
-   * Each new connection checks ROLE, because the Sentinels can lag behind a failover. If they keep
-   * reporting a replica, there is currently no primary. The replica then serves reads, as it does
-   * with Lettuce.
+   * Each new connection checks ROLE, because after a failover the Sentinels may still name the old
+   * primary. If they keep naming a replica, there is currently no primary. Connections to the
+   * replica are then accepted so that reads still work, as in the Lettuce transport.
    *
-   * A failover installs the new node and then closes the old node's connections, which frees
-   * threads that hang on them.
+   * After a failover, the old primary's connections are closed, to free threads blocked on them.
    */
 
   /** How long the Sentinels may take to learn of a failover. */

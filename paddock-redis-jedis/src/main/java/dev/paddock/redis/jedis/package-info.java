@@ -1,6 +1,6 @@
 /**
- * The Jedis transport: {@link dev.paddock.redis.jedis.JedisRedis} creates stores from a URI, from
- * an application's settings or from its own client; {@link
+ * The Jedis transport. {@link dev.paddock.redis.jedis.JedisRedis} creates stores from a URI, from
+ * an application's settings or from the application's client. {@link
  * dev.paddock.redis.jedis.JedisStoreProvider} does so for {@link
  * dev.paddock.Paddock#connect(String)}.
  *
@@ -10,8 +10,9 @@
  * for subscriptions).
  *
  * <p>A blocking cache read runs on its caller's thread, so that the reply wakes only one thread
- * instead of an I/O thread and then the caller. Connecting, retries and reads by interrupted
- * threads go to the workers, since an interrupt would close a virtual thread's socket.
+ * instead of an I/O thread and then the caller. Worker threads handle connecting and retries. They
+ * also read for interrupted callers, because I/O on an interrupted virtual thread closes the
+ * socket.
  */
 @NullMarked
 package dev.paddock.redis.jedis;

@@ -75,10 +75,10 @@ final class ChannelTracker {
   }
 
   /**
-   * Lets connection attempts reach their event loops, and then closes all channels. Lettuce's
-   * connections must be closed already, so that no further reconnect begins.
+   * Waits until all connection attempts have a channel, and then closes all channels. Close
+   * Lettuce's connections first, so that no further reconnect begins.
    *
-   * @param reconnectWorkers where Lettuce may be starting a reconnect right now
+   * @param reconnectWorkers the threads on which Lettuce may be starting a reconnect right now
    */
   CompletionStage<Void> closeAll(EventExecutorGroup reconnectWorkers) {
     closing = true;

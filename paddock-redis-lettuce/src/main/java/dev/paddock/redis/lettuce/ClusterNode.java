@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
 /** One node of a cluster, with its {@link CommandGate} and its connection. Thread-safe. */
 final class ClusterNode {
   /*
-   * The gate starts as RECONNECTING, so that commands wait for the first connection. After that,
-   * Lettuce reconnects by itself. But if the node leaves the cluster and returns, Lettuce replaces
-   * the connection object. So while commands fail, this class periodically fetches it again.
+   * The first command puts the gate into RECONNECTING, so that commands wait for the first
+   * connection. After that, Lettuce reconnects by itself. But if the node leaves the cluster and
+   * returns, Lettuce replaces the connection object. So while commands fail, this class
+   * periodically asks Lettuce for the current object.
    */
   private static final long CONNECTION_REFETCH_INTERVAL_NANOS = 500_000_000;
 
@@ -172,7 +173,7 @@ final class ClusterNode {
       fetched.addListener(listener);
     }
     connecting.set(false);
-    // Report a new connection only if it is open. Otherwise, StateListener reports it later.
+    // If the connection is not open yet, StateListener notifies the gate when it opens.
     if (isNew && fetched.isOpen()) {
       gate.onConnected();
     }

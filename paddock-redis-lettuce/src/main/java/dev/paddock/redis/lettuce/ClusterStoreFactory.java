@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStoreFactory implements StoreFactory {
 
   /**
-   * The timeout of a handshake or a topology read, as a multiple of the command timeout. It is
-   * short, so that a dead node does not delay the discovery of its replacement.
+   * The timeout of a handshake or a topology read, as a multiple of the command timeout. Keep it
+   * small, so that a dead node does not delay the discovery of its replacement.
    */
   private static final int NODE_TIMEOUT_FACTOR = 2;
 
@@ -42,7 +42,7 @@ final class ClusterStoreFactory implements StoreFactory {
   private final ClientTemplate template;
   private final List<RedisURI> seeds;
 
-  /** Creates a factory. The seeds must be private copies, and are unused if a client is given. */
+  /** The caller must not modify the seeds later. They are empty if a client is given. */
   ClusterStoreFactory(@Nullable RedisClusterClient applicationClient, List<RedisURI> seeds) {
     this(applicationClient, ClientTemplate.DEFAULT, seeds);
   }

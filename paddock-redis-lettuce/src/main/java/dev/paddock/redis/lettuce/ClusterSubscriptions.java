@@ -32,9 +32,9 @@ import java.util.function.Consumer;
  */
 final class ClusterSubscriptions {
   /*
-   * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
-   * So each primary with subscribers needs its own connection. Older versions broadcast every
-   * message, so one connection is enough.
+   * Since Redis 7, a sharded channel belongs to a slot, and only that slot's shard carries its
+   * messages. So each primary with subscribers needs its own connection. Older versions broadcast
+   * every message, so one connection is enough.
    */
 
   private final Environment environment;
@@ -105,12 +105,10 @@ final class ClusterSubscriptions {
     slotSubscriptions.resubscribeMovedSlots();
   }
 
-  /** Returns the number of sharded subscriptions plus the number of unsharded channels in use. */
   int size() {
     return slotSubscriptions.size() + unshardedSubscriptions.channelCount();
   }
 
-  /** Returns the number of current nodes on which this store has used sharded pub/sub. */
   int nodeCount() {
     return subscriptionsByNode.size();
   }
@@ -147,9 +145,8 @@ final class ClusterSubscriptions {
   }
 
   /**
-   * Opens a pub/sub connection to one primary, through a standalone client with the same threads
-   * and options. The cluster client caches its node connections, so it would not replace a lost
-   * one.
+   * Opens a pub/sub connection to one primary. Uses a new standalone client, because the cluster
+   * client caches its node connections and would not replace a lost one.
    */
   private void connect(ClusterNode primary, PubSubConnection.Listener events) {
     RedisClusterNode node = client.getPartitions().getPartition(primary.host(), primary.port());

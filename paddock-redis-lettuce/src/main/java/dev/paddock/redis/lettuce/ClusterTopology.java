@@ -47,8 +47,8 @@ final class ClusterTopology {
     this.client = client;
     this.secrets = secrets;
     this.onRefreshed = onRefreshed;
-    // When Lettuce detects a topology change, refresh again instead of calling onRefreshed, because
-    // the event fires before Lettuce applies the change.
+    // Lettuce fires this event before it applies the new topology, so onRefreshed would still see
+    // the old one. Request a refresh instead, which calls onRefreshed when it ends.
     this.eventSubscription =
         client
             .getResources()

@@ -40,13 +40,13 @@ import org.jspecify.annotations.Nullable;
 final class ClusterTransport
     implements RedisTransport, KeyScanner, CommandRouter.ServerLookup<ClusterNode> {
   /*
-   * Lettuce connects to the nodes and reads the topology, but CommandRouter routes and retries commands.
-   * Lettuce's own routing does not handle TRYAGAIN, and does not reveal which server's clock a
-   * reply came from. It also lacks CommandGate's rules: to distinguish "not sent" from "outcome
-   * unknown", and to drop unsent commands after a grace period.
+   * Lettuce connects to the nodes and reads the topology, but CommandRouter routes and retries
+   * commands. Lettuce's own routing does not handle TRYAGAIN. It hides which server replied, which
+   * Paddock must know to track each server's clock. Unlike CommandGate, it cannot tell "not sent"
+   * from "outcome unknown", and does not drop unsent commands after a grace period.
    *
-   * If a primary dies, Lettuce keeps the commands that were in flight. It resends them when the
-   * node is back, which then answers MOVED.
+   * If a primary dies, Lettuce keeps the commands that were in flight, and resends them when the
+   * node is back. After a failover, the node answers them with MOVED.
    */
 
   private final Environment environment;
@@ -155,8 +155,8 @@ final class ClusterTransport
   }
 
   /**
-   * Sends a command to any primary that answers. If the command has a dummy key from {@link
-   * AnyShardReader#ROUTING_KEYS}, each attempt replaces it with one that its target primary owns.
+   * Sends a command to any primary that answers. Each attempt picks a primary by one of the {@link
+   * AnyShardReader#ROUTING_KEYS}, and substitutes that key for any routing key among the words.
    */
   CompletionStage<List<byte[]>> sendToAnyPrimary(String... words) {
     return anyShardReader.send(
@@ -175,10 +175,7 @@ final class ClusterTransport
 
   /** Creates a new {@link RedisCall} for each attempt to send a command. */
   private interface CallFactory<T> {
-    /**
-     * Creates the call. For {@code firstKeyOnly}, see {@link
-     * CommandRouter.SendMode#ASKING_ONE_KEY}.
-     */
+    /** With {@code firstKeyOnly}, a two-key script passes its second key as a plain argument. */
     RedisCall<T> newCall(RedisCall.Owner owner, boolean firstKeyOnly);
   }
 
@@ -229,9 +226,8 @@ final class ClusterTransport
   }
 
   /**
-   * Returns how long the key's server has sent nothing. After a redirect or failover, several nodes
-   * can have pending commands for the key's slot, so this returns their longest silence. If no
-   * commands are pending, it returns the silence of the slot's primary.
+   * Returns the longest silence among the nodes with pending commands for the key's slot. There can
+   * be several after a redirect or failover. If there are none, uses the slot's primary.
    */
   @Override
   public long silentNanos(byte[] key) {
@@ -369,7 +365,7 @@ final class ClusterTransport
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
-    // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
+    // Do not block a Netty thread, because the shutdown has to run tasks on it.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       LettuceTransport.awaitShutdown(closeCompletion);
     }

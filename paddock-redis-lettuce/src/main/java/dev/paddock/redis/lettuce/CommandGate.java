@@ -33,11 +33,11 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
    * DOWN          The grace period is over. Commands fail immediately until the next connect.
    * CLOSED        The final state.
    *
-   * Lettuce's own buffer would keep commands and their values for the whole outage, and then send
-   * them all, even if their callers have given up. A command that fails in this queue was never
-   * sent, and callers may rely on that (StoreException.mayHaveHappened).
+   * The queue replaces Lettuce's buffer, which would keep commands and their values for the whole
+   * outage, and then send them even if their callers have given up. A command that fails in the
+   * queue was never sent, and callers may rely on that (StoreException.mayHaveHappened).
    *
-   * Lettuce resends the commands that it already had when the loss was reported. That is safe: a
+   * Lettuce resends the commands that it already had when the connection broke. That is safe: a
    * GET only reads, and every script may run twice or late, because the scripts check the owner,
    * the notAfter deadline or the epoch.
    *
@@ -159,9 +159,9 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   }
 
   /**
-   * Schedules {@link #drainBacklog} and {@link #failBacklogIfStalled}. The caller must hold the
-   * lock. Draining runs on the timer thread, because commands written on Netty's event loop would
-   * overtake those that other threads have already submitted.
+   * Schedules {@link #drainBacklog} and {@link #failBacklogIfStalled}; the caller must hold the
+   * lock. Draining directly could reorder commands, because this may be Netty's event loop, whose
+   * writes overtake those that other threads have already submitted.
    */
   private void scheduleBacklogTasks() {
     if (state != State.UP || backlog.isEmpty()) {
@@ -224,8 +224,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     } finally {
       lock.unlock();
     }
-    // Fail all commands but one. Send that one, because DeadConnectionCloser checks for a dead
-    // connection only when something is written.
+    // Send one command instead of failing it. DeadConnectionCloser checks the connection only on a
+    // write, so it would otherwise never close it.
     dispatch(stalled.remove());
     stalled.forEach(call -> failUnsent(call, "the server has stopped answering"));
   }
@@ -284,7 +284,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     drainBacklog();
   }
 
-  /** Starts queueing commands. Ignores the repeated calls that failed handshakes cause. */
+  /** Starts the grace period if the gate is UP. Failed reconnects call this too, to no effect. */
   void onDisconnected() {
     lock.lock();
     try {
@@ -396,9 +396,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     }
   }
 
-  /**
-   * Returns a {@link RedisCall.Owner} for commands that bypass this gate's queue and pending count.
-   */
+  /** Returns an owner for calls that bypass this gate's queue and pending count. */
   RedisCall.Owner untrackedOwner() {
     return new RedisCall.Owner() {
       @Override

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Unlike a client passed to {@code LettuceRedis.using}, these clients drop the connection to a
- * frozen server and reconnect at most a second apart. Each is shut down with its store.
+ * frozen server and try to reconnect at least once a second. Each client is shut down with its
+ * store.
  *
  * <p>Paddock overrides the settings that matter in an outage: reconnecting, queueing, timeouts and
  * socket options. It also turns on periodic refresh of a cluster's topology. TLS, protocol, name
@@ -64,7 +65,7 @@ public final class LettuceClients {
   /**
    * Connects a cache to a cluster, as {@link LettuceRedis#connect(Collection)}.
    *
-   * @param nodes some of its nodes; credentials and TLS are taken from the first
+   * @param nodes seed nodes; credentials and TLS are taken from the first
    * @throws IllegalArgumentException if there is no node, or a URI names no host, names Sentinels,
    *     or a database other than 0
    */

@@ -11,8 +11,8 @@ import dev.paddock.spi.LeaseStoreProvider;
 /**
  * Opens {@code redis://}, {@code rediss://}, {@code redis-sentinel://} and {@code
  * rediss-sentinel://} URIs for {@link dev.paddock.LeaseLock#connect(String)}, as {@link
- * LettuceRedis#leases(String)} does, and {@code redlock://} and {@code redlocks://} URIs as {@link
- * LettuceRedis#redlock(String)} does. Stateless.
+ * LettuceRedis#leases(String)} does. Also opens {@code redlock://} and {@code redlocks://} URIs as
+ * {@link LettuceRedis#redlock(String)} does. Stateless.
  */
 public final class LettuceLeaseStoreProvider implements LeaseStoreProvider {
   /** Called by {@link java.util.ServiceLoader}. */

@@ -34,21 +34,22 @@ import java.util.List;
  * a Redis Cluster it has both for each primary in use, and one or two more for the whole cluster.
  *
  * <p><b>Outages.</b> For one command timeout after a connection is lost, commands wait for the
- * reconnect. After that they fail immediately. Paddock keeps reconnecting, at most a second apart.
+ * reconnect. After that they fail immediately. Paddock tries to reconnect at least once a second.
  * The application's own client reconnects at its {@code reconnectDelay}, by default up to 30
  * seconds, and stays connected to a frozen server. {@link LettuceClients} shares the application's
  * threads and options without those drawbacks.
  *
  * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. Paddock keeps a connection to
- * each of them, moves to a new primary within a second of their naming it, and holds commands back
- * for two seconds if the server turns out to be a replica. A failover loses the writes that were
+ * each Sentinel, and switches within a second when they report a new primary. If the server turns
+ * out to be a replica, Paddock holds commands back for two seconds. A failover loses the writes
+ * that were
  * not yet replicated, including invalidations.
  *
  * <p><b>Reads from replicas.</b> A {@link ReadFrom} other than {@link ReadFrom#UPSTREAM} applies to
  * reads of values; all other commands go to the primary. A read that starts after {@code
  * invalidate} or {@code put} has returned may then see the older value, for as long as the replica
  * lags. If a replica fails or is silent for half a command timeout, Paddock reads from the primary.
- * Only with Sentinels does it notice replicas that are added later.
+ * Without Sentinels, it does not notice replicas that are added later.
  */
 public final class LettuceRedis {
   private static final int REDLOCK_SERVERS_MIN = 3;
@@ -97,8 +98,8 @@ public final class LettuceRedis {
 
   /**
    * Uses the application's own client of a Redis Cluster, with the client's own options. The client
-   * is never shut down; only the connections made here are closed. Paddock refreshes the client's
-   * topology when a reply shows that it is outdated.
+   * is never shut down; only the connections made here are closed. If a reply shows that the
+   * client's topology is outdated, Paddock refreshes it.
    *
    * @param client the client; auto-reconnect must be on
    * @throws IllegalArgumentException if auto-reconnect is off
@@ -154,10 +155,10 @@ public final class LettuceRedis {
    *     Special characters of user and password are percent-encoded. Parameters: {@code clientName}
    *     and {@code verifyPeer} ({@code FULL}, {@code CA} or {@code NONE}; {@code FULL} by default).
    *     Several hosts, {@code redis://host:6379,host:6379}, are seed nodes of a Redis Cluster; a
-   *     single seed node works too. For Sentinels {@code
+   *     single seed node works too. For Sentinels, use {@code
    *     redis-sentinel://user:password@host1:26379,host2:26379/0#name} (or {@code
-   *     rediss-sentinel://} for TLS to all of them): user and password are those of the primary,
-   *     and Sentinels that need a password require a {@link RedisURI}
+   *     rediss-sentinel://} for TLS to all servers). The user and password apply only to the
+   *     primary. If the Sentinels need a password, pass a {@link RedisURI}
    * @throws IllegalArgumentException if the URI is malformed; the message never contains
    *     credentials
    */
@@ -215,14 +216,14 @@ public final class LettuceRedis {
 
   /**
    * Connects a lock whose leases are granted and extended only once replicas have acknowledged
-   * them. Each attempt may take half a command timeout longer. See {@link
+   * them. Waiting for the replicas adds up to half a command timeout to each attempt. See {@link
    * dev.paddock.redis.RedisLeaseStore} for the guarantees.
    *
    * @param uri as for {@link #connect(String)}; a cluster is not supported
    * @param replicas how many replicas have to acknowledge; at least 1
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if the URI is malformed (the message never contains
-   *     credentials) or names nodes of a cluster, or the number is less than 1
+   *     credentials) or names nodes of a cluster, or {@code replicas} is less than 1
    */
   public static LeaseStoreFactory leasesAcknowledgedBy(int replicas, String uri) {
     if (replicas < 1) {
