@@ -50,8 +50,9 @@ final class MySqlDialect {
    * overwrite another key's row. SQL has no function that raises an error, so the expression
    * compares the stored key with the given key, and causes an unsigned overflow if they differ.
    *
-   * <p>Checking afterwards would need a savepoint for every write. Column metadata costs a round
-   * trip and covers only lengths. Strict mode would change how the other columns are stored.
+   * <p>The alternatives are worse. Checking after the write would need a savepoint every time.
+   * Reading column metadata costs a round trip and covers only lengths. Enabling strict mode would
+   * change how the other columns are stored.
    */
   static String placeholderWithTruncationCheck(List<String> keys) {
     return keys.stream()
@@ -59,15 +60,14 @@ final class MySqlDialect {
         .collect(Collectors.joining(" AND ", "IF(~0 + (NOT (", ")), ?, NULL)"));
   }
 
-  /** Returns whether {@link #placeholderWithTruncationCheck} caused the error. */
   static boolean isKeyTruncationError(SQLException error) {
     return error.getErrorCode() == 1690 && String.valueOf(error.getMessage()).contains("~");
   }
 
   /**
-   * Returns the clause that turns an insert into a fenced upsert. The clause checks the key,
-   * because a conflict on another unique index triggers it too. It assigns the token last, because
-   * the other assignments must still see the old token.
+   * Returns the clause that turns an insert into a fenced upsert. The clause compares the key
+   * columns, because MySQL also runs it for a conflict on any other unique index. The fencing token
+   * is assigned last, because the other assignments must still see the old token.
    */
   static String onDuplicateKeyClause(
       List<String> keys, List<String> values, String fence, String owner) {

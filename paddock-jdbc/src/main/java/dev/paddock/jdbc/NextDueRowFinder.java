@@ -14,12 +14,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the <em>head</em> of each {@link OutboxRow} state, which is the row that is due first.
- *
- * <p>Normally, every poll runs a cheap <em>sweep</em>, which reads the index from its start. While
- * an old snapshot is open, as during {@code pg_dump}, the database keeps deleted rows, and a sweep
- * reads them all. So if sweeps become slow, this class runs them up to 30 seconds apart. Measuring
- * sweeps works on every database and needs no privileges, unlike asking for the oldest snapshot.
- *
+ * <p>Normally, every poll runs a cheap <em>sweep</em>, which reads the table's index from its
+ * start. During a long transaction, such as a {@code pg_dump}, the database keeps deleted rows, and
+ * a sweep reads them all. So if sweeps become slow, this class runs them up to 30 seconds apart.
+ * Timing sweeps works on every database and needs no privileges, unlike looking for long
+ * transactions.
  * <p>Between sweeps, the search in each known state starts at the due time of its last head, or 10
  * seconds ago if that is earlier. Some rows must therefore wait for the next sweep: those that
  * commit over 10 seconds after their due time, and those in a state that is new to this relay.
@@ -63,7 +62,6 @@ final class NextDueRowFinder {
     return heads;
   }
 
-  /** Includes a state in future searches. The relay calls this when it moves rows to the state. */
   void trackState(long state, long nowMillis) {
     minDueAtByState.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
@@ -92,7 +90,7 @@ final class NextDueRowFinder {
   private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
     for (Map.Entry<Long, Long> start : minDueAtByState.entrySet()) {
-      // Always search the last ten seconds, in case the database's clock was set back.
+      // Always include rows due in the last ten seconds, in case the database clock was set back.
       OutboxRow head = store.findFirstDue(start.getKey(), Math.min(start.getValue(), recent));
       if (head != null) {
         heads.add(head);

@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a Redis outage, during which threads that commit a Spring transaction do not wait for its
- * rows to be delivered. An outage begins when a delivery fails slowly while no other succeeds, and
- * ends when Redis responds again.
+ * Detects Redis outages. During an outage, a thread that commits a Spring transaction does not wait
+ * for the delivery of its outbox rows. An outage begins when a delivery fails after 100 ms or more,
+ * and no other delivery has succeeded meanwhile. It ends when Redis responds again.
  */
 final class OutageDetector {
   private static final long SLOW_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -25,7 +25,7 @@ final class OutageDetector {
   private final AtomicLong successes = new AtomicLong();
   private final AtomicBoolean probing = new AtomicBoolean();
 
-  /** Pings the server that has failed. Null unless there is an outage. */
+  /** A function that pings the failed server, or null if there is no outage. */
   private volatile @Nullable Supplier<CompletionStage<?>> pingFailedServer;
 
   OutageDetector(Environment env) {
@@ -36,7 +36,6 @@ final class OutageDetector {
     return pingFailedServer != null;
   }
 
-  /** Watches a delivery. Any confirmed row ends an outage, and a slow failure may start one. */
   CompletableFuture<Integer> observe(
       CompletableFuture<Integer> delivery, Supplier<CompletionStage<?>> pingItsServer) {
     long before = successes.get();
@@ -54,9 +53,9 @@ final class OutageDetector {
   }
 
   /**
-   * Pings Redis during an outage, and ends the outage if Redis replies. Committing threads must
-   * wait for their deliveries again as soon as Redis is back, because a background delivery could
-   * evict a value that the thread puts after its commit.
+   * Pings Redis during an outage, and ends the outage if Redis replies. An outage must end
+   * promptly, because committing threads do not wait for their deliveries while it lasts. A late
+   * delivery could evict a value that such a thread puts after its commit.
    */
   void probe() {
     Supplier<CompletionStage<?>> ping = pingFailedServer;

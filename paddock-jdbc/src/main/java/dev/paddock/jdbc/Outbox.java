@@ -112,7 +112,7 @@ public final class Outbox implements AutoCloseable {
 
   /**
    * Stops the relay. Transactions still work, so that requests in progress can finish. The relays
-   * of other processes take over their rows. Idempotent.
+   * of other processes deliver any rows that these transactions leave behind. Idempotent.
    */
   @Override
   public void close() {

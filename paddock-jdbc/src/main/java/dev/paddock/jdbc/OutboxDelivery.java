@@ -33,7 +33,7 @@ final class OutboxDelivery {
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
-  /** Must stay below ten seconds, or relays would assume that the database clock was set back. */
+  /** Above ten seconds, a relay would infer from the due time that the clock was set back. */
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
@@ -159,7 +159,6 @@ final class OutboxDelivery {
         : handler;
   }
 
-  /** Reads the server's {@link Generation}. Unless {@code fresh} is set, it may be cached. */
   private CompletionStage<Generation> readGeneration(
       OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean fresh) {
     DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
@@ -195,9 +194,9 @@ final class OutboxDelivery {
       return ready.thenCompose(
           read -> callHandler(via, invalidation.cache(), argument).thenApply(done -> read));
     }
-    // Send the invalidation even if reading the generation or logging the change failed, although
-    // the row then counts as undelivered. A failed send is still useful: the cache queues the
-    // invalidation for a retry, which keeps the caller's next read from seeing the old value.
+    // Send the invalidation even if reading the generation or logging the change failed. The row
+    // then stays undelivered, but the caller's next read must not see the old value. If the send
+    // fails too, the cache queues the invalidation for replay, which also hides the old value.
     return ready
         .handle((read, error) -> error == null)
         .thenCompose(changeLogged -> sendInvalidation(via, invalidation, changeLogged))
@@ -213,8 +212,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Returns the extra time that a transaction gets to deliver its rows before a relay takes over.
-   * Unlike the transaction, a relay would also evict the values that the transaction has put.
+   * Returns the extra time that a transaction gets to deliver its rows before a relay takes over. A
+   * takeover is undesirable, because a relay also evicts the values that the transaction has put.
    */
   long extraTakeoverDelayMillis(int rows) {
     if (!(handler instanceof DeliveryRoute route)) {
@@ -244,8 +243,8 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // Finish a row's scheduled repeats even if this relay can detect Redis restarts. Otherwise, a
-    // relay that cannot detect them would keep putting the row back at the start of the schedule.
+    // Keep a row on the fixed repeat schedule, even if this relay can detect Redis restarts. If the
+    // row left the schedule, a relay that cannot detect restarts would start it over each time.
     if (row.state() >= OutboxRow.AWAITING_FIRST_REPEAT
         && row.state() < OutboxRow.REPEATS_FINISHED) {
       return row.state() + 1;

@@ -91,7 +91,7 @@ final class OutboxRelay {
     return newRow(message.invalidation().cache(), message.encode(), 0);
   }
 
-  /** Creates a row. Its ID starts with the time only to keep the index compact. */
+  /** Creates a row. Starting its ID with the time keeps the primary key index compact. */
   private OutboxRow newRow(String cache, byte[] payload, long extraMillis) {
     long now = nowMillis();
     byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
@@ -200,7 +200,7 @@ final class OutboxRelay {
   private CompletableFuture<Boolean> claimAndDeliverBatch(OutboxRow head, long dueBy)
       throws SQLException {
     long state = head.state();
-    // After a failover, repeat the newest rows first, because they are the likeliest to be lost.
+    // After a restart or failover, resend the newest rows first, as Redis most likely lost those.
     List<OutboxRow> rows = store.findDueBatch(head, dueBy, state > OutboxRow.REPEATS_FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
     // Marking the rows as claimed keeps other relays from sending them too. That only saves work,

@@ -30,8 +30,8 @@ record OutboxRow(
   static final long CLAIMED = 1;
 
   /**
-   * The row was delivered to a server whose restarts and failovers cannot be detected, so it is
-   * repeated on a schedule. Each repeat increments the state.
+   * The row was delivered to a server whose restarts and failovers cannot be detected. The row is
+   * therefore sent three more times, on a fixed schedule. Each repeat adds one to the state.
    */
   static final long AWAITING_FIRST_REPEAT = 2;
 

@@ -26,10 +26,10 @@ interface OutboxStore {
 
   @Nullable OutboxRow findFirstDue(long state, long dueFrom) throws SQLException;
 
-  /** Returns a batch of rows in {@code head}'s state, due between that row and {@code dueBy}. */
+  /** Returns rows in the state of {@code head}, due from {@code head.dueAt()} to {@code dueBy}. */
   List<OutboxRow> findDueBatch(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
-  /** Claims the given rows if still in {@code state} and due. Returns the number claimed. */
+  /** Marks the rows that are due and still in {@code state} as claimed. Returns their number. */
   int claimForDelivery(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
   /** Sets the state and due time of the given rows, skipping any that no longer exist. */

@@ -16,8 +16,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbox's SQL. The relay's statements auto-commit and change rows only by primary key, so they
- * never wait for an application's transaction, and a frozen relay holds no locks.
+ * The outbox's SQL. The relay's statements change rows only by primary key, so they never wait for
+ * an application's transaction. They also auto-commit, so a frozen relay holds no locks.
  */
 final class OutboxTable implements OutboxStore {
   private static final String COLUMNS = "id, cache_name, payload, state, due_at";

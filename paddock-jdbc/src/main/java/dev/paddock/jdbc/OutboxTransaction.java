@@ -32,8 +32,8 @@ import java.util.concurrent.TimeoutException;
  */
 public final class OutboxTransaction {
   /**
-   * The maximum number of rows that a transaction buffers before inserting them, and that it
-   * delivers itself. The relay delivers the rest.
+   * Limits both the rows that a transaction buffers before inserting them, and the rows that it
+   * delivers itself after the commit. The relay delivers any further rows.
    */
   private static final int MAX_ROWS_IN_MEMORY = 100_000;
 
@@ -109,7 +109,8 @@ public final class OutboxTransaction {
    * or fails over.
    *
    * @param cache the cache whose name the handler gets
-   * @param sampleKey any key that the Redis ACL permits; it is not invalidated
+   * @param sampleKey any key that the Redis ACL permits; it is only used to reach Redis, and is not
+   *     invalidated
    * @param payload the handler's argument
    */
   public <K> void custom(Cache<K, ?> cache, K sampleKey, byte[] payload) throws SQLException {

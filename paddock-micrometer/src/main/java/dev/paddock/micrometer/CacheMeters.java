@@ -202,8 +202,8 @@ final class CacheMeters {
   }
 
   /**
-   * Registers the meters on first use, because an adopted cache normally never needs them. If two
-   * threads race, registering twice is harmless.
+   * Returns the {@link NativeCacheMeters}. They are registered on first use, because an adopted
+   * cache rarely needs them. If two threads race, registering twice is harmless.
    */
   private NativeCacheMeters nativeMeters() {
     NativeCacheMeters known = nativeMeters;
@@ -250,8 +250,8 @@ final class CacheMeters {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
       valuesNotStored.increment();
-      // Count the refused write here. When Redis is out of memory, it refuses the lease too, so no
-      // FillEnded event follows.
+      // Count this as a refused fill. A Redis that is out of memory already refuses the lease, so
+      // no fill is attempted, and no FillEnded event reports the refusal.
       if (Coordinator.STORE_FULL_REASON.equals(skipped.reason())) {
         MeterFactory.meterFor(fillsByOutcome, FillOutcome.REFUSED).increment();
       }

@@ -24,7 +24,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 final class MeterFactory {
-  /** The catch-all tag value for unlisted operations and for locks without a tag value. */
+  /** The tag value for any store operation or lock that gets no tag value of its own. */
   static final String OTHER_TAG_VALUE = "other";
 
   private static final Duration[] TIMER_BUCKETS = {
@@ -128,7 +128,6 @@ final class MeterFactory {
     return all;
   }
 
-  /** Maps each name, in upper case, to a new meter. */
   static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {

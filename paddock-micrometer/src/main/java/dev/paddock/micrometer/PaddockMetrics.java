@@ -56,7 +56,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private final ConcurrentHashMap<String, CacheMeters> metersByCache = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, LeaseMeters> metersByLeaseTag = new ConcurrentHashMap<>();
 
-  /** The number of open circuit breakers according to events, used if no Paddock is monitored. */
+  /** Counted from events. The gauge shows this count only until {@link #monitor} is called. */
   private final AtomicInteger openBreakerCount = new AtomicInteger();
 
   private final Counter breakerOpenings;
@@ -110,10 +110,9 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   /**
-   * Registers the meters of caches now, so that they show as zero before their first event. This
-   * covers the caches of the monitored Paddocks that store values in Paddock's format. Spring Boot
-   * applications call it at startup.
-   *
+   * Registers cache meters now, so that they show as zero before the first event. The monitored
+   * Paddocks' caches are included if they store values in Paddock's format. In Spring Boot, Paddock
+   * calls this method at startup.
    * @param adopted the names of further caches, whose values the application stores itself
    */
   public void registerCaches(Collection<String> adopted) {

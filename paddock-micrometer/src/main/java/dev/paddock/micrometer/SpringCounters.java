@@ -10,8 +10,8 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 
 /**
- * The standard cache meters of Micrometer and Spring Boot. They use the same tag keys as Spring
- * Boot's, because a Prometheus registry rejects meters with the same name but different tag keys.
+ * Publishes the standard cache meters, such as {@code cache.gets}. They use Spring Boot's tag keys,
+ * because a Prometheus registry rejects meters with the same name but different tag keys.
  */
 final class SpringCounters {
   private final Counter hits;

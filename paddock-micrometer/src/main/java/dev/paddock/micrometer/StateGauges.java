@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-/** Gauges that read the state of the monitored Paddocks. */
 final class StateGauges {
   private final MeterFactory meters;
   private final Map<Paddock, ToIntFunction<String>> queueSizesByPaddock = new ConcurrentHashMap<>();

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A custom handler that also controls how key, tag and clear invalidations reach Redis. */
+/** A custom handler that also controls how the outbox sends ordinary invalidations to Redis. */
 public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /** Passed instead of the committing thread's ID when a relay delivers a row. */
@@ -21,7 +21,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
 
   Invalidator invalidator();
 
-  /** Returns whether a custom invalidation may affect other shards besides its sample key's. */
+  /** Returns whether a custom payload may affect any shard, not only that of its row's key. */
   default boolean spansShards(byte[] custom) {
     return true;
   }
@@ -37,8 +37,8 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   }
 
   /**
-   * Adds a row's change to the change log in Redis, before the row is sent. The row counts as
-   * delivered only if this succeeds.
+   * Adds an invalidation to the change log in Redis, which keeps slow requests from storing old
+   * values. This precedes the send, and the row counts as delivered only if both succeed.
    *
    * @param custom the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY_WRITER_ID}
@@ -46,9 +46,9 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   CompletionStage<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer);
 
   /**
-   * Returns a payload to pass to {@link #deliver} instead of sending the row, or null to send the
-   * row. This lets a transaction avoid evicting the values that it has put itself. Only the
-   * committing thread calls this method, never a relay.
+   * Returns a payload that the outbox passes to {@link #deliver} in place of this invalidation, or
+   * null to send the invalidation as usual. This lets a transaction avoid evicting the values that
+   * it has put itself. Only the committing thread calls this method, never a relay.
    */
   default byte @Nullable [] replacementPayload(
       Invalidation invalidation, byte @Nullable [] custom) {
@@ -75,6 +75,6 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return false;
   }
 
-  /** Returns the handler for a relay's next batch: this one, or one with a spare connection. */
+  /** Returns the route for a relay's next batch: this one, or one on a second Redis connection. */
   DeliveryRoute forRelay();
 }

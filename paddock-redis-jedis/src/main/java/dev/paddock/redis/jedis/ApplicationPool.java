@@ -85,9 +85,9 @@ final class ApplicationPool extends NodePool {
   }
 
   /**
-   * Treats the server as responsive while a read is pending, because Paddock cannot see bytes
-   * arrive on the application's sockets. If the last read broke its connection, returns the
-   * measured silence instead.
+   * Returns how long the server has been silent. A read in progress counts as activity, because
+   * Paddock cannot see bytes arrive on the application's sockets. It does not count if the previous
+   * read ended with a broken connection.
    */
   @Override
   long silentNanos() {

@@ -53,7 +53,7 @@ final class ClusterRoutes implements Routes {
 
   private volatile boolean closed;
 
-  /** Reads the slot map and the server version. Blocks. */
+  /** Blocks while it reads the slot map and the server version. */
   ClusterRoutes(StoreContext context, RedisTarget target, ConnectErrors failures) {
     this.context = context;
     this.target = target;
@@ -145,7 +145,6 @@ final class ClusterRoutes implements Routes {
         });
   }
 
-  /** Parses a node of a CLUSTER SLOTS reply. Returns null if its address is unknown. */
   private static @Nullable HostAndPort parseAddress(HostAndPort asked, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {

@@ -42,7 +42,6 @@ final class ClusterSubscriptions {
     return slotSubscriptions.subscribe(channel, onMessage);
   }
 
-  /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
     subscriptionsByNode.forEach(
         (node, channels) -> {

@@ -65,7 +65,6 @@ final class JedisExecutor {
     }
   }
 
-  /** Submits a task after a delay. Returns false if the timer is closed. */
   boolean trySchedule(Environment environment, Runnable task, long nanos) {
     try {
       environment.schedule(() -> trySubmit(task), nanos);

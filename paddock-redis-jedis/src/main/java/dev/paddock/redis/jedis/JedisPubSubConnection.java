@@ -25,8 +25,8 @@ import redis.clients.jedis.exceptions.JedisException;
 /** A Jedis pub/sub connection. A dedicated thread reads it, and worker threads write to it. */
 final class JedisPubSubConnection implements PubSubConnection {
   /**
-   * The interval of pings, which keep a connection with subscriptions from timing out. The socket
-   * timeout closes a connection that is unused or whose server has vanished.
+   * The interval of pings, which keep a subscribed connection from reaching the socket timeout. A
+   * connection therefore times out only if it has no subscriptions, or its server has vanished.
    */
   private static final long PING_INTERVAL_NANOS = 15_000_000_000L;
 
@@ -41,7 +41,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final Listener listener;
   private final Queue<Request> unsentRequests = new ConcurrentLinkedQueue<>();
 
-  /** Requests that await a reply. An error reply names no channel, so it belongs to the oldest. */
+  /** Redis names no channel in an error reply, so an error is matched to the oldest of these. */
   private final Queue<Request> unansweredRequests = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean flushQueued = new AtomicBoolean();
@@ -64,7 +64,6 @@ final class JedisPubSubConnection implements PubSubConnection {
             .runOnNewThread(
                 "paddock-jedis-hints",
                 () -> {
-                  // If the connection is pooled, closing it returns it to its pool.
                   try (Connection connection = connect.get()) {
                     new JedisPubSubConnection(context, connection, sharded, events)
                         .readUntilClosed();
@@ -83,7 +82,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         readAndDispatch();
       }
     } finally {
-      // Always break the connection here, so that a pool never reuses one that is still subscribed.
+      // Abort the connection, because it may still be subscribed and a pool must not reuse it.
       closed.set(true);
       NonReconnectingConnection.abort(connection);
     }
