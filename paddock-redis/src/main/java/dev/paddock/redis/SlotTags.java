@@ -10,8 +10,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 final class SlotTags {
   /*
    * A key's slot is its CRC16 (XMODEM) modulo 16384. If there is text between the first '{' and the
-   * next '}', only that hash tag is hashed. Wrapping a key in braces therefore changes its slot if
-   * the key is empty or has braces of its own. Instead, a table provides a short tag for each slot.
+   * next '}', only that hash tag is hashed. The value key cannot serve as the tag, because it may
+   * be empty or have braces of its own. Instead, a table provides a short tag for each slot.
    *
    * The table is part of the protocol, so all versions must agree on it. Each slot's tag is the
    * first string that hashes to it, ordered by length and then alphabetically.

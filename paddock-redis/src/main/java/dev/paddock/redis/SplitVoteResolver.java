@@ -18,23 +18,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves a split vote: a majority of the servers voted, but no owner won a majority.
+ * Resolves a split Redlock vote: a majority of the servers voted, but no owner won a majority.
  *
- * <p>Unless another owner appears to hold the lock, the reply is marked {@code contested}, and the
- * engine retries. Replying just HELD would make a scheduled job skip its run although the lock is
- * free. The servers cannot tell a holder from a contender, because recording the winner on them
- * would cost every acquire another round trip.
+ * <p>Unless another owner appears to hold the lock, the acquire's reply is marked {@code
+ * contested}, and the engine retries. A plain HELD would make a scheduled job skip its run although
+ * the lock is free. A server does not know whether the owner that it voted for has won, because
+ * telling it would cost every acquire another round trip.
  */
 final class SplitVoteResolver {
   /*
-   * The other owners are usually contenders, which release their votes as this attempt does. The
-   * lock is then free, and they retry one at a time, ordered by owner ID.
+   * The other owners that got votes are usually contenders, which release them as this attempt
+   * does. The lock is then free, and they retry one at a time, ordered by owner ID.
    *
-   * But another owner may really hold the lock, through servers that did not vote this time. Such
-   * an owner keeps its votes. So this attempt releases its own votes first, and is refused if that
-   * owner is still there. A slow contender can be mistaken for a holder, but the last contender to
-   * release finds no others, and retries. A refused attempt could not have won anyway: without that
-   * owner's servers, too few voting servers remain for a majority.
+   * But another owner may really hold the lock, through servers that did not vote this time. A
+   * holder keeps its votes. So this attempt releases its own votes first, and is refused if the
+   * other owner may still have a majority. A slow contender can be mistaken for a holder, but the
+   * last contender to release finds no others, and retries. A refused attempt could not have won
+   * anyway: without the other owner's servers, too few voting servers remain for a majority.
    *
    * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
    * could delete a vote of the next one.
@@ -72,7 +72,7 @@ final class SplitVoteResolver {
   }
 
   /**
-   * Releases this attempt's lease, and then checks whether another owner holds the lock.
+   * Releases this attempt's votes, and then checks whether another owner holds the lock.
    *
    * @param roundTripNanos how long the slowest vote took
    * @return true if another owner appears to hold the lock. If none does or a release failed, the
@@ -87,8 +87,8 @@ final class SplitVoteResolver {
   }
 
   /**
-   * Returns the retry delay. Contenders retry in order of owner ID, and each one ahead of this
-   * attempt gets two round trips: to release its votes and to ask again.
+   * Returns a delay that makes contenders retry in order of owner ID. It allows two round trips for
+   * each earlier contender: one to release its votes, and one to ask again.
    */
   private long retryDelayNanos(long roundTripNanos) {
     long ahead =

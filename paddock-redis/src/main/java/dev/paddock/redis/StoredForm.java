@@ -164,14 +164,15 @@ public final class StoredForm {
    * The lease record of a value.
    *
    * @param owner the holder of the lease; null after a release
-   * @param epoch 16 hexadecimal digits; null if the record has no epoch, and therefore no lease
+   * @param epoch 16 hexadecimal digits that identify the period from the key's first lease to its
+   *     next fill, put or invalidation; null if the record has no epoch, and therefore no lease
    * @param seq the number of the lease within its epoch
    * @param deadlineMillis when the lease expires, in milliseconds on the server's clock
    * @param length the duration of the latest grant or extension
    * @param holdOffMillis the time on the server's clock until which no lease is granted after an
    *     invalidation; 0 if there is no hold-off
    * @param awaited whether anyone is waiting for the load
-   * @param degradedOwner the owner of the one extra load that the lease allows, or null
+   * @param degradedOwner the owner of the one extra load allowed after {@code maxWait}, or null
    */
   public record FillLease(
       @Nullable String owner,
@@ -185,8 +186,8 @@ public final class StoredForm {
 
     /**
      * Returns whether the lease keeps others from loading, by the same rule as the scripts. A lease
-     * ends immediately if the clock jumps back. A failure backoff also counts as live, although its
-     * owner is null.
+     * ends early if the clock jumps back to before its latest grant or extension. The record is
+     * also live during the backoff after a failed load, although it has no owner then.
      *
      * @param nowMillis the time on the server's clock
      */
@@ -245,7 +246,8 @@ public final class StoredForm {
    * Parses the header of a stored value.
    *
    * @param head the first {@link #VALUE_HEAD} bytes of the value
-   * @return the header, or null if Paddock did not write the value
+   * @return the header, or null if {@code head} is too short or does not start with {@code PDK}.
+   *     Adopted values have no header. An unknown or damaged format is reported as untagged
    */
   public static @Nullable ValueHead valueHead(byte[] head) {
     return EntryFormat.parseHeader(head);

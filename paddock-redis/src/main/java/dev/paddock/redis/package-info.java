@@ -27,10 +27,11 @@ import org.jspecify.annotations.NullMarked;
  * If a resent release finds no lease, either its first attempt succeeded or the lease was lost. A
  * tombstone would show which, but it would cost a key per release and fail on a full Redis.
  *
- * Redlock spreads names over 1024 counters. With a single counter, concurrent acquires of different
- * names would get different votes, and nearly always need COMMIT. The counters share one hash, so
- * that readmission can raise them all with one key. The scripts call INFO themselves to detect a
- * restart. If only the client checked, a command resent after a restart could get a vote.
+ * Redlock spreads lock names over 1024 fencing token counters. With a single counter, concurrent
+ * acquires of other locks would make the servers propose different tokens, which takes an extra
+ * COMMIT to settle. The counters share one hash, so that readmitting a restarted server can raise
+ * them all with one key. The scripts call INFO themselves to detect a restart. If only the client
+ * checked, a command resent after a restart could get a vote.
  *
  * Redlock reports a lock as taken only if a majority says so, because callers then skip their work.
  * A failed acquire sends a release to the servers that did not answer, since they may vote late. It

@@ -21,8 +21,8 @@ import java.util.function.ObjLongConsumer;
  */
 public final class AnyShardReader {
   /**
-   * Dummy keys for scripts that need no key, because proxies route a script by its key. They hash
-   * to the first, the last and the middle slot, and are never read or written.
+   * Dummy keys to send with keyless scripts, because proxies need a key to route a script. They
+   * hash to the first, the last and the middle slot, and are never read or written.
    */
   public static final List<String> ROUTING_KEYS =
       List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
@@ -40,8 +40,8 @@ public final class AnyShardReader {
   }
 
   /**
-   * Returns the first reply, or fails with the first error reply that is unrelated to cluster
-   * routing. If every shard fails for another reason, it reports the last failure.
+   * Returns the first successful reply. An error reply fails the read immediately, unless it is
+   * about cluster routing. If every shard fails, the read fails with the last error.
    */
   public <T> CompletionStage<T> send(Function<byte[], CompletionStage<T>> command) {
     HedgedRead<T> request = new HedgedRead<>(command);

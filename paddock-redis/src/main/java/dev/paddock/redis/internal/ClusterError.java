@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /**
  * An error reply, classified for cluster routing.
  *
- * @param host the target of MOVED or ASK; empty for the host that replied, and for other kinds
+ * @param host the target of MOVED or ASK; empty if it is the replying host or there is no target
  * @param port the target's port, or 0 if the reply names none
  */
 public record ClusterError(Kind kind, String host, int port) {

@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  * no reply                            refresh; start over if redirected or the primary changed
  * </pre>
  *
- * <p>Retries end within a command timeout of the first failure, so time spent in a queue does not
- * count. Every script may safely run twice or late. PARTIAL, LOADING, BUSY, OOM and NOPERM are not
- * retried. TRYAGAIN is normal for a fill during a slot migration, since one of its keys is missing.
+ * <p>Retries are safe, because every script may run twice or late. They end within one command
+ * timeout, counted from the first failure. PARTIAL, LOADING, BUSY, OOM and NOPERM are not retried.
+ * TRYAGAIN is normal for a fill during a slot migration, since one of its keys is missing.
  *
- * <p>A retry must know whether the command may have run, how much time is left and which server
- * answered. Lettuce's routing exposes none of that, and queues for a dead node indefinitely.
+ * <p>This replaces Lettuce's routing, which queues for a dead node indefinitely. Lettuce also hides
+ * what a retry must know: whether the command may have run, the time left and which node answered.
  *
  * @param <N> the client's handle of a server
  */
@@ -81,7 +81,6 @@ public final class CommandRouter<N> {
 
   public enum SendMode {
     PLAIN,
-    /** Preceded by ASKING. */
     ASKING,
     /**
      * Preceded by ASKING, and with the script's second key moved from KEYS to the end of ARGV.

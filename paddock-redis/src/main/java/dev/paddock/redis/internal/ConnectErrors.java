@@ -99,9 +99,7 @@ public final class ConnectErrors {
         false);
   }
 
-  /**
-   * Works like {@link #translate}, but blames an authentication error on the Sentinel's password.
-   */
+  /** Like {@link #translate}, but blames an authentication error on the Sentinel's password. */
   public RuntimeException translateSentinelError(Exception failed) {
     String reply = findErrorReply(Causes.of(failed));
     boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);

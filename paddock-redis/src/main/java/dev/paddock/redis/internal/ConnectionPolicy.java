@@ -25,8 +25,8 @@ public final class ConnectionPolicy {
   }
 
   /**
-   * Returns whether reconnecting may fix this error. The endpoint of a demoted primary soon points
-   * to the new primary, and a new connection fetches fresh credentials.
+   * Returns whether reconnecting may fix this error. After a failover, the same address may lead to
+   * the new primary. After an authentication error, a new connection fetches fresh credentials.
    */
   public static boolean requiresReconnect(String error) {
     return error.contains("READONLY") || error.startsWith("MASTERDOWN") || isUnauthenticated(error);

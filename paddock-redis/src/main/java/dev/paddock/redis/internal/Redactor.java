@@ -34,7 +34,6 @@ public final class Redactor {
     return new Redactor(List.of());
   }
 
-  /** Returns an instance that hides these passwords. Empty ones are ignored. */
   public static Redactor of(Collection<String> passwords) {
     return new Redactor(passwords.stream().filter(password -> !password.isEmpty()).toList());
   }
@@ -45,9 +44,7 @@ public final class Redactor {
         : thrown;
   }
 
-  /**
-   * Describes the exception in one line. A line with a password becomes {@link #REDACTED_MESSAGE}.
-   */
+  /** Describes the exception in one line, which is withheld if it contains a password. */
   public String redactedSummary(Throwable thrown) {
     Throwable failed = FutureErrors.unwrapAll(thrown);
     String message = failed.getMessage();

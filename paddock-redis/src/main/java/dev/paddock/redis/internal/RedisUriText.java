@@ -62,13 +62,13 @@ public final class RedisUriText {
   }
 
   /**
-   * Adds a user and password to a URI, where it lacks them. A name without a colon counts as the
-   * user here, although clients treat it as the password.
+   * Adds a user and password to a URI, where it lacks them. In {@code redis://name@host}, this
+   * method takes {@code name} as the user, although clients take it as the password.
    *
    * @param typed a URI, which may be malformed
    * @param password null or empty for none
-   * @throws IllegalArgumentException if there are two different users, or a user without a
-   *     password, for which a client would silently use the default user
+   * @throws IllegalArgumentException if the URI names a different user, or the user has no
+   *     password. Without a password, a client would silently connect as the default user
    */
   public static String withCredentials(
       String typed, @Nullable String user, @Nullable String password) {

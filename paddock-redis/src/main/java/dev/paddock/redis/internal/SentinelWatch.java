@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * Polls every Sentinel, and moves a store to the primary that they name. Thread-safe; never blocks.
  *
  * <p>If they disagree, the highest configuration epoch wins, as it does among the Sentinels. With
- * equal or unknown epochs, the answer that changed last wins, and then the first Sentinel's.
+ * equal or unknown epochs, the answer that changed last wins. Ties go to the first Sentinel.
  *
- * <p>Polling is necessary because, after SENTINEL FAILOVER, the old primary keeps acting as one for
- * ten seconds or more. Subscribing to {@code +switch-master} would gain at most 250 ms, and could
- * not replace the poll: the leader sends it only after reconfiguring the other replicas, a
- * disconnect loses it, and an ACL may forbid it.
+ * <p>Polling is necessary because, after SENTINEL FAILOVER, the old primary still accepts writes
+ * for ten seconds or more. Subscribing to {@code +switch-master} would gain at most 250 ms, and
+ * could not replace the poll. The leading Sentinel sends that event only after reconfiguring the
+ * other replicas, a disconnect loses it, and an ACL may forbid it.
  */
 public final class SentinelWatch {
   private static final System.Logger log = System.getLogger("dev.paddock.redis");

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks at startup that a server is suitable, and holds the result. Features are probed, because
- * compatible servers report arbitrary versions. A check is skipped if the ACL forbids its INFO,
- * HELLO or EVAL.
+ * Redis-compatible servers report arbitrary versions. A check is skipped if the ACL forbids its
+ * INFO, HELLO or EVAL.
  *
  * @param version null if the server does not report one
  */
@@ -33,7 +33,6 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
     if not ok and string.find(tostring(why), 'replicate_commands') then return 'VERBATIM' end
     return 'OK'""";
 
-  /** Sends one command and waits for its reply. */
   @FunctionalInterface
   public interface CommandRunner<E extends Exception> {
     /** Returns the flattened reply, or throws {@link RedisReplyException} for an error reply. */

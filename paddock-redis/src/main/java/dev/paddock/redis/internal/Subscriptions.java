@@ -28,8 +28,9 @@ public final class Subscriptions {
    * flight. So threads need not order their commands, and the latest wanted state wins.
    *
    * A lost connection is replaced after a backoff, which only a long-lived connection resets. The
-   * new connection subscribes to every channel again. A listener whose ready() completed before the
-   * confirmation then gets an empty message, because it may have missed some.
+   * new connection subscribes to every channel again. When the server confirms a channel, listeners
+   * whose ready() has already completed get an empty message, meaning that they may have missed
+   * some.
    *
    * Client calls, listeners and stage completions run outside the lock. The lock is a monitor
    * because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
@@ -182,7 +183,6 @@ public final class Subscriptions {
     return nanos / 2 + Math.floorMod(environment.randomLong(), nanos / 2);
   }
 
-  /** Schedules a task, or returns null if the environment is closed. */
   private Environment.@Nullable Timer schedule(Runnable task, long delayNanos) {
     try {
       return environment.schedule(task, delayNanos);
@@ -282,10 +282,7 @@ public final class Subscriptions {
     }
   }
 
-  /**
-   * Handles the events of one connection. Once it is replaced, its events no longer change any
-   * subscription's state.
-   */
+  /** Handles one connection's events. Events of a replaced connection change no subscription. */
   private final class ConnectionSession implements PubSubConnection.Listener {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
@@ -365,8 +362,7 @@ public final class Subscriptions {
         }
         state = topic.state;
         if (state == TopicState.UNSUBSCRIBING) {
-          // Treat a rejected UNSUBSCRIBE as done. Extra messages and a repeated SUBSCRIBE are
-          // harmless.
+          // Treat a rejected UNSUBSCRIBE as done, because staying subscribed is harmless.
           topic.state = TopicState.UNSUBSCRIBED;
         } else if (state == TopicState.SUBSCRIBING) {
           // Drop the channel after a cluster routing error, or if the ACL has never allowed it.

@@ -15,8 +15,8 @@
  *   <li>{@code ScriptFiles} reads the Lua scripts.
  * </ul>
  *
- * <p>The shared tests are parameterized by client, in {@code dev.paddock.clients} of {@code
- * paddock-engine-tests}. Abstract suites in the testkit would become published API.
+ * <p>The tests in {@code dev.paddock.clients} of {@code paddock-engine-tests} run against each
+ * client. They are not in the testkit, where they would become published API.
  */
 @NullMarked
 package dev.paddock.redis.internal;
