@@ -46,7 +46,7 @@ public final class StoreKey {
 
   /**
    * Returns the key space, {@code <prefix><cache name>:}, which all keys of a cache share. Change
-   * notifications are published per key space. It does not affect equality.
+   * notifications are published per key space. {@link #equals} ignores where the space ends.
    *
    * @return a copy of the bytes; empty if the key was created without a separate space
    */

@@ -20,7 +20,7 @@ public final class StoredEntry {
 
   /**
    * A placeholder for tags that could not be parsed. It contains the empty tag, which is otherwise
-   * invalid. A cache that uses tags reloads such an entry.
+   * invalid. A cache that uses tags reloads an entry that has this placeholder.
    */
   public static final List<String> UNREADABLE_TAGS = List.of("");
 

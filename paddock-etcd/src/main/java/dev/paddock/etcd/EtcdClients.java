@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds a store's etcd clients, and tracks which one to try first. There is one client per member,
- * or a single client if the application supplies it or overrides its endpoints.
+ * or a single client if the application supplies its own or overrides the endpoints.
  */
 final class EtcdClients {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -60,7 +60,7 @@ final class EtcdClients {
     }
   }
 
-  /** Resets gRPC's reconnect backoff, which grows to two minutes. Runs at most twice a second. */
+  /** Resets gRPC's reconnect backoff, which can reach two minutes. Acts at most twice a second. */
   void resetReconnectBackoff() {
     long now = environment.nanoTime();
     long due = nextBackoffResetNanos.get();

@@ -59,8 +59,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
    * RELEASE  Deletes the key in a transaction if its value is ours, then revokes the etcd lease.
    *          The revocation makes any put that is still in transit fail.
    *
-   * Validity counts from before the request was sent. etcd counts from when it executes the request
-   * and restarts the countdown with each new leader, so it never frees a lock too early.
+   * A holder counts its lease from before sending the request. etcd counts from when it runs the
+   * request and starts over with each new leader, so it never frees a lock too early.
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofSeconds(1);
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
@@ -170,8 +170,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           boolean notWritten =
               own.abandonIfUnsent() == LockAttempt.State.AWAITING_LEASE
                   || !EtcdErrors.of("ACQUIRE", request.name(), error).mayHaveHappened();
-          // If the key may have been written, keep the acquisition for the release that LeaseLock
-          // sends next.
+          // If the key may have been written, keep the attempt. LeaseLock then sends a release,
+          // which needs the attempt to find the etcd lease to revoke.
           if (notWritten) {
             removeAndRevoke(request.owner(), own, own.etcdLeaseId());
           }
@@ -210,7 +210,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     own.markHeld(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
-                // This owner already holds the lock, so extend that lease and revoke the new one.
+                // This owner already holds the lock. Extend it, and revoke the unused etcd lease.
                 revokeInBackground(lease.id());
                 long token = found.getCreateRevision();
                 return extend(request.name(), request.owner(), token, request.leaseMillis())
@@ -247,7 +247,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         surplus -> revokeInBackground(surplus.getID()));
   }
 
-  /** Schedules the removal of an acquisition from memory, for after its lease has expired. */
+  /** Schedules the attempt to be removed from memory once its lease has expired. */
   private void scheduleRemoval(String owner, LockAttempt own, long leaseMillis) {
     try {
       own.replaceRemovalTimer(
@@ -455,8 +455,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .Then(Op.delete(key, DeleteOption.DEFAULT))
                   .commit();
             })
-        // If the delete was sent twice, the other copy may have removed the key, so report success.
-        // If the lease was really lost, the holder's watch reports that.
+        // If the delete was resent, another copy may have removed the key, so report success. If
+        // the lease had been lost instead, the holder's watch on the key reports the loss.
         .thenApply(answer -> answer.isSucceeded() || copies.get() > 1);
   }
 

@@ -30,7 +30,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
-  /** The keep-alive interval. By default, etcd allows at most one ping every five seconds. */
+  /** The gRPC ping interval. By default, etcd allows at most one ping every five seconds. */
   private static final Duration PING_INTERVAL = Duration.ofSeconds(6);
 
   private final @Nullable Client applicationClient;
@@ -103,7 +103,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
         Client.builder()
             .endpoints(target.endpoints().toArray(new URI[0]))
             .connectTimeout(options.connectTimeout())
-            // Fail fast, with the cause, on a member that is down or cut off from its leader.
+            // If a member is down or has no leader, fail with that error instead of timing out.
             .waitForReady(false)
             .header("hasleader", "true")
             .authHeader("hasleader", "true")
@@ -111,7 +111,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             .retryMaxDelay(50)
             .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(options.commandTimeout())
-            // Do not ping while idle, because etcd closes connections that do.
+            // Do not ping while idle, because etcd would close the connection.
             .keepaliveWithoutCalls(false);
     String user = target.user();
     String password = target.password();

@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
  *
  * <p>Use etcd 3.4.31, 3.5.13, 3.6 or later. Earlier releases can <a
  * href="https://github.com/etcd-io/etcd/issues/15247">revoke a renewed lease</a> after the leader
- * stalls, which allows two holders. Paddock logs a warning when it connects to one.
+ * stalls, which allows two holders. Paddock logs a warning if it finds such a release.
  *
  * <p>A lock never has two valid leases, even if members crash, pause or are partitioned. This
  * requires that a majority of the members keep their data, and that their clocks run within 1% of
@@ -42,7 +42,7 @@ import java.util.function.UnaryOperator;
  * timeouts, and a holder is notified before its lease ends.
  *
  * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
- * several locks. They are thread-safe, and their {@code toString} shows no credentials.
+ * several {@code LeaseLock}s. They are thread-safe, and {@code toString} shows no credentials.
  *
  * @since 0.1.0
  */
@@ -50,8 +50,7 @@ public final class EtcdLeases {
   private EtcdLeases() {}
 
   /**
-   * Returns a factory that creates its own etcd clients for each lock, and closes them with the
-   * lock.
+   * Returns a factory that gives each {@code LeaseLock} its own etcd clients, which close with it.
    *
    * @param uri {@code etcd://user:password@host:2379,host:2379}, or {@code etcds://} for TLS with
    *     the JVM's trust store. Credentials are optional and percent-encoded. The port defaults to
@@ -68,7 +67,7 @@ public final class EtcdLeases {
    *
    * @param uri as for {@link #connect(String)}
    * @param options sets certificates, an authority, interceptors or a namespace, once for each
-   *     lock. Set timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
+   *     {@code LeaseLock}. Set timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */

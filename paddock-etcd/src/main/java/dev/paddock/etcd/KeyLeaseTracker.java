@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
 /** Tracks which etcd lease a held key is on, and how long the key must live. Thread-safe. */
 final class KeyLeaseTracker {
   /*
-   * A keep-alive always restores the full TTL of an etcd lease. For any other duration the key moves to
-   * a new etcd lease, which could cut short what a concurrent extension promises. Two rules prevent it:
+   * A keep-alive always restores the full TTL of an etcd lease. To extend by any other duration,
+   * the key moves to a new etcd lease. Two rules keep a move from cutting a concurrent extension
+   * short:
    *
-   * - Every extension is recorded before it is sent, and a move covers all recorded ones. A move reads
-   *   the key first and applies only to that revision, so it cannot undo a move that began later.
-   * - Until the latest move is known to have succeeded, extensions move too, since a keep-alive might go
-   *   to an etcd lease that the key is about to leave.
+   * 1. Every extension is recorded before it is sent, and a move's TTL covers all recorded ones. A
+   *    move applies only if the key is unchanged since it was read, so it cannot undo a later move.
+   * 2. Until the latest move is known to have succeeded, every extension also moves the key. A
+   *    keep-alive might go to the etcd lease that the key is about to leave.
    */
 
   record LeaseMove(long id, long ttlMillis) {}
@@ -81,7 +82,7 @@ final class KeyLeaseTracker {
 
   /**
    * Begins moving the key to a new etcd lease, or returns null after {@link #forbidMoves}. The
-   * caller must read the key first.
+   * caller must already have read the key, so that this move cannot undo one that begins later.
    */
   @Nullable LeaseMove beginMove(long leaseMillis) {
     lock.lock();
@@ -108,8 +109,8 @@ final class KeyLeaseTracker {
   }
 
   /**
-   * Forbids further moves to a new etcd lease, so that an extension in progress cannot overwrite
-   * the TTL that a release sets for {@code holdAtLeast}.
+   * Forbids further moves to a new etcd lease. A delayed release, as for {@code holdAtLeast}, sets
+   * the key's final TTL, which an extension in progress must not overwrite.
    */
   void forbidMoves() {
     lock.lock();

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class LockAttempt {
   enum State {
     AWAITING_LEASE,
-    /** The put has been sent. It can take effect for as long as the etcd lease lives. */
+    /** The put of the lock's key was sent, and can take effect until its etcd lease ends. */
     WRITING_KEY,
     HELD,
-    /** The attempt ended while it awaited its etcd lease, so no put is sent. */
+    /** The attempt ended before etcd granted a lease, so the lock's key is never written. */
     ABANDONED
   }
 
@@ -41,7 +41,7 @@ final class LockAttempt {
     removalTimer.getAndSet(timer).cancel();
   }
 
-  /** Records the new etcd lease. Returns false if the attempt was already abandoned. */
+  /** Records the granted etcd lease. Returns false if the attempt has been abandoned. */
   boolean tryBeginKeyWrite(KeyLeaseTracker granted, long seconds) {
     lock.lock();
     try {
@@ -84,7 +84,6 @@ final class LockAttempt {
     }
   }
 
-  /** Returns the ID of the key's etcd lease, or 0 if etcd has not granted one yet. */
   long etcdLeaseId() {
     KeyLeaseTracker known = leaseTracker();
     return known == null ? 0 : known.etcdLeaseId();
@@ -99,7 +98,7 @@ final class LockAttempt {
     }
   }
 
-  /** Returns the TTL of the first etcd lease, which is part of the key's value. */
+  /** Returns the first etcd lease's TTL, which a release needs to rebuild the key's value. */
   long initialTtlSeconds() {
     lock.lock();
     try {

@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the concurrent logins of one client share a request. jetcd logs in once per command while it
- * has no token, and hashing all those passwords can stall a member that has just restarted.
+ * Lets the concurrent logins of one client share a request. Until jetcd has an auth token, it logs
+ * in for every command. etcd hashes the password each time, which can stall a restarted member.
  */
 final class LoginCoalescer implements ClientInterceptor {
   private final AtomicReference<CompletableFuture<Object>> latestLogin =
@@ -46,7 +46,7 @@ final class LoginCoalescer implements ClientInterceptor {
       }
 
       @Override
-      @SuppressWarnings("unchecked") // only Authenticate calls come here
+      @SuppressWarnings("unchecked") // Every call is a login, so R is always the same type.
       public void sendMessage(Q request) {
         Listener<R> responses = requireNonNull(listener);
         login(

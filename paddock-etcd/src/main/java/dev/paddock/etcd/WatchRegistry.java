@@ -14,10 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/**
- * The open etcd watches of one store, which report a deleted lock key to its waiters and its
- * holder. Thread-safe.
- */
+/** Notifies a lock's waiters and holder when its key is deleted from etcd. Thread-safe. */
 final class WatchRegistry {
   private final EtcdClients members;
   private final Environment environment;

@@ -13,11 +13,10 @@ import org.jspecify.annotations.NullMarked;
  * - WatchRegistry notifies waiters and holders, with one KeyWatch for each.
  * - CommandSender and EtcdClients fail over, and VersionChecker warns of unsafe versions.
  *
- * There is one jetcd client per member, because a partitioned member keeps a healthy connection,
- * and round robin would keep using it. The gRPC reconnect backoff is reset by reflection, because
- * jetcd does not expose its channel.
+ * There is one jetcd client per member. A shared client's round robin would keep using a member
+ * that is cut off from the others, because the connection to that member stays healthy.
  *
- * The module declares each shared Netty jar. Importing Netty's BOM into ours would override the
- * application's version, and shading is not possible because jetcd and Netty types appear in the
- * API.
+ * The POM lists each Netty jar, to keep them all at one version. Importing Netty's BOM into ours
+ * would override the application's version. Shading is not possible, because jetcd and Netty types
+ * appear in the API.
  */

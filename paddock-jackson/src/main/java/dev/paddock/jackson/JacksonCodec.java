@@ -193,8 +193,8 @@ public final class JacksonCodec<V> implements Codec<V> {
 
   /**
    * Returns a copy of this codec with another schema version. Stored values with a different
-   * version count as misses. Increase it whenever the type changes in a way that old or new code
-   * would misread.
+   * version count as misses. Increase the version whenever the type changes in a way that old or
+   * new code would misread.
    *
    * @param version 0 to 999,999,999
    * @throws IllegalArgumentException if the version is out of range

@@ -13,8 +13,8 @@ import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
 
 /**
- * Reads an optional primitive as 0 or false if it is missing. By default, Jackson treats a missing
- * primitive as an explicit null, which the strict mapper rejects.
+ * Reads a primitive property as 0 or false if it is optional and missing from the JSON. By default,
+ * Jackson treats a missing primitive as null, which {@link StrictMapper} rejects.
  */
 final class MissingPrimitives extends ValueDeserializerModifier {
   private static final long serialVersionUID = 1;

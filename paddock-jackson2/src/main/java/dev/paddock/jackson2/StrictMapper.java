@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The default mapper. JSON that does not fit the type is corrupt or comes from another version, so
- * it causes a miss instead of an object that is partly filled with defaults.
+ * The codec's default mapper. It rejects JSON that does not fit the type, so a corrupt value or one
+ * from another application version causes a miss instead of a partly filled object.
  */
 final class StrictMapper {
   static final JsonMapper INSTANCE = create();
@@ -80,9 +80,8 @@ final class StrictMapper {
   }
 
   /**
-   * Makes record components and constructor parameters required. Optionals are exempt, and so are
-   * properties that an annotation may omit from the JSON, since everything written must be
-   * readable.
+   * Makes record components and constructor parameters required, except for Optionals. Properties
+   * that an annotation may omit are exempt too, or the mapper could not read its own JSON.
    */
   private static final class RequiredParameters extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;

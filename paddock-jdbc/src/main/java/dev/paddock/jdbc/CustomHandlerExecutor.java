@@ -73,7 +73,10 @@ final class CustomHandlerExecutor {
     return call.done;
   }
 
-  /** Queues the call unless an equal one is waiting. Returns the queued call, or null if full. */
+  /**
+   * Queues the call and returns it, or returns a waiting call with equal arguments. Returns null if
+   * the queue has no room for the call.
+   */
   private @Nullable Call enqueue(Call call) {
     lock.lock();
     try {
@@ -132,7 +135,7 @@ final class CustomHandlerExecutor {
   }
 
   private void run(Call call) {
-    // Free the slot on a timeout too, so that a hung handler does not occupy it forever.
+    // This also runs on a timeout, so a hung handler stops counting toward MAX_RUNNING_CALLS.
     var unused =
         call.done.whenComplete(
             (result, error) -> {

@@ -82,9 +82,9 @@ public final class FenceTable {
   /**
    * Returns the statement that makes an existing table on MySQL 8.0.17, MariaDB 10.2 or later
    * compare resource names exactly. With the server's default collation, names that differ by case,
-   * accents or trailing spaces share one fence, and Paddock logs a warning when that rejects a
-   * write. The statement keeps all rows and can be repeated. A name that shared another's row has
-   * no fence afterwards until its next {@link #pass} or {@link #raiseFloor}.
+   * accents or trailing spaces share one fence, and Paddock logs a warning when a shared fence
+   * rejects a write. The statement keeps all rows and can be repeated. Afterwards, a resource that
+   * used to share another's row is unfenced until its next {@link #pass} or {@link #raiseFloor}.
    *
    * @return SQL for MySQL and MariaDB; other databases need no migration
    */

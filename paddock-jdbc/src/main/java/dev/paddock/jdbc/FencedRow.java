@@ -190,12 +190,13 @@ public final class FencedRow {
    *     constraint
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
-    // Insert a missing row to hold the token, or a stale holder could still insert that row. The
-    // alternatives do not work: older Paddock versions would ignore a token in a second table, and
-    // a gap lock needs InnoDB and ends at the commit. Do not make up values for NOT NULL columns,
-    // because the application would read them as data. A second table would also need a migration,
-    // because DDL at runtime commits the transaction on MySQL and H2. If the claim stored nothing
-    // and its write only inserted, a stale holder could win and the current one be rejected.
+    // If the row is missing, this inserts it to hold the token. Otherwise a stale holder could
+    // still insert the row, and so win over the current holder. NOT NULL columns get no
+    // made-up values, because the application would read them as data.
+    //
+    // A gap lock cannot replace the insert, because it needs InnoDB and ends at the commit. Nor can
+    // a second table for tokens, which older Paddock versions would ignore. That table would also
+    // need a migration, because DDL at runtime commits the transaction on MySQL and H2.
     try {
       return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {
@@ -285,8 +286,8 @@ public final class FencedRow {
       if (update(connection, token, uniqueId, key, columns)) {
         return new FenceOutcome.Accepted(token);
       }
-      // The first read may see an old snapshot. Tokens only grow, so a rejection based on it still
-      // holds. Later attempts use a locking read, which sees the current row.
+      // The first attempt may read an old token from a snapshot. Tokens only grow, so a rejection
+      // is still correct. Later attempts use a locking read, which sees the current row.
       Fence fence = readFence(connection, key, attempt > 0);
       if (fence != null) {
         if (fence.rejects(token, uniqueId)) {
@@ -301,7 +302,7 @@ public final class FencedRow {
         continue;
       }
       if (violation != null) {
-        // The row is still missing, so the violation was not caused by a concurrent insert of it.
+        // Our insert failed and the row is still missing, so a concurrent insert was not the cause.
         throw violation;
       }
       violation = insert(connection, mysql, token, uniqueId, key, columns);
@@ -318,7 +319,7 @@ public final class FencedRow {
             + " on other columns");
   }
 
-  /** Upserts the row on MySQL or MariaDB. Returns null, having written nothing, if it cannot. */
+  /** Upserts the row on MySQL or MariaDB. Returns null if a plain update must be tried instead. */
   private @Nullable FenceOutcome upsert(
       Connection connection,
       long token,
@@ -334,8 +335,8 @@ public final class FencedRow {
       }
       throw e;
     }
-    // Read the outcome back, because update counts depend on driver settings. Use a locking read,
-    // which does not start a snapshot.
+    // Read the fence to learn the outcome, because update counts depend on driver settings. Use a
+    // locking read, because a plain read could start the transaction's snapshot.
     Fence fence = readFence(connection, key, true);
     if (fence == null || fence.token() < token) {
       return null;
@@ -457,7 +458,6 @@ public final class FencedRow {
     }
   }
 
-  /** Reads the row's fence, or returns null if the row does not exist. */
   private @Nullable Fence readFence(Connection connection, List<?> key, boolean forUpdate)
       throws SQLException {
     try (PreparedStatement select =
