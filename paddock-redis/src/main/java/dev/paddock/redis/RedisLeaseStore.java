@@ -36,14 +36,14 @@ import java.util.function.Supplier;
  * holder only wastes work, or if the protected resource checks fencing tokens.
  *
  * <p><b>Mutual exclusion.</b> Granting, extending and releasing a lease each take one script. As
- * long as the primary keeps its data, two leases of one lock are never valid at the same time. An
- * eviction, a flush or a failover to a replica that has not received the lease loses it, and a
- * second holder can then appear.
+ * long as the primary keeps its data, two leases of one lock are never valid at the same time. A
+ * second holder can appear if Redis loses the lease: through an eviction, a flush, or a failover to
+ * a replica that has not received it.
  *
  * <p><b>Tokens.</b> A new holder's token is greater than every token that its own store has seen,
- * and at least the server's time in microseconds. Tokens therefore keep growing, unless the new
- * holder never saw the old token and the new primary's clock is behind by more than the failover
- * took.
+ * and at least the server's time in microseconds. Tokens therefore normally keep growing after a
+ * failover. The exception is a holder that never saw the old token, on a new primary whose clock is
+ * behind by more than the failover took.
  *
  * <p><b>Order.</b> Waiting processes form a queue, but a newcomer may overtake them.
  *
@@ -115,10 +115,11 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   /**
    * Opens a store that grants or extends a lease only after replicas have acknowledged it. The
    * store sends WAIT for up to half a command timeout, which delays other commands on the same
-   * connection. If too few replicas acknowledge, the lease is given back and the attempt fails.
+   * connection. If too few replicas acknowledge, the call fails, and a lease that was just granted
+   * is released.
    *
-   * <p>A failover is then less likely to lose a lease, but it still can. The promoted replica may
-   * be one that did not acknowledge the lease, or one that lost it in a restart. For the best
+   * <p>A failover can still lose a lease, although that is less likely. The promoted replica may be
+   * one that did not acknowledge the lease, or one that lost it in a restart. For the best
    * protection, wait for all replicas and set {@code min-replicas-to-write} on the server.
    *
    * @param transport the connection; it is closed with the store, or if opening fails
@@ -321,7 +322,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               }
               long left =
                   validForMillis - TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - asked);
-              // Retry once: the estimate of the server's clock may have been off until this reply.
+              // Retry once. The request's deadline came from our estimate of the server's clock,
+              // which may have been wrong until this reply updated it.
               if (reply.status() == LeaseReply.Status.TOO_LATE && mayRetry && left > 0) {
                 acquire(request, waiters, left, false, result);
               } else {
@@ -377,8 +379,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     Supplier<CompletionStage<Boolean>> command =
         () -> callScript(script, "RELEASE", name, keys, args, found);
-    // Skip the guard if this store has never requested a lease, as in a tool that only releases.
-    // The guard would mistake the store's first connection to a cluster node for a reconnect.
+    // Skip ResentReleaseGuard if this store has never requested a lease, as in a tool that only
+    // releases. The guard would mistake the first connection to a cluster node for a reconnect.
     return hasRequestedLease
         ? ResentReleaseGuard.send(transport, keys[0], name, command, Boolean::booleanValue)
         : command.get();

@@ -17,10 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 
-/**
- * Reads and updates the markers that record the invalidation of a tag or a whole cache. Each
- * operation is one script call.
- */
+/** Reads and updates markers, which record the last invalidation of a tag or a whole cache. */
 final class RedisMarkerStore implements MarkerStore {
   static final ScriptText CREATE_OR_EXTEND_SCRIPT = loadScript("KEEP_MARKER");
   static final ScriptText READ_SCRIPT = loadScript("READ_MARKER");
@@ -87,7 +84,7 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   private static TagLog parseTagLog(Marker marker, long from, String entries) {
-    // Detect a log that Redis has evicted: it is either too short, or a later append has padded it
+    // If Redis has evicted the log, the entries are too few, or a later append has filled the gap
     // with zero bytes.
     boolean complete =
         entries.length() == (marker.logLength() - from) * LOG_ENTRY_LENGTH
@@ -100,8 +97,8 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   /**
-   * Returns the key of the log of tag invalidations, which must be in the {@link Marker}'s slot. A
-   * hash tag is appended to the marker's key, or prepended if appending gives the wrong slot.
+   * Returns the key of the log of tag invalidations. One script uses both the log and the {@link
+   * Marker}, so a hash tag after or before the marker's key puts them in the same cluster slot.
    */
   private static byte[] tagLogKey(byte[] marker) {
     byte[] inFront = ValueFormat.NATIVE.leaseKey(marker);

@@ -8,7 +8,6 @@ package dev.paddock.redis;
 public final class RedisReplyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** In an "unknown command" error, this text precedes the arguments, which are user data. */
   private static final String ARGUMENTS_PREFIX = ", with args beginning with";
 
   /**

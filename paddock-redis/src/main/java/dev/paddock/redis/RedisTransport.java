@@ -93,7 +93,7 @@ public interface RedisTransport {
    *
    * <p>While a cluster slot is migrating, its node may redirect a script with ASK, and the new node
    * may reply TRYAGAIN because the script has two keys. In that case, the transport may send the
-   * script again with the second key as its last argument instead.
+   * script again with only its first key, and pass the second key as the last argument.
    *
    * @param sha1 the hash of the script, as 40 hexadecimal digits
    * @param keys the keys, which all belong to one slot
@@ -121,8 +121,8 @@ public interface RedisTransport {
   Object nodeOf(byte[] key);
 
   /**
-   * Returns how long the server that has the key has made no progress on this transport's commands.
-   * Part of a large reply counts as progress. A command does not time out while it is queued behind
+   * Returns the time since the key's server last made progress on this transport's commands. Part
+   * of a large reply counts as progress. A command does not time out while it is queued behind
    * others that are making progress.
    *
    * @return nanoseconds; by default {@link Long#MAX_VALUE}, so that each command is timed on its

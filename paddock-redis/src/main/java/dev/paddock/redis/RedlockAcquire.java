@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 /** One attempt to acquire a lease on a majority of the servers. */
 final class RedlockAcquire {
   /*
-   * The attempt first asks every server for a vote, which carries a token. If a majority votes with
-   * the same token, the lease is granted. If the tokens differ, the attempt commits the greatest
-   * one, and needs an OK from a majority. A server that voted a greater token answers BEHIND, and
-   * the commit is repeated with that token.
+   * The attempt first asks every server for a vote, which carries a fencing token. If a majority
+   * votes with the same token, the lease is granted. If the tokens differ, the attempt commits the
+   * greatest one, and needs an OK from a majority. A server that voted a greater token answers
+   * BEHIND, and the commit is repeated with that token.
    *
    * Without a majority, the lease is released on every server that may hold it. The attempt is
-   * refused if another owner has a majority, is split if no owner has one (see SplitVoteResolver), and
-   * fails if too few servers voted.
+   * refused if another owner has a majority, and fails if too few servers voted. Otherwise the vote
+   * is split, and SplitVoteResolver decides.
    *
    * Why tokens increase: take two granted attempts A and B, and a server n in both their final
    * majorities. A lease on n has one owner at a time, so say A came first, and n voted for B after
@@ -169,7 +169,8 @@ final class RedlockAcquire {
               if (error != null) {
                 result.completeExceptionally(error);
               } else if (vote.status() == VoteStatus.TOO_LATE && mayRetry && left > 0) {
-                // Retry once: this reply has corrected the estimate of the server's clock.
+                // Retry once. The request's deadline came from our estimate of the server's clock,
+                // which may have been wrong until this reply updated it.
                 requestVote(server, left, false, result);
               } else {
                 result.complete(vote);

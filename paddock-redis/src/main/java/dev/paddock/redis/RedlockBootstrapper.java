@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 /** Enables voting on Redlock servers that are new, or after a majority has lost its data. */
 final class RedlockBootstrapper {
   /*
-   * MEMORY_LOST polls each reachable server until every lease that it may have forgotten has
-   * expired. It then raises each counter to the maximum over all servers, and at least to the
-   * latest server time in microseconds. That exceeds any forgotten token, because counters start
-   * from the clock and grow more slowly than it does. NEW_SERVERS skips the wait, but requires that
-   * all servers answer and that none has a counter.
+   * For MEMORY_LOST, this class waits until all leases that the reachable servers may have
+   * forgotten have expired. It then raises each token counter to the maximum over all servers, and
+   * at least to the latest server time in microseconds. That exceeds any forgotten token, because
+   * counters start from the clock and grow more slowly than it does. NEW_SERVERS skips the wait,
+   * but requires that all servers answer and that none has a counter.
    *
    * If a majority already votes, nothing is done, because the others are readmitted automatically.
    */

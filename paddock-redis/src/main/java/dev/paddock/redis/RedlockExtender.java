@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class RedlockExtender {
   private final RedlockGroup group;
 
-  /** Each owner's extension in progress. A release removes it, so the lease is not restored. */
+  /** Extensions in progress. A release removes its entry, so no late reply restores the lease. */
   private final Map<String, Extension> extensionsByOwner = new ConcurrentHashMap<>();
 
   private volatile String holderName = "";
@@ -36,7 +36,7 @@ final class RedlockExtender {
     this.group = group;
   }
 
-  /** Sets the holder name to write into restored leases. It is the same for the whole store. */
+  /** Sets the holder name for {@code restoreLease}. All leases of a store have the same one. */
   void setHolderName(String label) {
     holderName = label;
   }

@@ -174,7 +174,7 @@ final class RedlockGroup {
 
   CompletionStage<RedlockReplies.ReadmitReply> callReadmitScript(
       RedlockServer server, byte[]... more) {
-    // Add 1% and 2 ms for clock drift.
+    // A restarted server must wait for the longest lease, plus 1% and 2 ms for clock drift.
     long waitMillis = maxLeaseMillis + maxLeaseMillis / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
     args[0] = configFingerprint;
@@ -241,7 +241,6 @@ final class RedlockGroup {
     return StoreErrors.storeClosed(operation, "the lease " + name);
   }
 
-  /** Closes all connections. Returns false if they were already closed. */
   boolean close() {
     if (!closed.compareAndSet(false, true)) {
       return false;

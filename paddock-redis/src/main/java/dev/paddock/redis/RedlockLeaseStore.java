@@ -271,7 +271,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Consumer<T> closer) {
     PaddockException why;
     try {
-      // Wait a little longer than the stage's own timeout, which has a better message.
+      // Wait an extra second, so that the stage can time out first with a more detailed error.
       return stage.get(timeout.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       Throwable cause = FutureErrors.unwrapAll(e);
@@ -323,8 +323,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Rejects a lease time above the group's maximum. A restarted server waits only that long before
-   * it votes again, so it could grant a lock while a longer, forgotten lease is still valid.
+   * Rejects a lease time above the group's maximum. A restarted server forgets its leases and votes
+   * again after that maximum, so a longer lease could overlap with a new holder's.
    */
   private void checkLeaseTime(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.maxLeaseMillis()) {

@@ -24,13 +24,14 @@ import org.jspecify.annotations.Nullable;
 /** Monitors the servers of a Redlock, and lets restarted ones vote again once that is safe. */
 final class RedlockMonitor {
   /*
-   * Each server is checked periodically, when it answers AMNESIA, and when its waiting time ends.
-   * Many clients can do this concurrently, because each step is one script that verifies the run
-   * ID, the time and the voting status on the server.
+   * A restarted server answers AMNESIA until it is readmitted. A server is checked periodically,
+   * on such an answer, and when the leases that it may have forgotten expire. Many clients can do
+   * this concurrently, because each step is one script that verifies the run ID, the time and the
+   * voting status on the server.
    *
    * To readmit a server X:
    *   1. ASK X for its run ID, and for when all leases that it may have forgotten will expire.
-   *   2. Collect the counters from a majority of all servers. These must vote, and exclude X.
+   *   2. Collect the token counters from voting servers, which must be a majority without X.
    *   3. REPAIR X if its run ID is unchanged. This raises its counters, and X votes again.
    *
    * Why a majority is enough: take a granted token T that X has forgotten. The voting servers whose
@@ -47,8 +48,8 @@ final class RedlockMonitor {
   private static final long RETRY_DELAY_MILLIS = 1_000;
   private static final long MIN_RECHECK_GAP_MILLIS = 100;
 
-  // The minimum delay between checks of a restarted server. The server computes its remaining wait
-  // from an uptime in whole seconds, so it may report "a few ms left" for a whole second.
+  // The minimum delay between checks of a restarted server that may not vote yet. Redis counts its
+  // uptime in whole seconds, so the server may report "a few ms left" for a whole second.
   private static final long MIN_READMIT_POLL_MILLIS = 250;
 
   private final RedlockGroup group;
@@ -131,8 +132,8 @@ final class RedlockMonitor {
       checkInProgress = true;
       awaitsLeaseExpiry = false;
       lastCheckNanos = group.environment().nanoTime();
-      // Allow a timeout for each of four requests: read the server's status, ask how long it must
-      // wait to vote, read the other servers' token counters, and write them to it.
+      // Allow one command timeout for reading the server's status, and one for each of the three
+      // steps of readmitting it (see the top of the class).
       group
           .withTimeout(
               4 * group.commandTimeoutNanos(),
@@ -201,7 +202,7 @@ final class RedlockMonitor {
     return all.toArray(new byte[0][]);
   }
 
-  /** Collects each token counter's greatest value. Needs a majority of all servers to be voting. */
+  /** Reads the token counters from a majority of the servers, and keeps each counter's maximum. */
   private final class CounterCollector {
     private final RedlockServer serverToReadmit;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();

@@ -98,7 +98,7 @@ final class RedlockServer {
         });
   }
 
-  /** Returns the server's estimated time, or the local time if it has not been reached yet. */
+  /** Estimates the server's time. Uses the local clock until {@link #syncClockOnce} succeeds. */
   long nowMillis(byte[] key) {
     ConnectedState known = connectedState.get();
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
@@ -117,9 +117,7 @@ final class RedlockServer {
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
   }
 
-  /**
-   * Calls a script, even on a misconfigured server. Fails until {@link #syncClockOnce} succeeds.
-   */
+  /** Calls a script, even on a misconfigured server. Requires {@link #syncClockOnce} first. */
   <T> CompletionStage<T> callScript(
       ScriptText script,
       String operation,

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the servers of a Redlock at startup. If a majority has answered, it gives up on the others
- * one command timeout after the start. With {@code waitForAll}, the limit is the connect timeout.
+ * Checks the servers of a Redlock at startup, waiting up to the connect timeout. Unless {@code
+ * waitForAll} is set, it ends early once a majority has answered and a command timeout has passed.
  */
 final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   private final RedlockGroup group;

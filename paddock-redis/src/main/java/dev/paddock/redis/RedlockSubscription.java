@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the release notifications of all servers into one callback per release. The callback runs
- * within 4 ms once a majority has sent a notification. That may never happen, because a server that
- * knows of no waiter sends none. The callback then runs 10 to 30 ms after the first notification.
- * Both delays are random, so that waiting processes do not ask together and split the vote.
+ * within 4 ms once a majority has sent a notification. A server that knows of no waiter sends
+ * nothing, so without a majority the callback runs 10 to 30 ms after the first notification. Both
+ * delays are random, so that waiting processes do not ask together and split the vote.
  */
 final class RedlockSubscription implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -116,8 +116,8 @@ final class RedlockSubscription implements HintSubscription {
       return;
     }
     reportedReleases = Arrays.stream(notificationsByServer).max().orElse(0);
-    // Catch up the counts of servers that missed a release. Otherwise, their future notifications
-    // would all be ignored as duplicates.
+    // Raise the notification count of any server that has missed releases. Otherwise it would lag
+    // behind reportedReleases forever, and that server's notifications would look like duplicates.
     for (int i = 0; i < notificationsByServer.length; i++) {
       notificationsByServer[i] = Math.max(notificationsByServer[i], reportedReleases - 1);
     }

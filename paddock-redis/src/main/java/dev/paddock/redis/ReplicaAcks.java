@@ -12,11 +12,11 @@ import java.util.concurrent.CompletionStage;
  */
 public interface ReplicaAcks {
   /**
-   * Sends WAIT. Later commands on the same connection get their replies only after it has ended.
+   * Sends WAIT. Later commands on the same connection get their replies only after WAIT ends.
    *
    * <p>The result applies to an earlier write only if {@link RedisTransport#nodeOf} is the same
-   * before that write and after the reply. A new connection has no writes to wait for, so every
-   * replica would count as having acknowledged them.
+   * before that write and after the reply. A new connection has no writes to wait for, so WAIT
+   * would also count replicas that lack the write.
    *
    * @param replicas the number of replicas to wait for; at least 1
    * @param millis how long to wait for them; at least 1

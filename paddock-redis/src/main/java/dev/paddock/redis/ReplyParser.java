@@ -30,9 +30,10 @@ final class ReplyParser {
   private static final int MAX_MICROS_DIGITS = 6;
 
   /**
-   * Matches the details field of a GET_OR_ACQUIRE reply. It starts with U if the stored value is
-   * unreadable. Three optional parts follow: the running load's status ({@link AcquireReply#note})
-   * and its age, the outcomes of ended loads ({@link AcquireReply#tally}), and the reason to load.
+   * Matches the details field of a GET_OR_ACQUIRE reply. The field starts with U if the stored
+   * value is unreadable. The optional groups are the running load's status ({@link
+   * AcquireReply#note}), its age, the outcomes of ended loads ({@link AcquireReply#tally}), and the
+   * reason to load.
    */
   private static final Pattern ACQUIRE_DETAILS =
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");

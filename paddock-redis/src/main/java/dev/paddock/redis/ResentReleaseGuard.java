@@ -17,9 +17,8 @@ final class ResentReleaseGuard {
   private ResentReleaseGuard() {}
 
   /**
-   * Sends a command that ends a lease. If the lease is gone and the client has reconnected since
-   * sending, the stage fails with an unknown outcome, because a first copy may have ended the
-   * lease.
+   * Sends a command that ends a lease. If the lease is reported missing after a reconnect, the
+   * command may have run twice, so the stage fails with an unknown outcome.
    */
   static <T> CompletionStage<T> send(
       RedisTransport transport,

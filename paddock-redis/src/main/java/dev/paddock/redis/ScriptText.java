@@ -35,15 +35,11 @@ final class ScriptText {
     return new ScriptText(preludes, null, script);
   }
 
-  /** Works like {@link #of}, and replaces the line "-- rules.lua" with the rule files. */
+  /** Like {@link #of}, but inserts the files in {@code rules} at the line "-- rules.lua". */
   static ScriptText withRules(List<String> preludes, List<String> rules, String script) {
     return new ScriptText(preludes, rules, script);
   }
 
-  /**
-   * Joins the prelude and the script's own text, in which {@code rules} replaces "-- rules.lua".
-   * That line must occur exactly once, or not at all if {@code rules} is null.
-   */
   static String assemble(String prelude, @Nullable String rules, String own) {
     int line = own.indexOf(RULES_PLACEHOLDER);
     if (rules == null ? line >= 0 : line < 0 || own.indexOf(RULES_PLACEHOLDER, line + 1) >= 0) {

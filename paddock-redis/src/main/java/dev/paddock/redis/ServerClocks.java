@@ -25,8 +25,8 @@ final class ServerClocks {
    * If a request is sent at t0 and its reply arrives at t1 with the server time S, the server's
    * clock at t1 is between S and S + (t1 - t0) (F. Cristian, Probabilistic clock synchronization,
    * 1989). The narrowest such interval is kept, and widens with age to allow for drift. The
-   * estimate is its midpoint. A new sample replaces it if the new one is narrower, the kept one is
-   * old, or the two do not overlap, which means that a clock was adjusted.
+   * estimate is its midpoint. The kept interval is also replaced if it is old, or if a new interval
+   * does not overlap it, which means that a clock was adjusted.
    *
    * Most script replies carry the time. TIME is sent only to servers that are in use but have not
    * reported it lately. One timer serves all servers. It stops after an idle period, and the next
@@ -60,7 +60,6 @@ final class ServerClocks {
     clockOf(server, key).offerSample(first);
   }
 
-  /** Returns the estimated time of the key's server, and marks that server as in use. */
   long nowMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
@@ -88,7 +87,7 @@ final class ServerClocks {
   }
 
   private void addSample(Object server, byte[] key, Sample sample) {
-    // Drop the sample if the key has moved meanwhile, because it is unclear which server replied.
+    // Drop the sample if the key now maps to another server: either server may have replied.
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }
@@ -196,7 +195,7 @@ final class ServerClocks {
     try {
       reply = transport.timeMicros(key);
     } catch (RuntimeException e) {
-      // Keep the current estimate of the server's clock. A later command triggers another sync.
+      // Ignore the failure and keep the current estimate. TIME is sent again on a later use.
       return;
     }
     reply.whenComplete(
@@ -220,7 +219,7 @@ final class ServerClocks {
     }
   }
 
-  /** The server's time at {@code receivedNanos}, as a lower bound and an uncertainty above it. */
+  /** At receivedNanos, the server's time was serverMicros plus at most uncertaintyMicros. */
   record Sample(long serverMicros, long uncertaintyMicros, long receivedNanos) {
     static Sample of(long sentNanos, long receivedNanos, long serverMicros, long resolutionMicros) {
       long roundTrip = Math.max(0, receivedNanos - sentNanos) / 1000;
