@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
  * TTLs. Only lease records are added, which a fill may turn into a {@linkplain
  * dev.paddock.spi.FillRequest.Receipt receipt}. Meant for framework integrations.
  *
- * <p>In a cache on such a store, the key format's output is the full Redis key; the cache's name
- * and prefix are not part of it. The codec encodes to {@link #payload} and decodes from {@link
- * #bytes}. A value is fresh while it exists, and {@code expire} removes it. Features that need a
- * header are unavailable: negative entries, stale values, early refresh, compression, schema
- * versions and tags.
+ * <p>In a cache of adopted values, the key format's output is the full Redis key; the cache's name
+ * and prefix are not part of it. The codec must wrap values with {@link #payload} and unwrap them
+ * with {@link #bytes}. A value is fresh while it exists, and {@code expire} removes it. Features
+ * that need a header are unavailable: negative entries, stale values, early refresh, compression,
+ * schema versions and tags.
  *
  * <p>A fill is refused if the key was invalidated or put during the load, if its lease record was
- * deleted, or if any client has stored another value. A client that deletes only the value does not
- * stop the fill of a miss.
+ * deleted, or if any client has stored another value. Deleting only the value does not stop a load
+ * that began with a miss from storing its result.
  */
 public final class AdoptedForm {
   private static final byte[] LEASE_KEY_PREFIX = "pdk:adopted:{".getBytes(US_ASCII);
@@ -41,7 +41,7 @@ public final class AdoptedForm {
   /**
    * Opens a store of adopted values, like {@link RedisFillStore#open}.
    *
-   * @param transport the connection, which the store owns and closes, also when this fails
+   * @param transport the connection; it is closed with the store, or if opening fails
    */
   public static RedisFillStore open(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -51,7 +51,7 @@ public final class AdoptedForm {
   /**
    * Opens a store of adopted values without blocking, like {@link RedisFillStore#openAsync}.
    *
-   * @param transport the connection, which the store owns and closes, also when this fails
+   * @param transport the connection; it is closed with the store, or if opening fails
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -82,15 +82,15 @@ public final class AdoptedForm {
    * Combines a value and its TTL into a payload. The cache's own TTL and jitter do not apply.
    *
    * @param bytes the value to store in Redis
-   * @param timeToLive whole milliseconds, at least one; null, zero or negative for no expiry
-   * @return what the cache's codec returns for the value
+   * @param timeToLive truncated to milliseconds (at least 1); null, zero or negative for no expiry
+   * @return the payload, which the codec's {@code encode} must return
    */
   public static byte[] payload(byte[] bytes, @Nullable Duration timeToLive) {
     return RawValues.payload(bytes, timeToLive);
   }
 
   /**
-   * Extracts the application's bytes. A payload that was read from Redis carries no TTL.
+   * Extracts the application's bytes from a payload. Payloads read from Redis carry no TTL.
    *
    * @param payload what the cache's codec is given to decode
    * @return a copy of the value as stored in Redis
@@ -113,7 +113,7 @@ public final class AdoptedForm {
 
   /**
    * Returns a pattern for the lease records of some values. To clear a cache, delete these records
-   * first and the values afterwards: a load that began earlier then either cannot store its value,
+   * first and the values afterwards. A load that began earlier then either cannot store its value,
    * or has its value deleted.
    *
    * @param keyPattern a Redis glob pattern for the values' keys

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Publishes change notifications that a script could not publish itself. On servers that shard even
- * plain PUBLISH, a script can only reach channels in the slot of its own keys.
+ * Publishes change notifications that a script could not publish itself. Some servers route even
+ * plain PUBLISH by slot, so a script reaches only the channels in its keys' slot.
  */
 final class ChangePublisher {
   private static final System.Logger log = System.getLogger(ChangePublisher.class.getPackageName());
@@ -30,7 +30,7 @@ final class ChangePublisher {
   private final RedisTransport transport;
   private final Environment environment;
 
-  /** For each channel, the nanoTime when Redis last rejected a PUBLISH, as an ACL may do. */
+  /** For each channel, the nanoTime when Redis last rejected a PUBLISH, for example by ACL. */
   private final Map<ByteBuffer, Long> lastRejectionNanos = new ConcurrentHashMap<>();
 
   ChangePublisher(RedisTransport transport, Environment environment) {

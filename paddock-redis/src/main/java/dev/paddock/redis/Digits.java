@@ -13,7 +13,6 @@ final class Digits {
 
   private Digits() {}
 
-  /** Writes a non-negative number, padded with zeros to the given width. */
   static void putDecimal(byte[] to, int at, int width, long value) {
     long rest = value;
     for (int i = at + width - 1; i >= at; i--) {
@@ -44,7 +43,6 @@ final class Digits {
     return value;
   }
 
-  /** Encodes a fencing token in 19 digits, which is enough for any long. */
   static byte[] encodeToken(long value) {
     return toDecimal(value, TOKEN_DIGITS);
   }

@@ -259,7 +259,7 @@ final class EntryFormat {
     }
     for (int i = 0; i < versions.length; i++) {
       int from = at + 1 + i * MARKER_VERSION_DIGITS;
-      // Use -1 for a malformed version. It matches no real version, so the entry counts as a miss.
+      // A malformed version matches no real version, so the entry will count as a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.parseHex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));

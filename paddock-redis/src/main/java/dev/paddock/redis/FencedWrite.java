@@ -24,13 +24,14 @@ import org.jspecify.annotations.Nullable;
  * FenceOutcome outcome = FencedWrites.send(connection.async(), write).toCompletableFuture().join();
  * }</pre>
  *
- * <p>The script compares and writes atomically. A key accepts a token greater than its last one, or
+ * <p>The script compares and writes atomically. A key's <em>fence</em> records its last token. The
+ * key accepts a greater token, or
  * the same token from the same lease. A holder that was paused past its lease therefore changes
  * nothing once its successor has claimed or written the key. If the new value depends on the old
  * one, send a {@link #claim} before you read it.
  *
  * <p>Other commands can still write the key, and a failover, flush or eviction can lose the fence.
- * If the fence must survive the loss of a lease, keep the two on different servers.
+ * To avoid losing the lease and the fence together, keep them on different servers.
  *
  * <p>The value is a plain string under its own key. The fence is a hash {@code
  * pdk:fence:{TAG}:<key>} in the same cluster slot. It stays when the value is deleted or expires,
@@ -69,7 +70,7 @@ public final class FencedWrite {
    * and is fenced too.
    *
    * @param key the application's key
-   * @param lease supplies the token, even if it is no longer valid
+   * @param lease supplies the token, even if the lease is no longer valid
    * @return the claim, to be sent; rejected if a later holder has claimed or written the key
    */
   public static FencedWrite claim(byte[] key, Lease lease) {
@@ -81,7 +82,7 @@ public final class FencedWrite {
    *
    * @param key the application's key
    * @param timeToLive at least 1 ms; null for no expiry
-   * @param lease supplies the token, even if it is no longer valid
+   * @param lease supplies the token, even if the lease is no longer valid
    * @throws IllegalArgumentException if the time to live is under 1 ms
    */
   public static FencedWrite set(
@@ -115,18 +116,18 @@ public final class FencedWrite {
   }
 
   /**
-   * Deletes a value. Its fence stays.
+   * Deletes a value. The key keeps rejecting stale tokens.
    *
    * @param key the application's key
-   * @param lease supplies the token, even if it is no longer valid
+   * @param lease supplies the token, even if the lease is no longer valid
    */
   public static FencedWrite delete(byte[] key, Lease lease) {
     return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "DEL", EMPTY_BYTES, 0);
   }
 
   /**
-   * Refuses all tokens up to this one from now on. When changing the lease store, pass {@link
-   * dev.paddock.LeaseLock#tokenFloor} of the new token epoch. Never lowers the fence.
+   * Makes a key refuse all tokens up to {@code floor}. When moving locks to another store, pass
+   * {@link dev.paddock.LeaseLock#tokenFloor} of the new token epoch. Never lowers the fence.
    *
    * @param key the application's key
    * @param floor the greatest token that is refused; at least 1
@@ -144,7 +145,7 @@ public final class FencedWrite {
 
   /**
    * Returns the script's SHA-1, for {@code EVALSHA}. In a pipeline or {@code MULTI}, use {@code
-   * EVAL} instead: a retry after {@code NOSCRIPT} would run behind later commands.
+   * EVAL} instead: a retry after {@code NOSCRIPT} would run after later commands.
    *
    * @return 40 hexadecimal digits
    */
@@ -163,7 +164,7 @@ public final class FencedWrite {
   }
 
   /**
-   * Reads the reply.
+   * Parses the script's reply.
    *
    * @param reply the two strings that the script returns
    * @return whether the write was accepted

@@ -9,8 +9,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
  * Builds a lock's keys: {@code pdk:lease:{TAG}:<name>} for the lease, and {@code pdk:lease:{TAG}}
- * for its token counter. Counters never expire, so names are hashed into 1024 buckets with one
- * counter each. The bucket's hash tag puts both keys in the same cluster slot.
+ * for its token counter. Counters never expire, so to limit their number, lock names are hashed
+ * into 1024 buckets with one counter each. The bucket's hash tag puts both keys in one slot.
  */
 final class LeaseKeys {
   static final int TOKEN_COUNTER_BUCKETS = 1024;

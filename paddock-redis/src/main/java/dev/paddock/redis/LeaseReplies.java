@@ -29,7 +29,6 @@ final class LeaseReplies {
     T decode(List<byte[]> reply) throws MalformedReply;
   }
 
-  /** Decodes a reply, and passes the server's time to {@code clock} if the reply includes it. */
   static <T> T decode(
       @Nullable List<byte[]> reply, ReplyParser.ServerTimeListener clock, Decoder<T> decoder)
       throws MalformedReply {
@@ -81,7 +80,7 @@ final class LeaseReplies {
     return status(reply, ReleaseStatus.class) == ReleaseStatus.RELEASED;
   }
 
-  /** Whether a server still had the owner's lease, and if so its token. */
+  /** The reply to a TTL change: whether the owner's lease still existed, and if so its token. */
   record TtlUpdate(boolean leaseFound, long token) {}
 
   static TtlUpdate decodeTtlUpdate(List<byte[]> reply) throws MalformedReply {

@@ -66,7 +66,7 @@ final class LockWaitQueue implements HintSubscription {
     this.subscription = subscribe.apply(this::onMessage);
   }
 
-  /** Creates a random ID for this process, followed by a comma. Collisions are very unlikely. */
+  /** Returns a random ID for this process. It ends in a comma, which separates IDs in a queue. */
   static String newWaiterId(Environment environment) {
     return HexFormat.of().toHexDigits((int) environment.randomLong()) + ",";
   }
@@ -113,7 +113,7 @@ final class LockWaitQueue implements HintSubscription {
     return queue.toString();
   }
 
-  /** Starts the timer unless it is running. If it fires too early, onTimer starts it again. */
+  /** Starts the timer unless it is running. If the wake-up was postponed, onTimer restarts it. */
   private void startTimer() {
     if (wakeUpTimer == NO_TIMER) {
       try {

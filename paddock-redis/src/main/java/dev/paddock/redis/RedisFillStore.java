@@ -54,9 +54,9 @@ import org.jspecify.annotations.Nullable;
  * the key. The guarantees in {@code docs/internals/protocol.md} do not cover reads from replicas,
  * or data that is evicted or lost in a failover.
  *
- * <p><b>Threads.</b> This class is thread-safe. Only {@link #open} blocks, as does {@link
- * #readHere} on a blocking transport. Stages complete on the transport's threads. The store owns
- * the transport and closes it.
+ * <p><b>Threads.</b> This class is thread-safe. Only {@link #open} and {@link #close} may block, as
+ * does {@link #readHere} on a blocking transport. Stages complete on the transport's threads. The
+ * store owns the transport and closes it.
  *
  * <p><b>Outages.</b> If the server is slow or down, a stage may complete late, fail or never
  * complete, depending on the transport.
@@ -65,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  * process's wall clock does not matter, even if it jumps. If a server's clock jumps, the store
  * notices with the next reply that includes the time. A jump forward expires values and leases
  * early. A jump back makes values and the hold-off after an invalidation last longer, and ends
- * existing leases. While it is in use, the store runs one timer, which asks for the time of any
- * server whose replies have not included it. An idle store has no timer.
+ * existing leases. A store in use runs one timer, which queries servers whose replies have not
+ * included the time. An idle store has no timer.
  */
 public final class RedisFillStore implements FillStore {
   static final ScriptText PERMITS_SCRIPT =

@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
  * LettuceRedis#redlock(String)}. See {@link RedlockLeaseStore} for its guarantees and requirements.
  *
  * <p>A lock uses one Lettuce client, with one connection for commands to each server, and one for
- * pub/sub once a caller waits. Opening a lock needs a majority of the servers; it connects to the
- * others in the background.
+ * pub/sub once a caller waits. Opening the store needs a majority of the servers. The others are
+ * connected in the background.
  *
  * <p>Immutable, thread-safe and reusable. {@code toString} shows no credentials.
  *
@@ -40,16 +40,16 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   private final List<RedisURI> uris;
   private final Duration longestLease;
 
-  /** Creates a factory. The URIs must be private copies, because they are mutable. */
+  /** Creates a factory. The caller must pass copies of the URIs, because RedisURI is mutable. */
   LettuceRedlock(List<RedisURI> uris, Duration longestLease) {
     this.uris = uris;
     this.longestLease = longestLease;
   }
 
   /**
-   * Sets the longest lease that can be requested. A restarted server does not vote for that long.
-   * All clients need the same value; to change it, stop them all and {@linkplain #bootstrap
-   * bootstrap} the servers again.
+   * Sets the longest lease that can be requested. After a restart, a server does not count towards
+   * a majority for that long. All clients need the same value; to change it, stop them all and
+   * {@linkplain #bootstrap bootstrap} the servers again.
    *
    * @param duration 10 ms to 1 day; 1 minute by default
    * @return a copy
@@ -60,9 +60,9 @@ public final class LettuceRedlock implements LeaseStoreFactory {
 
   /**
    * Initializes the servers, at the first start or after a majority has lost its data. Does nothing
-   * if a majority already votes. Call it from an operator's tool or an installer, never from each
-   * process, because the caller vouches that nobody holds a lease that the servers have forgotten.
-   * Blocks until it is done.
+   * if a majority can already grant leases. Call it from an operator's tool or an installer, never
+   * from each process. By calling it, you vouch that nobody holds a lease that the servers have
+   * forgotten. Blocks until it is done.
    *
    * @param occasion determines whether to wait for earlier leases to expire
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
@@ -89,8 +89,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   }
 
   /**
-   * Returns a factory for diagnostics, which opens even without a voting majority. {@link
-   * LeaseLock#inspect} then reports the state of each server.
+   * Returns a factory for diagnostics, whose stores open even if no majority can grant leases.
+   * {@link LeaseLock#inspect} then reports the state of each server.
    *
    * @return a factory of {@linkplain RedlockLeaseStore#openToInspect inspection stores}, which
    *     still need a majority to grant a lease

@@ -67,13 +67,12 @@ public final class LettuceServers implements AutoCloseable {
   }
 
   /**
-   * Parses a URI.
+   * Splits a URI into one URI for each server that it names.
    *
    * @param uri as for {@link LettuceRedis#connect(String)}, or as for {@link
    *     LettuceRedis#redlock(String)}
-   * @return a URI for each server that it names: a single server, the primary that Sentinels name,
-   *     seed nodes of a cluster, or the servers of a Redlock
-   * @throws IllegalArgumentException if it is malformed; the message never contains credentials
+   * @return a single server, a Sentinel-managed primary, cluster seed nodes or Redlock servers
+   * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
   public static List<RedisURI> named(String uri) {
     if (RedisUriText.hasRedlockScheme(requireNonNull(uri, "uri"))) {

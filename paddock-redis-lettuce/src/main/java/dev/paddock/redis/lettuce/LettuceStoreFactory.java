@@ -43,7 +43,7 @@ final class LettuceStoreFactory implements StoreFactory {
   private final RedisURI uri;
   private final ReadFrom readFrom;
 
-  /** Creates a factory that owns the URI. If the client is null, each store creates its own. */
+  /** Creates a factory without copying the URI. If the client is null, each store creates one. */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
     this(applicationClient, ClientTemplate.DEFAULT, uri, readFrom);
   }
@@ -202,8 +202,8 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
-    // Give Lettuce only part of the connect timeout, because it waits for its whole timeout before
-    // it skips a replica that hangs.
+    // Give Lettuce only part of the connect timeout. Otherwise it would spend all of the time
+    // waiting for a replica that hangs.
     Duration share = options.connectTimeout().dividedBy(REPLICA_CONNECT_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0
@@ -233,7 +233,6 @@ final class LettuceStoreFactory implements StoreFactory {
     }
   }
 
-  /** Returns the stage's result, or throws its failure or, at the deadline, a TimeoutException. */
   static <T> @Nullable T await(CompletionStage<T> stage, Environment environment, long deadline)
       throws Exception {
     CompletableFuture<T> future = stage.toCompletableFuture();

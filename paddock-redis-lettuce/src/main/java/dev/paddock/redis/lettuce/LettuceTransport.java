@@ -100,7 +100,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     primary.startReportingTo(gate, subscriptions::reconnect);
   }
 
-  /** Sends future reads through a master/replica connection, which closes with this transport. */
+  /** Sends later reads through a master/replica connection, which closes with this transport. */
   void enableReplicaReads(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
     replicaReader = new ReplicaReader(environment, source, gate, timeoutNanos);
   }
@@ -209,8 +209,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   /**
-   * Reconnects all connections. On an application's client, only the command connection is
-   * reconnected, by sending QUIT.
+   * Reconnects all connections if Paddock owns the client. With an application's client, sends QUIT
+   * instead, which reconnects only the command connection.
    */
   private void reconnect() {
     if (ownedClient != null) {
@@ -259,7 +259,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
-    // Do not wait on a Netty thread, because the shutdown needs that thread to finish.
+    // Do not block a Netty thread, because the shutdown itself runs on those threads.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       awaitShutdown(closeCompletion);
     }
@@ -274,7 +274,6 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     try {
       closed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      // Stop waiting, and let the shutdown finish in the background.
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
       // Closing is best effort. Only daemon threads remain, and they end with the process.

@@ -41,11 +41,11 @@ import java.util.concurrent.TimeUnit;
  * <ul>
  *   <li>It reconnects indefinitely, at most a second apart ({@link ReconnectDelay}).
  *   <li>It accepts commands while disconnected and has no queue limit, because {@link CommandGate}
- *       holds them back and bounds them.
+ *       queues and limits them itself.
  *   <li>It has no command timeouts, because the engine already times each command.
  *   <li>It detects a dead peer within 30 seconds when idle (keep-alive), and sooner when in use
  *       ({@link DeadConnectionCloser}).
- *   <li>It combines concurrent commands into one socket write, without delaying a single command.
+ *   <li>It combines concurrent commands into one socket write, but does not delay a lone command.
  *   <li>By default, it uses RESP3 if the server supports it, and otherwise RESP2.
  *   <li>It reads a cluster's topology periodically (by default every 30 seconds), and whenever
  *       {@link ClusterTopology} asks.
@@ -150,7 +150,7 @@ final class OwnedClient implements NettyCustomizer {
                     .interval(KEEP_ALIVE_INTERVAL)
                     .count(KEEP_ALIVE_PROBES)
                     .build());
-    // Set TCP_USER_TIMEOUT only with a native transport, or Lettuce would just log a warning.
+    // Set TCP_USER_TIMEOUT only with epoll or io_uring. Elsewhere, Lettuce just logs a warning.
     if (EpollProvider.isAvailable() || IOUringProvider.isAvailable()) {
       Duration dead = KEEP_ALIVE_IDLE.plus(KEEP_ALIVE_INTERVAL.multipliedBy(KEEP_ALIVE_PROBES));
       socket.tcpUserTimeout(

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 final class PrimaryCheck {
   private static final long RETRY_DELAY_NANOS = 250_000_000;
 
-  /** Enough retries for the two seconds in which Sentinels learn of a failover. */
+  /** Retries ROLE for two seconds, which gives the Sentinels time to learn of a failover. */
   static final int MAX_RETRIES = 8;
 
   private final Environment environment;
@@ -33,7 +33,7 @@ final class PrimaryCheck {
   private final long roleTimeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
-  /** Incremented at each connect, disconnect and ROLE result, which cancels any earlier check. */
+  /** Incremented at each connect, disconnect and ROLE result, to cancel any earlier check. */
   private final AtomicLong checkGeneration = new AtomicLong();
 
   PrimaryCheck(

@@ -18,7 +18,7 @@ import java.util.concurrent.RejectedExecutionException;
  * Loads the classes of Lettuce's pub/sub connections in the background, without connecting.
  *
  * <p>The first pub/sub connection generates a proxy class with hundreds of methods. That can take
- * longer than a load, and would delay every caller that waits in the first stampede.
+ * longer than loading a value, and would delay every caller that waits in the first stampede.
  */
 final class PubSubPreloader {
   private static final System.Logger log = System.getLogger(PubSubPreloader.class.getPackageName());

@@ -83,7 +83,7 @@ final class RedisCall<T> extends AsyncCommand<byte[], byte[], T> {
     return new CommandArgs<>(ByteArrayCodec.INSTANCE);
   }
 
-  /** Creates an arbitrary command, whose reply is flattened. */
+  /** Creates a command from its name and arguments. Nested replies are flattened into one list. */
   static RedisCall<List<byte[]>> of(Owner owner, String... words) {
     CommandArgs<byte[], byte[]> args = newArgs();
     Arrays.stream(words).skip(1).forEach(args::add);
@@ -91,8 +91,8 @@ final class RedisCall<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   /**
-   * Reports progress, since Lettuce calls this whenever bytes of the reply arrive. Unlike a channel
-   * handler, this also works with an application's client.
+   * Tells the owner that a reply is arriving, since Lettuce calls this method for each chunk. A
+   * Netty handler could detect that too, but cannot be added to an application's client.
    */
   @Override
   public CommandOutput<byte[], byte[], T> getOutput() {
@@ -146,7 +146,6 @@ final class RedisCall<T> extends AsyncCommand<byte[], byte[], T> {
             : owner.noReplyException(cause, mayHaveBeenSent));
   }
 
-  /** Fails the command. Lettuce calls this when the connection is closed. */
   @Override
   public void cancel() {
     completeExceptionally(new CancellationException("the connection was closed"));

@@ -15,7 +15,6 @@ import java.util.function.Function;
 
 /** Routes reads by Lettuce's ReadFrom setting, and falls back to the primary. Thread-safe. */
 final class ReplicaReader implements RedisCall.Owner {
-  /** The maximum number of pending replica reads. Further reads go straight to the primary. */
   static final int MAX_PENDING_READS = 1_000;
 
   private static final long REPLICA_BACKOFF_NANOS = 1_000_000_000;
@@ -28,7 +27,7 @@ final class ReplicaReader implements RedisCall.Owner {
 
   private volatile long timedOutAtNanos;
 
-  /** Takes ownership of the connection. After the timeout, a read falls back to the primary. */
+  /** Takes ownership of the connection. Reads that exceed the timeout fall back to the primary. */
   ReplicaReader(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,

@@ -50,7 +50,7 @@ final class SentinelPrimary implements PrimaryConnection {
       new SerialExecutor(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
 
-  /** Connections to the current primary, a new one being checked, and old ones not yet closed. */
+  /** All open connections: to the current primary, to a possible successor and to former ones. */
   private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
       ConcurrentHashMap.newKeySet();
 
@@ -156,7 +156,7 @@ final class SentinelPrimary implements PrimaryConnection {
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
         (reply, failure) -> {
-          // If the server rejects ROLE, as its ACL may, trust the Sentinels.
+          // If the server rejects ROLE, for example because of an ACL, trust the Sentinels.
           if (failure == null
               ? !PrimaryCheck.isReplica(reply)
               : failure instanceof RedisReplyException) {
