@@ -22,15 +22,15 @@ import org.springframework.data.redis.core.RedisTemplate;
  * paddock.enabled=false}, a cache-aside sends only the template's plain commands.
  *
  * <p><b>Startup.</b> A bean that is still starting can use a cache-aside on any thread, and wait
- * for the result. Such calls have no tracing spans. Listener beans may get their events only once
- * all singletons exist, and Paddock keeps the first 10,000 for them. Until then, Spring ignores
- * caching annotations, and {@code Cache.get(key, Callable)} on an adopted cache is unprotected.
+ * for the result. Such calls have no tracing spans. Paddock buffers up to 10,000 events for
+ * listener beans that do not exist yet. Until all singletons exist, Spring ignores caching
+ * annotations, and {@code Cache.get(key, Callable)} on an adopted cache is unprotected.
  *
  * <p><b>Changing the server.</b> If you change the host, port or database of a running Lettuce or
- * Jedis factory, cache-asides and adopted caches log a warning and reset. No later caller shares an
- * earlier load, and unconfirmed writes are dropped. They reset at most once a minute, so a further
- * change leaves them unprotected until that minute is over. With the outbox, evictions and replays
- * follow the factory instead, and loads are not shared until the application restarts.
+ * Jedis factory, cache-asides and adopted caches log a warning and reset. Later callers share no
+ * earlier load, and unconfirmed writes are dropped. Caches reset at most once a minute, so a
+ * further change leaves them unprotected until that minute is over. With the outbox, evictions and
+ * replays go to the new server instead, and loads are not shared until the application restarts.
  */
 public interface CacheAsideFactory {
   /**

@@ -9,10 +9,10 @@ import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import java.util.Optional;
 
 /**
- * Provides the lease, and so the fencing token, of the calling thread's {@link Leased} method, a
- * {@link PaddockLockProvider} job or a {@link PaddockLockRegistry} lock. Pass the lease itself to
- * other threads. Publishers and coroutines find it in the Reactor context, under the key {@code
- * Lease.class}.
+ * Gives code that runs under a lock access to its lease and fencing token. It works in a {@link
+ * Leased} method, in a {@link PaddockLockProvider} job and under a {@link PaddockLockRegistry}
+ * lock. Other threads do not see the lease, so pass it to them. Publishers and coroutines find it
+ * in the Reactor context, under the key {@code Lease.class}.
  */
 public final class CurrentLease {
   private CurrentLease() {}

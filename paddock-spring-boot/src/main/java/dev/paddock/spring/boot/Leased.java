@@ -30,16 +30,18 @@ import org.springframework.aot.hint.annotation.Reflective;
  * while it waits for the lock ends the wait, and the method never starts. If a plain {@code Future}
  * is cancelled, its work may still be running, so the lock is left to expire.
  *
- * <p>A nested call on a lock that its caller holds runs under the caller's lease, which is released
- * when both have ended. The nested call's durations and {@link #whenHeld} do not apply, and it
- * fails with an {@link IllegalStateException} if that lease was lost. The caller is recognized by
- * its thread, and for publishers and {@code suspend} functions also by the Reactor context. It can
- * be another such method, a lock adapter, or work passed to a method such as {@code runIfAcquired},
- * but not a holder from {@code tryAcquire}. Calls from other threads find the lock taken, and so do
- * calls of {@code LeaseLock} or a lock registry inside this method. A blocking call from a
- * coroutine or a Reactor operator is not recognized by the Reactor context, so it can find the lock
- * taken too. A nested publisher that is subscribed after the release acquires the lock itself, and
- * fails if it is taken.
+ * <p>The lock is reentrant. A nested call runs under its caller's lease, which is released when
+ * both have ended. The nested call's durations and {@link #whenHeld} do not apply, and it fails
+ * with an {@link IllegalStateException} if that lease was lost. The caller may hold the lock
+ * through {@code @Leased}, a ShedLock job, a lock registry or a method such as {@code
+ * runIfAcquired}, but not through {@code tryAcquire}.
+ *
+ * <p>Paddock recognizes a nested call by its thread, and for publishers and {@code suspend}
+ * functions also by the Reactor context. Calls from other threads find the lock taken, and so do
+ * calls of {@code LeaseLock} or a lock registry inside this method. A blocking method has no
+ * Reactor context, so it may find the lock taken when a coroutine or a Reactor operator calls it. A
+ * nested publisher that is subscribed after the release acquires the lock itself, and fails if it
+ * is taken.
  *
  * <p>A transaction that the method begins also ends under the lock. If the method joins its
  * caller's transaction instead, the lock is released before the commit, so the next holder may not
@@ -58,11 +60,12 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <p>As with other Spring annotations, calls from the same object bypass the proxy and take no
  * lock. A method that cannot be proxied, such as a private, static or final one, fails at startup.
- * So does an init or destroy method, such as one with {@code @PostConstruct}, a bean that is
- * created too early to be proxied, an unknown variable in the key, or an invalid duration.
+ * So do an init or destroy method and a bean that is created too early to be proxied. An unknown
+ * variable in the key or an invalid duration also fails at startup.
  *
- * <p>Other beans can call the method while they start, on any thread. Your own {@code LeaseLock}
- * bean is created along with the first bean that has such a method, unless it depends on that bean.
+ * <p>Other beans can call the method while they start, on any thread. To allow that, a {@code
+ * LeaseLock} bean that you define is created along with the first bean that has a {@code @Leased}
+ * method, unless that would be a dependency cycle.
  *
  * <p>Write durations as {@code 30s}, {@code 10m} or {@code PT1H}. All string attributes support
  * property placeholders.
@@ -81,10 +84,10 @@ public @interface Leased {
 
   /**
    * A SpEL expression over the method's arguments, such as {@code #region}, that gives each value
-   * its own lock. Its text is appended to the name after a colon. The value must not be null, and
-   * must have a {@code toString()} that is the same in every JVM; that of {@code java.util.Date} is
-   * not. Arrays are compared by content, and sets and maps are sorted. By default, all calls share
-   * one lock.
+   * its own lock. The value is appended to the lock's name after a colon, and must not be null. Its
+   * {@code toString()} must be the same in every JVM, which rules out {@code java.util.Date}.
+   * Arrays are compared by content, and sets and maps are sorted. By default, all calls share one
+   * lock.
    *
    * <p>Set {@link #whenHeld} too, unless calls may be dropped:
    *
@@ -98,9 +101,9 @@ public @interface Leased {
    * How long the lease lasts without renewal, and so how long a crashed holder blocks others: 1 ms
    * to 1 day. It defaults to {@code paddock.leases.lease-time}, which is 30 seconds unless set.
    *
-   * <p>A time below the store's shortest lease is raised to it: 10 ms on Redis and Redlock, 100 ms
-   * on ZooKeeper and 1 second on etcd. A time above the store's longest lease is covered by
-   * renewal.
+   * <p>Each store has a minimum, to which shorter times are raised: 10 ms on Redis and Redlock, 100
+   * ms on ZooKeeper and 1 second on etcd. If the time exceeds the store's maximum, Paddock takes a
+   * shorter lease and renews it.
    */
   String leaseTime() default "";
 

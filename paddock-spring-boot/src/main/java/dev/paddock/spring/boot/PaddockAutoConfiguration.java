@@ -75,16 +75,15 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Adopts the application's Redis caches, or provides Paddock's own cache manager if the application
- * defines no manager and does not set {@code spring.cache.type}. That manager also enables caching,
- * as {@link EnableCaching} does. It is never provided through {@code paddock-spring-boot-adopt}
- * alone, or before Spring Boot 3.5. The {@link Paddock} and {@link LeaseLock} beans connect when
- * they are first needed, and back off where the application defines its own. Protected caches
- * connect at startup. Startup waits for their connection for at most a second, or for {@code
- * paddock.connect-timeout} if it is set.
+ * Configures Paddock's caches and locks, and adopts the application's Redis caches.
  *
- * <p>The names of Spring Boot's own configurations are given as text, because they differ between
- * its versions 3 and 4.
+ * <p>If the application has no cache manager and does not set {@code spring.cache.type}, Paddock
+ * provides its own manager and applies {@link EnableCaching}. This needs Spring Boot 3.5 or later,
+ * and does not happen if {@code paddock-spring-boot-adopt} is the only Paddock dependency.
+ *
+ * <p>The {@link Paddock} and {@link LeaseLock} beans connect on first use, and the application can
+ * replace them with its own. Protected caches connect at startup, which waits for them for at most
+ * a second, or for {@code paddock.connect-timeout} if it is set.
  */
 @AutoConfiguration(
     afterName = {

@@ -27,10 +27,10 @@ import org.springframework.context.ApplicationContextAware;
  * {@code evictIfPresent} and {@code invalidate} act immediately, and again after the commit. {@code
  * putIfAbsent} acts immediately.
  *
- * <p><b>Keys.</b> If one of a method's several arguments is not data, such as a lambda, every call
- * is a miss. Leave that argument out with the annotation's {@code key}. A cache that has both
- * Spring's {@code computePrefixWith} and a custom key format caches nothing. Both cases log a
- * warning.
+ * <p><b>Keys.</b> If a method has several arguments and one of them cannot be part of a key, such
+ * as a lambda, every call is a miss. Leave that argument out with the annotation's {@code key}. A
+ * cache that has both Spring's {@code computePrefixWith} and a custom key format caches nothing.
+ * Both cases log a warning.
  *
  * <p><b>Values.</b> Kotlin's {@code lazy} properties are evaluated when a value is stored. On a
  * hit, collections keep their class, comparator and order, with these exceptions:
@@ -61,10 +61,10 @@ import org.springframework.context.ApplicationContextAware;
  *
  * <p><b>Changing the server.</b> If you change the host, port or database of the running connection
  * factory, this manager warns and stops caching until the application restarts. Puts, evictions and
- * replays follow the factory, because other instances may cache in the new database. So do the
- * other commands of the {@code Paddock} bean, but a {@link dev.paddock.Cache} that you hold
- * yourself may still answer from its near cache. Locks that have their own connections stay in the
- * first database.
+ * replays go to the new database, because other instances may cache there. The {@code Paddock}
+ * bean's other commands go there too, but a {@link dev.paddock.Cache} that you hold yourself may
+ * still answer from its near cache. Locks that have their own connections stay in the first
+ * database.
  *
  * <p>This class is thread-safe, and does not close its {@link dev.paddock.Paddock}. While Redis is
  * down, reads run the cached method and writes throw, unless {@code return-when-queued} is set.

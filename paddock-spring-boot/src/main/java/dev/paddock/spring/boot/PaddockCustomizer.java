@@ -16,9 +16,9 @@ import dev.paddock.Paddock;
  * }
  * </pre>
  *
- * <p>It is called for the {@link Paddock} bean and for each instance that protects adopted caches,
- * so it may run more than once. If it depends on the {@link CacheAsideFactory}, cache-asides are
- * unprotected until all singletons exist.
+ * <p>It is called for the {@link Paddock} bean and for each internal {@code Paddock} that protects
+ * adopted caches, so it may run more than once. If it depends on the {@link CacheAsideFactory},
+ * cache-asides are unprotected until all singletons exist.
  *
  * <p>Each option can be set only once. Do not set one that a {@code paddock.*} property sets, or
  * {@code store}, {@code closeOnShutdown} or {@code startWithoutStore}, which the auto-configuration

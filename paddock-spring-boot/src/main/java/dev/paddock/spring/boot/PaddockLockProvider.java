@@ -39,10 +39,10 @@ import org.apache.commons.logging.LogFactory;
  *
  * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
  * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
- * {@code lockAtMostFor} under 2 seconds can last 2 seconds after a crash. A crashed job keeps its
- * lock only for the time that the store has granted so far, which can be less than {@code
- * lockAtMostFor} or {@code lockAtLeastFor}. A name with control characters or more than 200
- * characters is stored as its first 100 characters and a hash.
+ * crashed job keeps its lock until its current lease expires. That can be sooner than {@code
+ * lockAtMostFor} or {@code lockAtLeastFor}, or take 2 seconds if {@code lockAtMostFor} is shorter
+ * than that. A name with control characters or more than 200 characters is stored as its first 100
+ * characters and a hash.
  *
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
  * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
@@ -55,9 +55,9 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final String lockNamePrefix;
 
   /**
-   * Creates a provider that uses lock names as lease names.
+   * Creates a provider that uses ShedLock's lock names without a prefix.
    *
-   * @param leases the lock to use, which the provider does not close
+   * @param leases provides the locks; this provider does not close it
    */
   public PaddockLockProvider(LeaseLock leases) {
     this(leases, "");
@@ -66,7 +66,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   /**
    * Creates a provider for an application that shares its store with others.
    *
-   * @param leases the lock to use, which the provider does not close
+   * @param leases provides the locks; this provider does not close it
    * @param prefix prepended to lock names
    */
   public PaddockLockProvider(LeaseLock leases, String prefix) {
@@ -88,7 +88,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
           throw new LockException("Cannot acquire lock " + configuration.getName(), e);
         }
       }
-      // Retries delay the job's start, so move lockAtLeastUntil and lockAtMostUntil by that delay.
+      // Retrying the store delays the job, so postpone lockAtLeastUntil and lockAtMostUntil too.
       period = first.plus(Duration.between(start, ClockProvider.now()));
     }
   }
@@ -127,8 +127,8 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
       }
-      // Use ShedLock's end times, unless the lock would already have expired or its duration was
-      // capped. ShedLock's end time overflows for a duration such as ChronoUnit.FOREVER.
+      // Use ShedLock's end times if possible. Count from now if lockAtMostUntil has passed, or if
+      // lockAtMostFor was capped, because ShedLock's end time overflows for ChronoUnit.FOREVER.
       if (atMost.equals(configuration.getLockAtMostFor())
           && !timeUntil(configuration.getLockAtMostUntil()).isZero()) {
         return new LockPeriod(

@@ -44,14 +44,16 @@ import org.springframework.util.ClassUtils;
  * expires after it.
  *
  * <p>Locking, renewing and unlocking wait up to 10 seconds for a failing store, even {@code
- * tryLock()}. A longer wait time extends that, but a call fails if the store is down at the end of
- * any minute of waiting. Names and durations are limited as in {@link PaddockLockProvider}.
+ * tryLock()}. A longer wait time extends that. Long waits are split into one-minute requests, and
+ * the call fails if the store is down when one of them ends. Names and durations are limited as in
+ * {@link PaddockLockProvider}.
  *
- * <p>Each re-entry asks the store, so a leader steps down at its first heartbeat after a loss.
- * While the store does not respond, re-entry succeeds until the lease expires. After a lease is
- * lost, re-entering throws {@link CannotAcquireLockException}, as a store failure does, and the
- * last {@code unlock} throws {@link ConcurrentModificationException}. Unlocking from another thread
- * throws {@link IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
+ * <p>Each re-entry checks the lease in the store, so a {@code LockRegistryLeaderInitiator} that has
+ * lost its lock steps down at its next heartbeat. While the store does not respond, re-entry
+ * succeeds until the lease expires. After a lease is lost, re-entering throws {@link
+ * CannotAcquireLockException}, as a store failure does, and the last {@code unlock} throws {@link
+ * ConcurrentModificationException}. Unlocking from another thread throws {@link
+ * IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
  */
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter before Spring Integration 7
 public final class PaddockLockRegistry
@@ -71,20 +73,20 @@ public final class PaddockLockRegistry
   /**
    * Creates a registry with a lease time of 30 seconds.
    *
-   * @param leases the lock to use, which the registry does not close
-   * @param registryKey leases are named {@code registryKey:lockKey}
+   * @param leases provides the locks; the registry does not close it
+   * @param registryKey the prefix of the lease names, which are {@code registryKey:lockKey}
    */
   public PaddockLockRegistry(LeaseLock leases, String registryKey) {
     this(leases, registryKey, LeaseOptions.defaults().leaseTime());
   }
 
   /**
-   * Creates a registry. Unlike the {@code expireAfter} of {@code RedisLockRegistry}, the lease time
-   * does not limit how long a live thread keeps a lock, even a pool thread that never unlocks. For
-   * a lock that expires, use {@code DistributedLock.lock(ttl)} or {@code tryLock(waitTime, ttl)}.
+   * Creates a registry. The lease time is not a limit like {@code RedisLockRegistry}'s {@code
+   * expireAfter}: a live thread keeps its lock, even a pool thread that never unlocks. For a lock
+   * that expires, use {@code DistributedLock.lock(ttl)} or {@code tryLock(waitTime, ttl)}.
    *
-   * @param leases the lock to use, which the registry does not close
-   * @param registryKey leases are named {@code registryKey:lockKey}
+   * @param leases provides the locks; the registry does not close it
+   * @param registryKey the prefix of the lease names, which are {@code registryKey:lockKey}
    * @param leaseTime how long a crashed process keeps its locks; capped at 365 days
    */
   public PaddockLockRegistry(LeaseLock leases, String registryKey, Duration leaseTime) {
@@ -137,8 +139,8 @@ public final class PaddockLockRegistry
   }
 
   /**
-   * Sets a new, possibly shorter, time to live for the current thread's lock. A lock that is
-   * renewed automatically stays renewed.
+   * Sets a new, possibly shorter, time to live for the current thread's lock. This does not turn
+   * off a lock's automatic renewal.
    *
    * @throws IllegalStateException if this thread does not hold the lock or has lost it, or the
    *     store is down

@@ -12,22 +12,22 @@ package dev.paddock.spring.boot;
  * paddockSwitch.setAll(ProtectionMode.OFF);
  * }</pre>
  *
- * <p>A switch needs no Redis, and is logged. Callers that are waiting run their method immediately,
- * and loads in progress finish. It lasts until the next switch or a restart. A Spring Cloud refresh
- * can reduce protection further, but never restores protection that was switched off here. The
- * caches of {@link PaddockCacheManager} are always protected. All methods are thread-safe.
+ * <p>A switch needs no Redis, is logged, and lasts until the next switch or a restart. When
+ * protection ends, waiting callers run their method immediately, and loads in progress finish. A
+ * Spring Cloud refresh can reduce protection further, but never restores protection that was
+ * switched off here. The caches of {@link PaddockCacheManager} are always protected. All methods
+ * are thread-safe.
  *
- * <p>After a switch, failed writes are still replayed, and a replay does not delete a later put.
- * Writes also keep revoking leases in the background, because other instances may still be
- * protected.
+ * <p>After protection is switched off, failed writes are still replayed, without deleting a later
+ * put. Writes also still revoke leases in the background, because other instances may be protected.
  */
 public interface PaddockSwitch {
   /** Returns the current mode of the cache or cache-aside with this name. */
   ProtectionMode get(String cache);
 
   /**
-   * Switches one cache, which need not have been used yet. The name in an annotation also covers
-   * the caches that a manager derives from it, such as one for each tenant.
+   * Switches one cache, which need not have been used yet. If a manager maps an annotation's cache
+   * name to several caches, such as one for each tenant, that name switches them all.
    *
    * @param cache the name of a cache or cache-aside
    * @throws IllegalArgumentException if the name is empty or has control characters

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot;
 
 /**
  * Whether Paddock protects an adopted cache, a coordinated cache or a cache-aside from stampedes.
- * TTLs that are set through Paddock, locks and the outbox work in every mode.
+ * Locks, the outbox and the TTLs in Paddock's properties work in every mode.
  *
  * @see PaddockSwitch
  */

@@ -13,8 +13,8 @@ import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Bean lookups that avoid deadlocks during startup. While a bean is initializing, Spring may block
- * bean creation on other threads, and that bean may be waiting for one of those threads.
+ * Bean lookups that avoid deadlocks during startup. While one bean initializes, Spring may block
+ * other threads that create beans. If the first bean waits for such a thread, both hang.
  */
 public final class Beans {
   private Beans() {}
@@ -41,9 +41,9 @@ public final class Beans {
   }
 
   /**
-   * Creates a bean on the startup thread, so that a later call does not have to create it. Returns
+   * Looks up a bean on the startup thread, so that no other thread has to create it later. Returns
    * false if creation fails, as in a dependency cycle. The caller must then repeat the lookup once
-   * all singletons exist, so that a lasting failure is reported.
+   * all singletons exist, so that a permanent failure is reported.
    */
   public static boolean tryCreateEagerly(Supplier<?> lookup) {
     try {

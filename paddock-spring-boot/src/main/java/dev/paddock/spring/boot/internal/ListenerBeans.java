@@ -17,8 +17,8 @@ import org.springframework.beans.factory.ObjectProvider;
 
 /**
  * Delivers cache or lock events to listener beans, and buffers them until those beans exist. The
- * beans are not created eagerly, because they or their meter registry may depend on the bean that
- * is starting.
+ * beans are not created eagerly, because they or their meter registry may depend on a bean that
+ * uses a cache or lock while it initializes.
  */
 public final class ListenerBeans<L> {
   private static final int MAX_BUFFERED_EVENTS = 10_000;
@@ -38,7 +38,7 @@ public final class ListenerBeans<L> {
 
   /**
    * Returns the listeners to register with a {@code Paddock} or {@code LeaseLock}. Until the
-   * listener beans exist, it returns {@code relay} instead, which must call {@link #emit}.
+   * listener beans exist, returns {@code relay}, a listener that must pass events to {@link #emit}.
    */
   public List<L> listenersOrRelay(L relay) {
     List<L> known = listeners;
@@ -48,7 +48,6 @@ public final class ListenerBeans<L> {
     return hasListenerBeans ? List.of(relay) : List.of();
   }
 
-  /** Passes an event to each listener. Until they exist, it buffers the first 10,000 events. */
   public void emit(Consumer<L> event) {
     List<L> known = listeners;
     if (known != null) {

@@ -27,7 +27,7 @@ public final class SpringFeatures {
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
   public static final boolean CACHES_ASYNC_RESULTS = declaresMethod(Cache.class, "retrieve");
 
-  /** Whether the interceptor has hooks for {@code sync} and async lookups (Spring Boot 3.4+). */
+  /** Whether Spring's cache interceptor has {@code doRetrieve} and the like (Spring Boot 3.4+). */
   public static final boolean HAS_LOOKUP_HOOKS =
       declaresMethod(CacheAspectSupport.class, "doRetrieve");
 

@@ -89,7 +89,6 @@ public final class SpringInternals {
       return ReflectionUtils.getField(field, owner);
     }
 
-    /** Replaces the value, even of a final field, if the field's type allows. */
     public void set(Object value) throws IllegalAccessException {
       if (field.getType().isInstance(value)) {
         field.set(owner, value);
@@ -115,7 +114,6 @@ public final class SpringInternals {
     }
   }
 
-  /** Returns the object behind any AOP proxies that have a fixed target. */
   public static Object unproxied(Object object) {
     Object target = AopProxyUtils.getSingletonTarget(object);
     return target == null ? object : unproxied(target);
@@ -196,7 +194,6 @@ public final class SpringInternals {
         "Spring Boot's cache manager is adopted by setting a final field");
   }
 
-  /** Returns the configuration of the caches that a manager creates on demand. */
   public static @Nullable RedisCacheConfiguration defaultConfiguration(RedisCacheManager manager) {
     // Find the field by its type, because its name differs between Spring versions.
     return fieldReferences(manager).stream()
@@ -206,7 +203,6 @@ public final class SpringInternals {
         .orElse(null);
   }
 
-  /** Returns the settings that a Lettuce factory was created with, or null if it has none. */
   public static @Nullable RedisConfiguration lettuceConfiguration(RedisConnectionFactory lettuce) {
     return readField(
         lettuce,
@@ -223,7 +219,6 @@ public final class SpringInternals {
         "methods with several parameters need an explicit cache key");
   }
 
-  /** Registers a listener for each new EntityManager, if the bean is a Spring JPA factory. */
   @SuppressWarnings("unchecked") // The factory only ever passes an EntityManager.
   public static void addEntityManagerListener(Object bean, Consumer<Object> listener) {
     for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {

@@ -45,7 +45,6 @@ public final class ThreadUtils {
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /** Waits up to the limit for a task to succeed or fail. Never waits on a non-blocking thread. */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !isNonBlockingThread()) {
       task.handle((value, failure) -> true)

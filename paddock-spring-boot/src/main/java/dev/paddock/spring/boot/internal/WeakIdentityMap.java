@@ -7,10 +7,7 @@ package dev.paddock.spring.boot.internal;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
-/**
- * A weak map for the application's objects. It hashes keys by identity, because their own {@code
- * hashCode} may read all their data.
- */
+/** A weak map that hashes keys by identity, as a cache's own hashCode may read all its data. */
 public final class WeakIdentityMap<K, V> extends ConcurrentReferenceHashMap<K, V> {
   public WeakIdentityMap() {
     super(16, ReferenceType.WEAK);

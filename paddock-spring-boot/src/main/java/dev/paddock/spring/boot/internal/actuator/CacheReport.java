@@ -17,10 +17,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One cache's row of the report.
+ * One cache's row in the actuator report and the report log.
  *
- * @param instances one for each connection factory, and for each name that a manager gives the
- *     cache
+ * @param instances the caches that this row adds up, such as one per connection factory or tenant
  * @param adopted false for one of Paddock's own caches
  */
 record CacheReport(

@@ -79,8 +79,8 @@ public final class PaddockEndpoint {
     this.hotKeys = hotKeys;
     this.heldLeases = heldLeases;
     this.allowsProtectionSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
-    // Show keys only if the exposure property lists "paddock". Otherwise an application that
-    // exposes "*" would publish its keys just by adding the dependency.
+    // Show cache keys and lock names only if this endpoint is exposed by name. An application that
+    // exposes "*" must not publish them just by adding Paddock as a dependency.
     this.showsKeys =
         Binder.get(beans.getBean("environment", Environment.class))
             .bind("management.endpoints.web.exposure.include", Bindable.listOf(String.class))
@@ -141,7 +141,6 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Switches one cache's protection. An unknown name gets 404, so that a typo is noticed. */
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchOne(
       @Selector String cache, String protection) {
@@ -190,7 +189,6 @@ public final class PaddockEndpoint {
     }
   }
 
-  /** Invalidates one key, one tag or a whole cache. An adopted cache accepts only a key. */
   @DeleteOperation
   public WebEndpointResponse<Map<String, Object>> invalidate(
       @Selector String cache, @Nullable String key, @Nullable String tag, @Nullable Boolean all) {
@@ -233,7 +231,7 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Invalidates a key by its stored text, passed as bytes so that it is not formatted again. */
+  /** Invalidates a key that is already formatted. As bytes, it is not formatted a second time. */
   @SuppressWarnings("unchecked")
   private static void invalidate(Cache<?, ?> cache, String key) {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));

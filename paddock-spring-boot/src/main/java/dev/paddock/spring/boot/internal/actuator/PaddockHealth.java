@@ -22,9 +22,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 /**
  * The result of the health indicator, in a form that serves Spring Boot 3 and 4.
  *
- * <p>A Redis outage affects every instance, and each can still answer requests. Problems are
- * therefore reported as {@link #DEGRADED}, which Spring Boot maps to HTTP 200 and leaves out of the
- * overall status. Only a closed Paddock, whose caches throw, is out of service.
+ * <p>Reporting DOWN in a Redis outage would take out all instances, although they can still answer
+ * requests. Problems are therefore reported as {@link #DEGRADED}, which Spring Boot maps to HTTP
+ * 200 and leaves out of the overall status. Only a closed Paddock, whose caches throw, is out of
+ * service.
  *
  * @param status {@code UP}, {@code DEGRADED} or {@code OUT_OF_SERVICE}
  * @param details numbers, names and fixed reasons; never an address, a key or an error message

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Distinguishes expiries from evictions by the time between the loads of a hot key. A key that is
- * loaded again within its TTL was evicted or cleared, whichever process or client has done that.
+ * Detects keys whose expiry makes callers wait. A reload counts as an expiry only if more than the
+ * TTL has passed since the previous load, because a shorter gap means an eviction.
  */
 final class ReloadTracker {
   private static final int MAX_TRACKED_KEYS = 10_000;
@@ -32,8 +32,8 @@ final class ReloadTracker {
       if (startNanos - lastLoadEndNanos > 0) {
         return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
-      // This load or wait overlaps the last recorded load, so it is not a new reload. Only record
-      // whether that load had a waiter.
+      // This event began before the last recorded load ended, so treat it as part of that load. If
+      // the event is a wait, mark that load as having had waiters.
       return waited && !reloads.isEmpty() && !reloads.get(0).hadWaiters
           ? withNewest(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
           : this;

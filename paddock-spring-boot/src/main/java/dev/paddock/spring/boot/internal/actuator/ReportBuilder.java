@@ -51,8 +51,8 @@ final class ReportBuilder {
 
   /**
    * Returns the reports by cache name. Paddock's own caches appear under their {@linkplain
-   * CacheOptions#engineCacheName escaped name}. Caches that a manager derives from one annotation,
-   * such as one for each tenant, are added up under the annotation's cache name.
+   * CacheOptions#engineCacheName escaped name}. If a manager maps one cache name to several caches,
+   * such as one for each tenant, they are added up under that name.
    */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
     ReportBuilder reports = new ReportBuilder(beans);
@@ -112,7 +112,6 @@ final class ReportBuilder {
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  /** Reports on an adopted or coordinated cache or a cache-aside, adding up all its instances. */
   private CacheReport adoptedReport(
       String name, List<AdoptedInstance> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<CacheInstance> parts =
@@ -136,8 +135,7 @@ final class ReportBuilder {
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
     ProtectionMode mode = protectionSwitch.get(name);
-    // Give TTL advice only for a RedisCache whose values expire. For any other kind of cache,
-    // `expiry` is null.
+    // Give TTL advice only for a RedisCache (the only kind with an `expiry`) whose values expire.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
