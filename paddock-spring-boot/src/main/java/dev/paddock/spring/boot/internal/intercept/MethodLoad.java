@@ -31,8 +31,9 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * Runs a method inside one {@link SharedLoad} for each of its protected caches, so that an eviction
- * from any of them keeps the result out of that cache. Its other caches get an ordinary put.
+ * Runs a cacheable method after a miss. Each of the method's protected caches gets its own {@link
+ * SharedLoad}, so that an eviction from that cache keeps the result out of it. The method's other
+ * caches get an ordinary put.
  */
 final class MethodLoad {
   /** A protected cache that the method's result goes to. */
@@ -67,7 +68,7 @@ final class MethodLoad {
     this.context = context;
   }
 
-  /** Returns a future that completes when the load should stop after a {@link #cancel}. */
+  /** Returns a future that completes when {@link #cancel} has decided to stop the load. */
   CompletableFuture<Boolean> whenCancelled() {
     return cancelled;
   }
@@ -185,8 +186,8 @@ final class MethodLoad {
   }
 
   private CompletableFuture<@Nullable Object> fillLocalCachesAfterWait(@Nullable Object value) {
-    // Do not fill local caches if the method uses one of Paddock's own caches. Ordinary hits in
-    // those caches also reach this code, and would each cause a put.
+    // Do not fill local caches if the method also uses a native cache. Every hit in a native cache
+    // reaches this code too, so every hit would cause a put.
     if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
         || !fillLocalCaches(value)) {
       return completedFuture(value);
@@ -207,8 +208,8 @@ final class MethodLoad {
   }
 
   /**
-   * Puts another caller's result into this process's local caches, because that load may have run
-   * in another process. Returns whether anything was put.
+   * Puts another caller's result into the method's local (non-Redis) caches, which that caller
+   * cannot fill if it runs in another process. Returns whether anything was put.
    */
   private boolean fillLocalCaches(@Nullable Object value) {
     storingOperations =
@@ -221,8 +222,8 @@ final class MethodLoad {
   }
 
   /**
-   * Corrects the local caches if the shared value has changed meanwhile. A waiter has no lease, so
-   * its puts may have overwritten a newer change.
+   * Brings the local caches in line with {@code current}, which was just read from the shared
+   * cache. This is needed because {@link #fillLocalCaches} may have undone a newer put or eviction.
    */
   private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper current) {
     if (current == null) {
@@ -256,8 +257,8 @@ final class MethodLoad {
   }
 
   /**
-   * Returns whether a protected cache refused to store the result, as after an eviction. It checks
-   * only if the method also has unprotected caches, from which the result must then be evicted.
+   * Returns whether a protected cache refused to store the result, as after an eviction. The result
+   * must then be evicted from the method's unprotected caches. If there are none, returns false.
    */
   private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);

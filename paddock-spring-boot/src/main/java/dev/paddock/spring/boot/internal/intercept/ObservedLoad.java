@@ -19,7 +19,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Counts one run of a method as a load of each cache in observe mode that the call missed. */
+/** Counts a method's run as one load for each cache that missed and is in observe mode. */
 final class ObservedLoad {
   private volatile List<ObserveModeStats> missedCaches = List.of();
   private volatile boolean methodRan;

@@ -122,8 +122,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /**
-   * Serves a blocking {@code sync} method. On an adopted cache, the cache writer protects the load,
-   * unless a decorator splits the call into a get and a put.
+   * Serves a blocking {@code sync} method. On an adopted cache, the cache writer protects the load.
+   * The writer cannot do so if a cache decorator splits the call into a get and a put.
    */
   @Override
   @SuppressWarnings("unchecked") // The cache holds the method's results.
@@ -432,8 +432,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
 
     /**
-     * Checks the condition again, because before version 6.1, Spring plans its put before Paddock
-     * takes the operation over.
+     * Checks the condition again, so that Spring skips a put that Paddock makes itself. Before
+     * version 6.1, Spring plans its put while {@link #isConditionPassing} still returns true.
      */
     @Override
     public boolean canPutToCache(@Nullable Object value) {
@@ -445,7 +445,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       return copyFactory.get();
     }
 
-    /** Evaluates the condition, but returns false if Paddock does the read and put for Spring. */
+    /** Returns false to make Spring skip a read and put that Paddock does itself. */
     @Override
     public boolean isConditionPassing(@Nullable Object result) {
       if (!isCacheable()) {

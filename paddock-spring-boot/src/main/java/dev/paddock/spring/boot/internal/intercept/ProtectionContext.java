@@ -82,7 +82,7 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
-  /** Creates the customizers early, so that a cached call need not. Returns whether they exist. */
+  /** Creates the customizer beans now, so that no cached call has to. Returns true on success. */
   public boolean tryCreateCustomizers() {
     return Beans.tryCreateEagerly(customizers);
   }
@@ -201,7 +201,7 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
     try {
       return cache.getNativeCache();
     } catch (RuntimeException e) {
-      // Ignore the failure. Spring's interceptor never calls this getter, so a cache may reject it.
+      // A working cache may throw here, because Spring's interceptor never calls getNativeCache().
       return null;
     }
   }

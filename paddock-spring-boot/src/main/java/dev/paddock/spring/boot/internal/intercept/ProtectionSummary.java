@@ -65,8 +65,9 @@ public final class ProtectionSummary {
   private final Set<String> annotatedCacheNames = new HashSet<>();
 
   /**
-   * Maps a cache's name to the first protected cache that a method reads before it. A name maps to
-   * itself if at least one method reaches that cache without first reading a protected one.
+   * For an annotation that lists several caches, maps each cache after the first protected one to
+   * that protected cache. A cache maps to itself if, in any annotation, no protected cache precedes
+   * it.
    */
   private final Map<String, String> firstProtectedCacheByName = new HashMap<>();
 
@@ -320,9 +321,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Updates a method's protection status, which was predicted at startup, on its first miss.
-   *
-   * @param unprotected the cache of an unprotected miss, or null if the miss was protected
+   * On a method's first miss, replaces the {@link Verdict} that was predicted for it at startup.
+   * @param unprotected the cache that missed, or null if the load was protected
    */
   void recordMiss(Method method, Object target, @Nullable Cache unprotected) {
     if (methodsWithMiss.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
@@ -343,8 +343,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Like {@link #recordMiss}, but ignores a cache that is normally protected, because an outage may
-   * have caused its unprotected miss.
+   * Like {@link #recordMiss}, but does nothing if the cache is normally protected. This miss may
+   * then have gone unprotected only because of an outage.
    */
   void recordMissIfNeverProtected(Method method, Object target, Cache cache) {
     if (!methodsWithMiss.containsKey(new MethodClassKey(method, target.getClass()))
@@ -383,8 +383,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Returns a method's cache names. If the method names no cache and Paddock's own caches are not
-   * in use, the set holds only the empty name, which selects the default protection mode.
+   * Returns a method's cache names. If it names none, returns the placeholder "", which has the
+   * default protection mode. The placeholder is left out if the application uses native caches.
    */
   private Set<String> cachesOf(String method) {
     Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());

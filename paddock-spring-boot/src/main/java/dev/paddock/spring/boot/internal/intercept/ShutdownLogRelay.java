@@ -20,7 +20,8 @@ import org.springframework.context.SmartLifecycle;
  * lost evictions. The engine logs through {@code java.util.logging}, whose handlers both Spring
  * Boot and the JVM's shutdown remove before any bean is destroyed.
  *
- * <p>As a post-processor, it is created before the engines and destroyed after them.
+ * <p>This bean is a post-processor only so that it is created before the engines and destroyed
+ * after them.
  */
 public final class ShutdownLogRelay
     implements SmartLifecycle, BeanFactoryPostProcessor, DisposableBean {
@@ -50,7 +51,7 @@ public final class ShutdownLogRelay
   @Override
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {}
 
-  /** Stops this bean just before {@link GracefulShutdown}. Stopping turns the log relay on. */
+  /** Makes Spring stop this bean just before {@link GracefulShutdown}. That starts the relay. */
   @Override
   public int getPhase() {
     return 2;
@@ -70,7 +71,6 @@ public final class ShutdownLogRelay
   @Override
   public void stop() {
     running = false;
-    // Add the handler only if neither the application nor another context has added one.
     if (engineLogger.getHandlers().length == 0) {
       engineLogger.addHandler(relay);
     }

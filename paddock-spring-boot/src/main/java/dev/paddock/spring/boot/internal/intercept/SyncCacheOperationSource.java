@@ -21,7 +21,7 @@ import org.springframework.util.StringUtils;
 /**
  * Sets {@code sync=true} on cacheable methods where Spring allows it. This protects Paddock's own
  * caches when the application subclasses the cache interceptor, which Paddock then cannot replace.
- * {@code ReactorContextInterceptor} preserves the Reactor context.
+ * For reactive methods, {@code ReactorContextInterceptor} then preserves the subscriber's context.
  */
 final class SyncCacheOperationSource implements CacheOperationSource {
   private final CacheOperationSource source;

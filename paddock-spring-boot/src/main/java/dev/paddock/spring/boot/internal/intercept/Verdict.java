@@ -12,7 +12,7 @@ record Verdict(String mode, String reason, boolean needsWarning) {
   static final Verdict NATIVE = new Verdict("native", "", false);
   static final Verdict COORDINATED = new Verdict("coordinated", "", false);
 
-  /** The first call will decide: {@link #ADOPTED} if possible, and else {@link #COORDINATED}. */
+  /** The cache will be adopted on its first call if that is possible, and else coordinated. */
   static final Verdict ADOPTED_OR_COORDINATED = new Verdict("adopted or coordinated", "", false);
 
   static final Verdict ASYNC_ON_COORDINATED_CACHE =

@@ -41,7 +41,6 @@ public class CallTrace {
         : () -> NONE;
   }
 
-  /** Returns a subscriber's trace, given the Micrometer observation in its Reactor context. */
   CallTrace forSubscriber(@Nullable Object observation) {
     return this;
   }

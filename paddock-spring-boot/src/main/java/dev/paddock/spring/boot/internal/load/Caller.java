@@ -102,7 +102,7 @@ public final class Caller {
         holdsDbConnection,
         System.nanoTime() - startNanos,
         false,
-        // Treat a read-write transaction as a lock holder, because it may hold row locks.
+        // Whether the caller may block others. A read-write transaction can, through its row locks.
         () -> inReadWriteTransaction || ContendedLocks.areHeldBy(threadId),
         inReadWriteTransaction,
         hasDeferredPuts,

@@ -33,7 +33,7 @@ final class ContendedLocks {
     return known.threadIds.contains(thread);
   }
 
-  /** Finds lock owners without stack traces, which would pause the JVM. Misses virtual threads. */
+  /** Skips stack traces, as taking them would pause the JVM. Virtual threads are not covered. */
   private static Set<Long> findOwners() {
     try {
       ThreadMXBean threads = ManagementFactory.getThreadMXBean();

@@ -31,7 +31,7 @@ public final class ExpectedPut implements TransactionSynchronization {
     void store(byte[] value, @Nullable Duration timeToLive);
   }
 
-  /** A thread's deferred puts. They stay bound while their transaction is suspended. */
+  /** A thread's puts that await a commit. They stay visible while the transaction is suspended. */
   private record DeferredPuts(Map<Object, ExpectedPut> byKey) {}
 
   /** The put that this thread is making for a load. */
@@ -76,8 +76,8 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * Stores a put under its load's lease, or drops it if a later load supersedes it. Returns false
-   * if the put belongs to no load, so the caller must send it.
+   * Stores a loaded value under its lease, or drops it if the transaction has since reloaded the
+   * key. Returns false if the put belongs to no load, in which case the caller must send it.
    */
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();

@@ -47,7 +47,7 @@ final class HeldDbConnections {
     return Boolean.TRUE.equals(found);
   }
 
-  /** Looks up the getters by reflection, because their signatures differ between versions. */
+  /** Uses reflection, because the getters' signatures differ between Hibernate versions. */
   private static List<Method> findIsConnectedGetters() {
     try {
       return List.of(

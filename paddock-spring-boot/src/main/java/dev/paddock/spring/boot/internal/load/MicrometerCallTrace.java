@@ -22,8 +22,8 @@ import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Traces a call with spans, whose tags follow those of {@code PaddockObservations}. Spans never
- * include the cache key, which may be a secret. This class starts no observation, which would
- * capture the tags that the method means to add to its caller's observation.
+ * include the cache key, which may be a secret. This class starts no observation, so that the tags
+ * which the cached method adds still reach its caller's observation.
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
 final class MicrometerCallTrace extends CallTrace {
@@ -103,7 +103,7 @@ final class MicrometerCallTrace extends CallTrace {
             });
   }
 
-  /** Starts a span. Returns null if there is no parent span, or the registry rejects the name. */
+  /** Returns null if there is no parent span, or observations of this name are disabled. */
   private @Nullable Span startSpan(String name, String verb, String cache) {
     if (parent == null || Observation.createNotStarted(name, registry).isNoop()) {
       return null;

@@ -22,7 +22,7 @@ public interface ProtectedEntry {
     default void onUncacheable(@Nullable Object result) {}
   }
 
-  /** Identifies the key within this process. */
+  /** Identifies the cache key within this process. */
   Object id();
 
   dev.paddock.Cache<?, ?> engine();

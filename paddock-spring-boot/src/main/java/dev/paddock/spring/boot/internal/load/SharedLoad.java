@@ -21,7 +21,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrap
 
 /** Runs one caller's method for one key, and hands its result to Spring's put. */
 public final class SharedLoad {
-  /** A cached method. Its argument is the innermost load, which is the parent of nested loads. */
+  /** Runs a cached method. The argument becomes the parent of any loads that the method starts. */
   public interface MethodInvoker<T extends @Nullable Object>
       extends Function<@Nullable ActiveLoad, T> {}
 

@@ -21,7 +21,6 @@ public final class TaskDecorators {
 
   private TaskDecorators() {}
 
-  /** Returns the application's decorators, else Micrometer's context propagation, else null. */
   public static @Nullable TaskDecorator find(ObjectProvider<TaskDecorator> beans) {
     TaskDecorator unique = beans.getIfUnique();
     if (unique != null) {

@@ -13,8 +13,8 @@ public final class DistributedRegistryLock extends RegistryLock implements Distr
   }
 
   /**
-   * Creates a lock. The return type is the superclass, so that verifying the caller does not load
-   * this class on older Spring Integration versions.
+   * Creates a lock. The return type is the superclass, so that the JVM's verifier need not load
+   * this class to check calling code. Loading it would fail before Spring Integration 7.
    */
   public static RegistryLock create(String name, RegistrySettings settings) {
     return new DistributedRegistryLock(name, settings);

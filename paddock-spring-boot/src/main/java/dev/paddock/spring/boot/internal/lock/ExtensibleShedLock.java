@@ -17,7 +17,7 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
     super(configuration);
   }
 
-  /** Extends the lease. Unlocks if it was lost, and throws if the store does not respond. */
+  /** Extends the lease, or returns empty if it was lost. Throws if the store does not respond. */
   protected final Optional<SimpleLock> tryExtend(
       Supplier<ExtensionOutcome> extension, SimpleLock extended) {
     return switch (StoreRetry.extendWithRetries(extension)) {

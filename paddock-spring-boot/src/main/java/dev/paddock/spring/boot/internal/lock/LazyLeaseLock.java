@@ -13,8 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the auto-configured {@link LeaseLock}, which a call during startup may need before it is a
- * bean. It connects only when asked, because a later bean may be the one that starts Redis.
+ * Builds the auto-configured {@link LeaseLock} on first use, which may come before the lock's bean
+ * exists. Connecting any sooner could fail, because a bean that is created later may start Redis.
  */
 public final class LazyLeaseLock implements AutoCloseable {
   private final ListenerBeans<LeaseListener> listeners;
@@ -22,7 +22,7 @@ public final class LazyLeaseLock implements AutoCloseable {
   private final ReentrantLock buildLock = new ReentrantLock();
   private volatile @Nullable LeaseLock instance;
 
-  /** Stores {@code lockFactory} for the first use. That function must not look up any beans. */
+  /** The {@code lockFactory} runs under a lock, so it must not look up any beans. */
   public LazyLeaseLock(
       ListenerBeans<LeaseListener> listeners,
       Function<List<LeaseListener>, LeaseLock> lockFactory) {

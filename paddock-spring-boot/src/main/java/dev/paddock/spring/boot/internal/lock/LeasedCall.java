@@ -31,7 +31,7 @@ final class LeasedCall {
   /** This call's lease, followed by those of the calls around it. */
   final List<SharedLease> heldLeases;
 
-  /** Completes when the call has ended and has given up its share of the lease. */
+  /** Completes once the call has ended and, if it was the last user, has released the lease. */
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   private final LeasedMethod method;

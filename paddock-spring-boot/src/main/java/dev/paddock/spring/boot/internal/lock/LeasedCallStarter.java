@@ -41,7 +41,6 @@ final class LeasedCallStarter {
     this.runningCalls = runningCalls;
   }
 
-  /** Waits for the lease and runs the method, both on this thread. */
   @Nullable Object run() throws Throwable {
     LeasedCall nested = tryBeginNestedCall();
     if (nested != null) {
@@ -64,14 +63,14 @@ final class LeasedCallStarter {
     } catch (IllegalStateException lost) {
       return CompletableFuture.failedFuture(lost);
     }
-    // Copy the future, so that a nested call also wraps its failure in a CompletionException.
+    // copy() wraps a nested call's failure in a CompletionException, as acquireAndRun() does.
     return nested == null ? acquireAndRun() : nested.runAndReleaseAsync().copy();
   }
 
   private CompletableFuture<@Nullable Object> acquireAndRun() {
     CompletableFuture<Optional<Lease>> acquiring = acquireAsync();
-    // Use a separate future. Cancelling a dependent stage would skip its callback, which releases a
-    // lease that is granted after the cancellation.
+    // Return a separate future, not the stage below. Cancelling that stage could skip the callback
+    // that releases a lease granted after the cancellation.
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unusedRun =
         acquiring
@@ -99,12 +98,7 @@ final class LeasedCallStarter {
     return new RetryingAcquisition(lock, lockName, method.options, System::nanoTime);
   }
 
-  /**
-   * Begins the call under the lease of an enclosing call.
-   *
-   * @return null if no enclosing call holds this lock
-   * @throws IllegalStateException if that lease was lost
-   */
+  /** Begins the call under an enclosing call's lease, if any. Throws if that lease was lost. */
   @Nullable LeasedCall tryBeginNestedCall() {
     for (SharedLease outer : enclosingLeases) {
       if (outer.isFor(lock, lockName)
@@ -115,7 +109,7 @@ final class LeasedCallStarter {
     return null;
   }
 
-  /** Call this only after {@link #tryBeginNestedCall} has returned null. */
+  /** Returns an ended enclosing call's lease. Valid once {@link #tryBeginNestedCall} gave null. */
   Optional<SharedLease> releasedEnclosingLease() {
     return enclosingLeases.stream().filter(outer -> outer.isFor(lock, lockName)).findFirst();
   }

@@ -35,18 +35,17 @@ import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans with a {@link Leased} method that would run without its lease, and looks up the
- * lock early for valid beans.
- *
- * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
- * the beans that they need, before all post-processors exist.
+ * Rejects beans with a {@link Leased} method that would run without its lease. For valid beans, it
+ * looks up the {@code LeaseLock} early.
+ * <p>This class is an {@link AopInfrastructureBean}, so Spring does not try to proxy it. Trying
+ * would create the application's advisors and their dependencies before all post-processors exist.
  */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 public final class LeasedProxyCheck
     implements BeanPostProcessor, AopInfrastructureBean, SmartInitializingSingleton {
   private final ConfigurableListableBeanFactory beans;
 
-  /** Beans that post-processors needed, possibly before proxies could be created. */
+  /** Beans that predate this post-processor, so Spring may have been unable to proxy them. */
   private final List<String> earlyBeanNames;
 
   private final Map<Class<?>, List<Method>> methodsByClass = new ConcurrentReferenceHashMap<>();
@@ -83,7 +82,7 @@ public final class LeasedProxyCheck
     return bean;
   }
 
-  /** Checks what post-processing misses: early beans, and proxies in dependency cycles. */
+  /** Checks the beans that were created before this one, or proxied in a dependency cycle. */
   @Override
   public void afterSingletonsInstantiated() {
     for (String name : beans.getSingletonNames()) {
@@ -145,7 +144,7 @@ public final class LeasedProxyCheck
             LeasedMethod.messagePrefix(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
-      // Validate each leased method, because Spring stops matching at a bean's first one.
+      // matches() validates a method, but Spring calls it only until a bean's first method matches.
       var unused = interceptor.matches(method, type);
     }
   }

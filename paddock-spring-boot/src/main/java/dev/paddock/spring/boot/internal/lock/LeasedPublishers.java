@@ -42,7 +42,7 @@ final class LeasedPublishers {
               return runUnderLease(method, requests.apply(enclosing));
             });
     ReactiveAdapter adapter = method.reactiveAdapter;
-    // Use singleOrEmpty to delay the value until this call has released its share of the lease.
+    // singleOrEmpty holds the value back until this call has stopped using the lease.
     Publisher<Object> result = method.emitsMultipleValues ? work : work.singleOrEmpty();
     return adapter == null ? result : adapter.fromPublisher(result);
   }

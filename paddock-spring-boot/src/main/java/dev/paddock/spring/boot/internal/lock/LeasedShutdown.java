@@ -36,8 +36,9 @@ import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 
 /**
- * Keeps locks open while jobs finish. Spring destroys dependents first, so the order becomes:
- * executors and leased beans, then this bean, which waits for remaining calls, then the locks.
+ * Keeps {@link LeaseLock}s open at shutdown until running {@link Leased} calls end. It registers
+ * bean dependencies that make Spring destroy executors and leased beans first. This bean is
+ * destroyed next and waits for the remaining calls, and the locks close last.
  */
 @Lazy(false)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
@@ -113,13 +114,13 @@ public final class LeasedShutdown
     return leaseInterceptor != null;
   }
 
-  /** Stops this bean just before the connection factories, which stop in phase 0. */
+  /** Makes Spring stop this bean just before the connection factories, which are in phase 0. */
   @Override
   public int getPhase() {
     return 1;
   }
 
-  /** Waits for running calls if there is a Jedis or Redisson factory, which is about to stop. */
+  /** With Jedis or Redisson, waits for running calls now, before the connection factory stops. */
   @Override
   public void stop() {
     if (Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
