@@ -84,7 +84,7 @@ public final class LockKeyExpression {
         Stream.concat(
                 templateVariables(leased.value()),
                 bareVariables(leased.value()).filter(parameters::contains))
-            // Allow a parameter that is also in the key, since each value then gets its own lock.
+            // Tolerate a parameter that the key uses too, as each value still gets its own lock.
             .filter(variable -> bareVariables(leased.key()).noneMatch(variable::equals));
     Stream<String> elsewhere =
         Stream.of(
@@ -144,7 +144,6 @@ public final class LockKeyExpression {
     return formatKey(value);
   }
 
-  /** Formats a key with {@code toString()}, but expands arrays and sorts sets and maps. */
   public static String formatKey(@Nullable Object value) {
     if (value == null) {
       return "null";

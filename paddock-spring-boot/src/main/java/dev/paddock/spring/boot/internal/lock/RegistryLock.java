@@ -132,7 +132,7 @@ public class RegistryLock implements Lock {
           hold.takeOwnership(own);
           return true;
         }
-        // Another local thread lost its lease but has not unlocked yet, so release ours and wait.
+        // Another local thread lost its lease but still holds this lock. Wait for its unlock.
         hold.releaseLease();
         if (other != null) {
           var unused =
@@ -234,8 +234,8 @@ public class RegistryLock implements Lock {
   }
 
   /**
-   * One thread's hold on the lock. The timer that checks whether the thread is alive also keeps the
-   * lock from being garbage collected.
+   * One thread's hold on the lock. A timer regularly checks that the thread is alive. The timer's
+   * reference to this hold also keeps a held lock from being garbage collected.
    */
   private final class Hold {
     final Thread thread = Thread.currentThread();
@@ -244,7 +244,7 @@ public class RegistryLock implements Lock {
     final SharedLease sharedLease;
     final @Nullable TimedLease timedLease;
 
-    /** Whether the thread re-entered the lock after its hold with a TTL had expired or was lost. */
+    /** Whether this hold replaces the same thread's earlier one, which expired or was lost. */
     final boolean reenteredAfterExpiry;
 
     int holdCount;

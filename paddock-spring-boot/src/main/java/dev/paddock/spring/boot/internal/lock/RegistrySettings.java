@@ -8,6 +8,6 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import java.util.function.BooleanSupplier;
 
-/** The settings that all locks of a registry share. {@code options} do not enable renewal. */
+/** The settings of a registry's locks. Each lock adds renewal to {@code options} if needed. */
 public record RegistrySettings(
     LeaseLock leaseLock, LeaseOptions options, BooleanSupplier renewsLocksWithTtl) {}

@@ -21,12 +21,12 @@ import java.util.function.Supplier;
  * nested future or publisher can outlive the holder's own call. Unlocking a ShedLock or registry
  * lock can therefore return without releasing the lease. Thread-safe.
  *
- * <p>Making the outer call wait would deadlock nested work that depends on the outer call's return.
- * Giving a nested call its own lease would deadlock an outer call that waits for the nested result.
+ * <p>The outer call cannot wait for nested calls to end, because they may depend on its return. Nor
+ * can a nested call wait for its own lease, because the outer call may be waiting for its result.
  *
- * <p>A nested call's durations are ignored, as in ShedLock, because a lease has only one set of
- * terms. {@code @Leased} and ShedLock look for every holder on their thread, because they would
- * otherwise skip a nested call silently.
+ * <p>A nested call's durations are ignored, as in ShedLock, because the outer call has already set
+ * the lease's durations. {@code @Leased} and ShedLock also share a lease that their thread holds
+ * through another lock API. Otherwise they would find the lock taken and silently skip the call.
  *
  * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. A call
  * is nested only if it finds the lease on its thread or in its Reactor context, so unrelated
@@ -77,7 +77,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
    * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
    */
   boolean tryAddNestedCall(Supplier<? extends RuntimeException> lost) {
-    // Check validity first, so that a concurrent release is not mistaken for a loss.
+    // Check isValid() before isInUse(), or a release in between would look like a lost lease.
     if (lease.isValid()) {
       return tryAddReference();
     }
@@ -101,8 +101,8 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
   }
 
   /**
-   * Ends one call's share of the lease, and releases the lease if that was the last. The future may
-   * complete on the store's I/O thread.
+   * Ends one call's share of the lease, and releases the lease if no other call shares it. The
+   * future may complete on the store's I/O thread.
    *
    * @param hold how long from now the lock must stay taken, even if another call releases the lease
    * @return how the lease ended; {@code RELEASED} if it is valid and other calls still share it
@@ -137,7 +137,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
       lease.onLost(
           () -> {
             lost = true;
-            // Run each listener in its own task, because stopping a call runs application code.
+            // A listener may run application code, so give each its own task.
             lossListeners.forEach(DirectLeaseOps.executor(lease)::execute);
           });
     }

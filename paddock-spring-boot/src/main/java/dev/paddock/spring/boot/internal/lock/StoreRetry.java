@@ -30,7 +30,6 @@ public final class StoreRetry {
     this(Duration.ZERO, System::nanoTime);
   }
 
-  /** Allows retries from now for {@code waitTime}, or for the default timeout if that is zero. */
   StoreRetry(Duration waitTime, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     deadlineNanos =
@@ -58,7 +57,6 @@ public final class StoreRetry {
             .join();
   }
 
-  /** Repeats an extension until the store answers, for up to 10 seconds. */
   public static ExtensionOutcome extendWithRetries(Supplier<ExtensionOutcome> extension) {
     StoreRetry retry = new StoreRetry();
     ExtensionOutcome outcome;
@@ -69,8 +67,8 @@ public final class StoreRetry {
   }
 
   /**
-   * Waits up to 10 seconds for a release to reach the store. The engine retries in the background,
-   * but only until the {@code LeaseLock} is closed, which the application may do next.
+   * Waits up to 10 seconds for a release to reach the store. Without this wait, the application
+   * could close the {@code LeaseLock} first, which would stop the engine's background retries.
    *
    * @param hold how long the store may keep the lease after the release
    */

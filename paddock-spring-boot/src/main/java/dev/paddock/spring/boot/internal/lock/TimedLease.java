@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A lease that a timer releases when its time to live is over. The store's own expiry may come too
- * late, because stores have a minimum lease time, an extension never shortens a lease, and a lease
- * must outlast a round trip to be granted. Thread-safe.
+ * late. Stores have a minimum lease time, and grant only leases that outlast a round trip. An
+ * extension cannot shorten a lease in the store either. Thread-safe.
  */
 public final class TimedLease {
   public static final Duration MAX_LEASE_TIME = Duration.ofDays(365);

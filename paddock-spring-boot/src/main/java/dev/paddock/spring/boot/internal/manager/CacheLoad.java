@@ -33,9 +33,9 @@ final class CacheLoad {
   }
 
   /**
-   * Returns a copy of the loader's result for the engine to store. Nothing is cached if the result
-   * can't be copied, or if the transaction may have read it before the key changed. In both cases,
-   * this {@code CacheLoad} is returned as a placeholder.
+   * Returns a copy of the loader's result for the engine to store. Caches nothing if the result
+   * can't be copied, or may predate a change of the key. It then returns {@code this} as a
+   * placeholder, which {@link #originalOrCopy} replaces with the result.
    */
   @Nullable Object copyForStorage(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof VetoedResult) {

@@ -11,7 +11,6 @@ import java.util.List;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.ClassUtils;
 
-/** Chooses between Jackson 2 and Jackson 3. */
 public final class JsonCodecs {
   /** The classes by which Jackson 3 is detected. A native image needs hints for them. */
   public static final List<String> JACKSON_3_CLASSES =

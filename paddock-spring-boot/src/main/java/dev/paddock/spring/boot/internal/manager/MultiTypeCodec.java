@@ -55,7 +55,7 @@ import org.springframework.core.ResolvableType;
  * <p>Types may be declared while the cache is in use, because beans may be created late.
  */
 public final class MultiTypeCodec implements Codec<Object> {
-  /** Types that need no declaration for the typed form. */
+  /** Types that may be stored under their own name without being {@link #declare declared}. */
   private static final List<Class<?>> BASIC_TYPES =
       List.of(
           String.class,
@@ -203,7 +203,7 @@ public final class MultiTypeCodec implements Codec<Object> {
     // Encode a copy, because Jackson calls getters, which could change the caller's object.
     Object copy = verifiedCopy(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
-      // Use only declared and basic types, because other instances may not know the rest.
+      // Use only declared and basic types. Another process may be unable to decode any other.
       if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
@@ -217,7 +217,7 @@ public final class MultiTypeCodec implements Codec<Object> {
     return treeEncoding.prependTypeName(treeEncoding.codec().encode(tree));
   }
 
-  /** A round trip is no proof, because an initializer may restore an omitted field by chance. */
+  /** Detects omitted fields. Decoding can hide one whose initializer yields the same value. */
   private static boolean jsonNamesAllFields(byte[] payload, List<?> tree) {
     String json = new String(payload, UTF_8);
     return TreeWriter.fieldNames(tree)
@@ -317,7 +317,7 @@ public final class MultiTypeCodec implements Codec<Object> {
     }
     Encoding encoding = encodings.get(name);
     if (encoding == null) {
-      // The message omits the name, because stored data is untrusted.
+      // Keep the type name out of the message, because stored data is untrusted.
       throw new CodecException("the payload is of a type that this cache does not hold", null);
     }
     return encoding.codec().decode(body);
@@ -331,8 +331,8 @@ public final class MultiTypeCodec implements Codec<Object> {
       warnings.warnOnce(message, message);
       throw new CodecException(message, null);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // Omit the cause, which may quote the value. A StackOverflowError comes from a set that
-      // contains itself.
+      // Omit the cause, which may quote the value. A payload with a set that contains itself causes
+      // a StackOverflowError.
       throw new CodecException("the payload is malformed: " + e.getClass().getName(), null);
     }
   }
@@ -370,7 +370,6 @@ public final class MultiTypeCodec implements Codec<Object> {
       }
     }
 
-    /** Returns the payload, or null if this encoding fails or does not restore the value. */
     byte @Nullable [] tryEncode(Object value, Predicate<Object> isExact) {
       try {
         byte[] body = codec().encode(value);

@@ -168,7 +168,7 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
               "caching is off, because a custom keyFormat can't be combined with a computed"
                   + " prefix. Move the prefix into the key format, or remove the key format");
     }
-    // Tag values by prefix unless the builder has a loader, whose calls cannot be given tags.
+    // Tag values by prefix, unless the cache has its own loader, whose values would lack the tag.
     boolean tagged =
         standardKeys
             && spring.computesPrefix()
@@ -194,7 +194,7 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
 
   /**
    * Applies Spring's prefix, null handling and TTL to the options that are still unset. Returns
-   * whether the application's TTL function applies.
+   * true if the application's {@code TtlFunction} is to compute each entry's TTL.
    */
   private static boolean applySpringSettings(
       RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Revokes the lease of one key in Paddock's own manager, by invalidating it. A key that has a fresh
- * value is skipped, so that a put by the evicting method survives.
+ * Revokes a key's lease in one of Paddock's own caches, by invalidating the key. Skips a key with a
+ * fresh value, because the method that evicted the key may have put that value afterwards.
  */
 record NativeKeyRevoker(Cache<Object, Object> cache, Object key)
     implements CommitRevocations.Revoker {

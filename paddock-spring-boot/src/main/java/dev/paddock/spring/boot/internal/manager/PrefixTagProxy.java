@@ -50,7 +50,7 @@ final class PrefixTagProxy implements InvocationHandler {
       return target.refresh(
           args[0], (Loader<Object, Object>) args[1], withPrefixTag(args[0], target.options()));
     } else if (method.isDefault()) {
-      // The default method calls the overload that takes options, which is tagged above.
+      // A default method calls the overload with options on this proxy, which then adds the tag.
       return InvocationHandler.invokeDefault(proxy, method, args);
     }
     try {

@@ -82,7 +82,7 @@ final class PrefixedKeyFormat implements KeyFormat<Object> {
 
   private Object applyCustomConverter(Object key) {
     Class<?> type = key.getClass();
-    // Skip converters for these types, or the keys of values that are already stored would change.
+    // Never convert JDK types, SimpleKeys or records, so that existing entries keep their keys.
     if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {
       return key;
     }

@@ -65,8 +65,8 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
   }
 
   /**
-   * Runs a call with its own subscription future, so that a nested cacheable method never waits for
-   * the outer method's subscriber.
+   * Runs a call during which {@link #whenSubscribed} uses {@code subscribed}. Each call sets its
+   * own future, so that a nested cacheable method never waits for the outer method's subscriber.
    */
   private static @Nullable Object invokeWithSubscriptionFuture(
       @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)

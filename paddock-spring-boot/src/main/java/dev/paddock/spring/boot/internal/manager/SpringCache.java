@@ -64,10 +64,10 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   /**
    * The Spring-specific settings of a cache.
    *
-   * @param keyPrefixer binds a key to the calling thread's prefix
-   * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
+   * @param keyPrefixer pairs a key with the key prefix that is computed for the calling thread
+   * @param prefixTag the tag on values with that prefix, or null if a clear covers all values
    * @param computedTtlSettings the source of each entry's TTL, if that is computed
-   * @param cachingDisabled true if the stored values may be those of another database
+   * @param cachingDisabled true if caching must stop, as the values may be another database's
    */
   record Settings(
       CallOptions<Object, Object> options,
@@ -194,8 +194,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Binds a key to this thread's prefix. Every read calls this, so it also checks whether caching
-   * must be disabled.
+   * Pairs a key with this thread's key prefix. This is also the place that checks whether caching
+   * must be disabled, because every read passes through it.
    */
   Object bindPrefix(Object key) {
     disableCachingIfRequired();
@@ -407,8 +407,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Calls the loader, and turns an exception into a failed future. It removes Spring's wrapper,
-   * which Spring would not unwrap inside a future.
+   * Calls the loader, and turns an exception into a failed future. Unwraps a {@link
+   * ThrowableWrapper}, because Spring would not unwrap one that arrives in a future.
    */
   private static <T> CompletableFuture<T> startLoader(Supplier<CompletableFuture<T>> valueLoader) {
     try {
@@ -421,9 +421,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Stores the result of a call that {@link ActiveLoad#skipsProtection is nested too deeply to be
-   * protected}. Unlike a put, it stores nothing while the key is being loaded, even by an enclosing
-   * call.
+   * Stores the result of a {@link ActiveLoad#skipsProtection deeply nested}, unprotected call.
+   * Unlike a put, it stores nothing while the key is being loaded, even by an enclosing call.
    */
   private void storeUnlessLoading(Object key, @Nullable Object value) {
     if (!mayStoreLoad()) {
@@ -482,11 +481,12 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Records that a key, or the whole cache if the key is null, has an outbox row. This matters in a
-   * cache that is not transaction-aware: delivering the row evicts the transaction's later puts, so
-   * {@link #put} repeats them after the commit. Changing the key again cancels the repeated put.
-   * The delivery still costs a miss if the value came from {@code putIfAbsent}, or from a direct
-   * put of a key that was evicted before the transaction began, because neither write is repeated.
+   * Records that the transaction has an outbox row for a key, or for the whole cache if the key is
+   * null. A cache that is not transaction-aware stores later puts immediately, and delivering the
+   * row evicts them. So {@link #put} repeats them after the commit, unless the key changes again.
+   *
+   * <p>Two writes are not repeated, and so cost a miss: {@code putIfAbsent}, and a direct put of a
+   * key that was evicted before the transaction began.
    */
   private void markChangedInTransaction(@Nullable Object key) {
     if (!settings.transactionAware
@@ -519,8 +519,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       cache.put(bound, copy, ttl == null ? settings.options : settings.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // Evict, because the interrupted put may still reach Redis, and the staleness check below
-        // will not run. Store failures need no handling here, because the engine evicts the key.
+        // The interrupted put may still reach Redis and escape the check below, so evict the key. A
+        // put that fails in the store needs no such handling, because the engine evicts its key.
         invalidateInBackground(bound);
       }
       throw e;
@@ -535,7 +535,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     var unused = cache.invalidateAsync(bound);
   }
 
-  /** Stores a missing value immediately, even in a transaction, as the caller needs the result. */
+  /** Stores immediately, even in a transaction, as the caller must learn if the key was absent. */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
@@ -669,8 +669,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Records an eviction, or a clear if the key is null, in the outbox if there is one. Returns true
-   * if this call is only meant to record it, not to perform it.
+   * Records an eviction in the outbox, if there is an outbox. A null key means a clear. Returns
+   * true if the caller must not evict, because the write is {@link WriteIntent#OUTBOX_ONLY}.
    */
   private boolean recordInOutbox(@Nullable Object key) {
     outbox()

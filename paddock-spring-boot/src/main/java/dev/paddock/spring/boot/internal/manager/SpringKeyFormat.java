@@ -30,7 +30,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Converts Spring's cache keys to bytes. Simple keys have the standard format. Several parameters
+ * Converts Spring's cache keys to bytes. A simple key is stored as its text. Several parameters
  * become {@code (eu,42)}, a record {@code \Route(a,b)}, and a list or array {@code \list(1,2)}.
  * Sets, maps and page requests follow the same pattern.
  *

@@ -20,12 +20,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Decides whether a value that the calling thread loads may be stored. It must be committed data
- * that is no older than the load.
+ * Decides whether a value that the calling thread loads may be stored. The value must be committed
+ * data that is no older than the load.
  *
  * <p>That holds outside a transaction, in a transaction that begins with the cacheable method
- * itself, and in a read-only transaction at READ COMMITTED. In all other cases, this class assumes
- * that the transaction has written, because Spring cannot tell.
+ * itself, and in a read-only transaction at READ COMMITTED. Any other transaction may read an old
+ * snapshot or its own uncommitted writes, and Spring cannot tell whether it does.
  */
 final class TransactionPolicy {
   private static final boolean HAS_SPRING_JDBC =
@@ -76,8 +76,9 @@ final class TransactionPolicy {
   }
 
   /**
-   * Returns whether a load may be stored, provided that the outbox finds its key unchanged. That
-   * requires a read-only transaction without cache writes, and a load that runs on this thread.
+   * Returns whether a load may be stored if the outbox later confirms that its key is unchanged.
+   * The transaction must be read-only and without cache writes, and the load must run on this
+   * thread.
    */
   boolean mayStoreAfterOutboxCheck(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();

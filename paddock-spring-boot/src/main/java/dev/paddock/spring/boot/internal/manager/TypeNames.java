@@ -35,7 +35,6 @@ final class TypeNames {
     return type.getTypeName();
   }
 
-  /** Returns false for {@code Object} and type variables, which name no particular class. */
   static boolean isSpecific(Type type) {
     if (type instanceof TypeVariable<?>) {
       return false;
@@ -46,7 +45,6 @@ final class TypeNames {
     return !type.equals(Object.class);
   }
 
-  /** Throws {@link IllegalArgumentException} if the text is malformed or names no class. */
   static Type parse(String text, ClassLoader loader) {
     Parser parser = new Parser(text, loader);
     ResolvableType type = parser.parseType();

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.util.ByteUtils;
 
 /**
- * A custom outbox row, for a change of an adopted cache that the engine cannot deliver. Its stored
- * payload is a kind byte, the length and UTF-8 bytes of the cache's name, for a put the SHA-256 of
- * its value, and the key or pattern.
+ * A custom outbox row, for a change of an adopted cache that the engine cannot deliver by itself.
+ * The payload starts with a kind byte and the cache's name (length and UTF-8 bytes). A put then has
+ * the SHA-256 of its value. The key or pattern comes last.
  *
  * <p>The payload of a clear that keeps some values also has their count, keys and digests. Such a
  * payload is only used in memory.
@@ -129,8 +129,8 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   /**
-   * Clears the range, apart from the keys that {@code sparing} returns. Leases are revoked before
-   * those keys are determined, so that no earlier load can still overwrite them.
+   * Clears the range, apart from the keys that {@code sparing} returns. Revokes leases first, so
+   * that an earlier load cannot overwrite a value after {@code sparing} has checked it.
    */
   private void clearExcept(
       WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
@@ -147,7 +147,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
     deleter.deleteAll(range.bytes(), sweep).toCompletableFuture().join();
   }
 
-  /** Waits for pending puts, and returns the kept keys that still hold their expected values. */
+  /** Waits for pending puts, and returns the keys whose values still match {@code keptDigests}. */
   private Set<KeyRange> keysHoldingKeptValues(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intactKeys = new HashSet<>();
     for (Iterator<KeyRange> keys = keptDigests.keySet().iterator(); keys.hasNext(); ) {
