@@ -174,7 +174,6 @@ final class CNumbers {
     return text.getBytes(ISO_8859_1);
   }
 
-  /** Implements Lua 5.1's {@code tostring}. */
   static LuaString toLuaString(LuaValue value) {
     if (value.type() == LuaValue.TNUMBER) {
       return LuaString.valueOf(tostring(value.todouble()));
@@ -214,7 +213,7 @@ final class CNumbers {
     String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : positiveSign(flags);
     String body;
     if (Double.isNaN(number)) {
-      // Print NaN with its sign, as glibc does. On x86, 0/0 gives "-nan".
+      // NaN also gets its sign below, as in glibc. On x86, 0/0 gives "-nan".
       body = "nan";
     } else if (Double.isInfinite(number)) {
       body = "inf";

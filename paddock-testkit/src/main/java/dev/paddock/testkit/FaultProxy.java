@@ -236,7 +236,7 @@ public final class FaultProxy implements AutoCloseable {
     }
     ProxiedConnection connection = new ProxiedConnection(client, server);
     openConnections.add(connection);
-    // Check after registering the connection, so that a concurrent close or heal cannot miss it.
+    // Check only after adding the connection, or a concurrent close or healByReset could miss it.
     if (closed || connection.ownFaults.replaced) {
       connection.closeSockets(false);
       return;
@@ -275,7 +275,6 @@ public final class FaultProxy implements AutoCloseable {
           }
         }
       } catch (IOException e) {
-        // The peer or this proxy closed the socket, so tell the writer thread to stop.
         queue.add(new Chunk(System.nanoTime(), new byte[0]));
         return;
       }

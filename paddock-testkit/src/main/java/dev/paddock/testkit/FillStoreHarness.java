@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface FillStoreHarness extends AutoCloseable {
 
-  /** Returns the test's own environment, which must be the same instance on every call. */
+  /** Returns the test's clocks, timers and executor; the same instance on every call. */
   Environment environment();
 
   /**
@@ -30,15 +30,12 @@ public interface FillStoreHarness extends AutoCloseable {
    */
   FillStore open(Environment clientEnvironment);
 
-  /**
-   * Returns a console for the server's raw keys and settings, which must be the same instance on
-   * every call.
-   */
+  /** Returns a console for the server's raw keys and settings; the same instance on every call. */
   RedisConsole console();
 
   /**
-   * Returns whether the server supports {@code REPLICAOF}. Cluster nodes do not, and their replicas
-   * redirect writes instead of rejecting them.
+   * Returns whether tests can make the server a read-only replica with {@code REPLICAOF}. Cluster
+   * nodes lack that command, and their replicas redirect writes instead of rejecting them.
    *
    * @return true unless overridden
    */

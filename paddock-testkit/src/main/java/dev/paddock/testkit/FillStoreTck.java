@@ -1564,7 +1564,7 @@ public abstract class FillStoreTck {
     assertThat(readInvalidationTime()).isEqualTo(far);
   }
 
-  /** Tests that an invalidation timestamp keeps the longer of two TTLs. */
+  /** Tests that invalidating a tag again with a shorter TTL does not shorten its key's TTL. */
   @Test
   public final void barrier_raisedForLess_lastsAsLongAsBefore() {
     await(store.raiseBarrier(new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", 0, GRACE_MILLIS)));
@@ -1573,7 +1573,7 @@ public abstract class FillStoreTck {
         .isGreaterThan(LONG_MILLIS);
   }
 
-  /** Tests that an invalidation timestamp overwrites foreign data under its key. */
+  /** Tests that invalidating a tag overwrites non-Paddock data under the tag's Redis key. */
   @Test
   public final void barrier_overSomethingElse_takesItsPlace() {
     for (String[] other :
@@ -1619,7 +1619,7 @@ public abstract class FillStoreTck {
         .doesNotHaveDuplicates();
   }
 
-  /** Tests the log of tag invalidations where it wraps around, with braces in the key prefix. */
+  /** Tests that the tag invalidation log can wrap around, also if the key prefix has braces. */
   @Test
   public final void tagLog_returnsItsEndOrReportsAGap() {
     MarkerStore markers = markerStoreOrSkip();
@@ -1944,7 +1944,7 @@ public abstract class FillStoreTck {
     return requireNonNull(leaseKey(), "no lease record").bytes();
   }
 
-  /** Finds the lease record of a key by its name: {@code pdk:{TAG}:<key>}. */
+  /** Finds the key of a value's lease record, which has the form {@code pdk:{TAG}:<key>}. */
   private @Nullable StoreKey leaseKey(StoreKey of) {
     String suffix = "}:" + decodeLatin1(of);
     List<StoreKey> all = new ArrayList<>();

@@ -21,7 +21,6 @@ final class InMemoryChannels {
     /** Returns whether this subscriber uses unsharded pub/sub, even on a sharded server. */
     boolean isUnsharded();
 
-    /** Returns whether the subscription or its connection has been closed. */
     boolean isClosed();
 
     /** Sends a message to the client. Never called under the server's lock. */

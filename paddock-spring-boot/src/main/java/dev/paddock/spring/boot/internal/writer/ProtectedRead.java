@@ -37,8 +37,8 @@ import org.springframework.cache.support.SimpleValueWrapper;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
- * Serves one read of a protected cache. It sends the application's own command, which is usually
- * the only one, and reports the reply to the {@link ReadObserver} that observes the lookup.
+ * Serves one read of a protected cache. It sends the application's own read command, and reports
+ * the reply to the lookup's {@link ReadObserver}. A hit usually needs no other command.
  */
 final class ProtectedRead {
   private final WriterBinding writer;
@@ -134,7 +134,7 @@ final class ProtectedRead {
 
   private CompletableFuture<?> retrieve(@Nullable ReadObserver read, MethodInvocation call) {
     WriteSequencer.Pending pending = cache.writes().pending(writer.engineKey(key));
-    // Do not defer a custom writer's read until pending writes end: it may need this thread.
+    // A custom writer may depend on this thread, so it reads now even if writes are pending.
     if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(read, call, pending == null);
     }
@@ -256,7 +256,7 @@ final class ProtectedRead {
         | LoadFailedException
         | TooManyLoadsException
         | PaddockInterruptedException e) {
-      // Wrap the exception, or a lenient error handler would swallow it and run the method.
+      // Wrap the exception, or a lenient CacheErrorHandler would swallow it and let the method run.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
     }
   }

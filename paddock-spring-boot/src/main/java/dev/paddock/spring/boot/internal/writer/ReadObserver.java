@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * Observes one cache lookup in the cache writer, below the application's decorators, key prefixes
- * and serializers. It can also answer the lookup with bytes from another caller's load.
+ * Observes one cache lookup as it reaches the cache writer, after the application's decorators and
+ * key prefixes have been applied. It can also answer with bytes from another caller's load.
  */
 public final class ReadObserver {
   private static final ScopedThreadLocal<ReadObserver> CURRENT = new ScopedThreadLocal<>();
@@ -27,7 +27,7 @@ public final class ReadObserver {
   public enum ReadOutcome {
     SUCCEEDED,
 
-    /** A write of this process is unconfirmed, so the value may be stale and counts as a miss. */
+    /** Redis has not confirmed this process's write of the key, so the value counts as a miss. */
     MAYBE_STALE,
 
     FAILED
@@ -37,8 +37,8 @@ public final class ReadObserver {
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey writerKey, byte @Nullable [] value, ReadOutcome outcome) {
     /**
-     * Records that the caller goes on to load the value. If the read failed, the application
-     * evidently ignores read errors, so the circuit breaker may make other reads fail fast.
+     * If this read failed, tells the circuit breaker that the caller loads the value anyway. This
+     * shows that the application ignores read errors, so further reads may fail fast.
      */
     public void reportIgnoredError() {
       ReadCircuitBreaker circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
@@ -57,15 +57,15 @@ public final class ReadObserver {
 
     /**
      * Returns whether callers can share a load after this read. With a custom writer, waiters must
-     * read the loaded value from Redis, so a failed or untrusted read rules out sharing.
+     * read the loaded value from Redis, so a FAILED or MAYBE_STALE read rules out sharing.
      */
     public boolean allowsSharedLoad() {
       return outcome == ReadOutcome.SUCCEEDED || writerKey.writer().allowsDirectAccess();
     }
 
     /**
-     * Returns whether the loaded value may be put without a lease. An unconfirmed write forbids the
-     * put. For a {@code sync} method, a failed read forbids it too, as in Spring.
+     * Returns whether the loaded value may be put without a lease. MAYBE_STALE forbids the put. So
+     * does FAILED for a {@code sync} method, where Spring would not put either.
      */
     boolean allowsPutWithoutLease(boolean sync) {
       return outcome == ReadOutcome.SUCCEEDED || (outcome == ReadOutcome.FAILED && !sync);
@@ -116,7 +116,10 @@ public final class ReadObserver {
     return again;
   }
 
-  /** Returns the bytes to replay, or null to read Redis. Outside a replay, counts the read. */
+  /**
+   * Returns the bytes from {@link #copyForReplay}, or null to read Redis. Only the original
+   * observer counts reads.
+   */
   byte @Nullable [] replayOrCountRead(byte[] key) {
     if (valueToReplay == null) {
       readCount++;
@@ -142,8 +145,8 @@ public final class ReadObserver {
   }
 
   /**
-   * Discards the failure or unreadable hit of a {@code sync} lookup, so that repeating the lookup
-   * loads the value without reading again. Returns false if the lookup was an ordinary miss.
+   * Marks the failed read or unreadable hit of a {@code sync} lookup as a miss. Repeating the
+   * lookup then loads the value without reading again. Returns false if no such reply was saved.
    */
   public boolean rejectSyncReply() {
     rejectedReply = syncLookupReply;
@@ -154,7 +157,6 @@ public final class ReadObserver {
     receivedSharedValue = true;
   }
 
-  /** Returns whether a {@code sync} lookup received the bytes of another caller's load. */
   public boolean hasSharedValue() {
     return receivedSharedValue;
   }
@@ -173,7 +175,7 @@ public final class ReadObserver {
     return Thread.currentThread().equals(replyThread) && !callerThread.equals(replyThread);
   }
 
-  /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
+  /** Returns whether the lookup is being repeated, to replay a value or after a rejected reply. */
   boolean isRepeatedLookup() {
     return valueToReplay != null || rejectedReply != null;
   }

@@ -56,7 +56,7 @@ record UnprotectedRead(
       observation.onRead(found != null);
       return found;
     }
-    // Discard the dependent stage, so that the application gets its writer's own future.
+    // Return the writer's own future to the application, not the one that whenComplete creates.
     var unused =
         reply.whenComplete(
             (value, failure) -> {
@@ -134,7 +134,7 @@ record UnprotectedRead(
     }
   }
 
-  /** Stores a value, synchronously if the key is absent. Observe mode records whether it was. */
+  /** Stores a value, synchronously if the key is absent. */
   private byte[] storeLoadedValue(byte[] value, @Nullable Duration ttl) {
     // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =
@@ -150,7 +150,7 @@ record UnprotectedRead(
     return value;
   }
 
-  /** In observe mode, checks for a sample of loads whether another caller has stored a value. */
+  /** In observe mode, rereads the key after some loads to see if another caller stored it first. */
   void sampleAvoidableLoad() {
     if (observation == null) {
       return;

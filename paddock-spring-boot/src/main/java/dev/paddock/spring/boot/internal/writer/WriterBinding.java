@@ -27,11 +27,11 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  *
  * <p>A custom writer or connection factory may change keys, values or the database. Its caches are
  * adopted <em>indirectly</em>: the engine coordinates loads under a key of its own, and values only
- * ever pass through the application's writer. Key prefixes come from a function, because caches are
- * created at runtime and a prefix may depend on the request.
+ * ever pass through the application's writer. Key prefixes are looked up on each use, because
+ * caches are created at runtime and a prefix may depend on the request.
  *
- * <p>Callers ask {@link #allowsDirectAccess} to choose an entry or a deleter, because a binding
- * that created those would form a class cycle with them.
+ * <p>Callers use {@link #allowsDirectAccess} to choose a {@code ProtectedEntry} or {@code Deleter}.
+ * Their implementations use this class, so creating them here would form a cycle.
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
@@ -121,7 +121,6 @@ public abstract sealed class WriterBinding {
 
   abstract boolean leaseAndValueShareServer();
 
-  /** Returns the cache's early refresh state, or null if this writer does not refresh early. */
   abstract @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
@@ -140,7 +139,7 @@ public abstract sealed class WriterBinding {
     return Arrays.copyOfRange(engineKey, placement.prefix.length(), engineKey.length);
   }
 
-  /** Returns the prefix of a cache's engine keys, or null if it has none or it is not known. */
+  /** Returns a cache's key prefix as an {@link #engineKey}, or null if it is absent or unknown. */
   @Nullable String engineKeyPrefix(String name) {
     String prefix = keyPrefixOfCache.apply(name);
     return prefix == null ? null : placement.prefix + prefix;

@@ -80,7 +80,7 @@ public final class WriterDispatcher {
     }
   }
 
-  @SuppressWarnings("unchecked") // The interface declares the loader's type.
+  @SuppressWarnings("unchecked") // RedisCacheWriter declares the loader as a Supplier<byte[]>.
   private @Nullable Object serve(MethodInvocation call, AdoptedCache cache, byte[] key)
       throws Throwable {
     @Nullable Object[] args = call.getArguments();

@@ -41,7 +41,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.outboxRecorder().checksStaleness();
   }
 
-  /** Starts checking that no commit has outdated the data that this thread's load will read. */
+  /** Starts the outbox's check that this thread's load reads current data. True means it does. */
   CompletableFuture<Boolean> startStalenessCheck() {
     StalenessCheck check = writer.outboxRecorder().newLoadCheck(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
@@ -74,7 +74,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       }
     }
     if (!pending.isDone()) {
-      // Read first. If Redis is down, the read throws, so we don't also wait for the write.
+      // Probe Redis with a read. In an outage it throws, which spares us the wait for the write.
       readValue();
     }
     return pending.whenSettled().join();

@@ -66,7 +66,7 @@ public final class WriterRegistry {
     return writeHooks.hasOutbox();
   }
 
-  /** Sets the outbox's hooks, and keeps the store open if its server or database changes. */
+  /** Sets the outbox's hooks, and lets commands follow the factory to a new server or database. */
   public void setWriteHooks(WriteHooks hooks) {
     store.route().followAddressChanges();
     this.writeHooks = hooks;
@@ -80,7 +80,7 @@ public final class WriterRegistry {
     return !customWriters.isEmpty();
   }
 
-  /** Returns a cache's {@link AdoptedWrites} for each custom writer and one default writer. */
+  /** Returns a cache's {@link AdoptedWrites} for each custom writer and the latest default one. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.getOrOpenAdopted(name);
     List<WriterBinding> all = new ArrayList<>(customWriters);
@@ -104,8 +104,8 @@ public final class WriterRegistry {
   }
 
   /**
-   * Resends unconfirmed writes as evictions on a spare connection. Passes {@code lastStep} a task
-   * that closes the spare connection.
+   * Resends unconfirmed writes as evictions on a second connection. If it opens one, it passes
+   * {@code lastStep} the task that closes it, for the caller to run later.
    */
   public CompletableFuture<?> resendOnSpareConnection(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
