@@ -16,8 +16,8 @@ import org.springframework.dao.QueryTimeoutException;
 
 /**
  * Times out background commands, because a client may never complete their futures. The deadline is
- * just above the client's timeout, so that the client can ride out a stall. One check per second
- * covers all commands, which saves a timer for each.
+ * just above the client's timeout, so a stall that the client tolerates fails no command. One check
+ * per second covers all commands, which saves a timer for each.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
 final class ReplyDeadlines {
@@ -36,7 +36,6 @@ final class ReplyDeadlines {
         (clientTimeout.isZero() ? Duration.ofMinutes(1) : clientTimeout.plusSeconds(1)).toNanos();
   }
 
-  /** Cancels a command if it becomes overdue, and fails it with {@link QueryTimeoutException}. */
   <T extends @Nullable Object> CompletableFuture<T> withDeadline(
       CompletableFuture<T> reply, boolean isScan) {
     CompletableFuture<T> result = new CompletableFuture<>();

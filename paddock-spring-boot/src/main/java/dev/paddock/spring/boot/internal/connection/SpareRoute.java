@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * A new connection from the application's Lettuce client, for when its shared one is stuck with a
- * frozen server or is waiting to reconnect. Jedis and Redisson open new connections by themselves.
+ * A second connection from the application's Lettuce client. It is used when the shared connection
+ * hangs on a frozen server or is waiting to reconnect. Jedis and Redisson need no spare, because
+ * they open new connections by themselves.
  */
 public final class SpareRoute implements AutoCloseable {
 

@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties that apply to adopted caches. Those that affect expiry apply only if they are set
- * for the cache itself, so that defaults never affect an application's entries.
+ * The properties that apply to an adopted cache. TTL, jitter and early refresh must be set for the
+ * cache by name, so that {@code paddock.defaults} never changes an application's entries.
  */
 public final class AdoptedOptions {
   public static final Set<String> INHERITED_PROPERTIES =
@@ -47,7 +47,6 @@ public final class AdoptedOptions {
   public static final Set<String> PER_CACHE_PROPERTIES =
       Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
 
-  /** The {@link #INHERITED_PROPERTIES} that a coordinated cache ignores. */
   public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
 

@@ -39,10 +39,10 @@ public final class AdoptedStore {
   private static final Log log = Logs.of(AdoptedStore.class);
 
   /**
-   * Limits the number of engines, because cache names often contain a tenant. Further caches share
-   * the engine and meters of the name that their annotation declares, or else of {@link
-   * #OVERFLOW_CACHE_NAME}. One engine for all tenants would be simpler, but would remove each
-   * tenant's meters, actuator route and switch, which programs may rely on.
+   * Limits the number of engines, because cache names often contain a tenant. Beyond the limit,
+   * renamed caches share one engine per name in an annotation, and the rest share {@link
+   * #OVERFLOW_CACHE_NAME}. Up to the limit, each tenant has its own engine, because programs may
+   * rely on a tenant's meters, actuator route and protection switch.
    */
   private static final int MAX_CACHE_NAMES = 256;
 
@@ -108,7 +108,6 @@ public final class AdoptedStore {
     connectAttempt = storeFactory.openNow();
   }
 
-  /** Waits briefly at startup for the connection that {@link #connectInBackground} is opening. */
   public void awaitConnection() {
     ThreadUtils.awaitQuietly(
         connectAttempt,
@@ -179,7 +178,7 @@ public final class AdoptedStore {
             CacheUsage.COORDINATED));
   }
 
-  /** Ignores the {@code adopt} property, because a cache-aside is always opt-in. */
+  /** Opens the cache regardless of the {@code adopt} property, because a cache-aside is opt-in. */
   public @Nullable AdoptedCache getOrOpenCacheAside(String name) {
     return route.hasAddressChanged()
         ? null

@@ -38,7 +38,7 @@ final class AdoptedWording extends PropertyWording {
   private final Set<CacheUsage> usages;
   private final String timeoutAdvice;
 
-  /** Does not copy {@code usages}, which grows if another kind of cache later uses this name. */
+  /** Keeps a live view of {@code usages}, which grows if another kind of cache takes this name. */
   AdoptedWording(
       Supplier<String> cache,
       PaddockProperties properties,

@@ -40,9 +40,10 @@ public final class CacheAliases {
   }
 
   /**
-   * Records that a manager renames {@code declared} to {@code name}. Returns whether it was added.
+   * Records that a manager renames {@code declared} to {@code name}. Returns false if the rename is
+   * already known or does not fit.
    *
-   * @param needed whether to clear a full map to make room. Renames are recorded again on next use
+   * @param needed whether to clear a full map to make room. Later calls re-add the cleared names
    */
   boolean add(String declared, String name, boolean needed) {
     if (declaredNames(name).contains(declared)) {
@@ -71,7 +72,6 @@ public final class CacheAliases {
             .orElse(null));
   }
 
-  /** Returns a cache's names in annotations, or an empty list if it is not known to be renamed. */
   List<String> declaredNames(String name) {
     return aliasesByActualName.getOrDefault(name, NO_ALIASES).declaredNames;
   }

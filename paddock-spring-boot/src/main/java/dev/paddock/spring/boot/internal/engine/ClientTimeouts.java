@@ -42,8 +42,8 @@ final class ClientTimeouts {
   }
 
   /**
-   * Returns a new exception with a timeout's type and cause, for a read that the circuit breaker
-   * rejects. The original is not reused, because callers may modify the exceptions they catch.
+   * Creates the exception for a read that the circuit breaker rejects. It copies the type and cause
+   * of an earlier timeout instead of reusing it, because callers may modify what they catch.
    */
   static RuntimeException newSimilarTimeout(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one of the application's reads through the engine's circuit breaker. An open breaker
- * rejects a read only if callers are known to tolerate failed reads, because the read might still
- * succeed. Reads through a custom writer or factory are never rejected, because they may reach a
+ * Sends one of the application's reads through the engine's circuit breaker. A read might succeed
+ * even while the breaker is open, so it is rejected only if callers are known to tolerate failed
+ * reads. Reads through a custom writer or factory are never rejected, because they may reach a
  * different server for each caller.
  */
 public final class GuardedRead {
@@ -99,8 +99,8 @@ public final class GuardedRead {
   }
 
   /**
-   * Reports a failed read to the circuit breaker. The recovery probe uses the same connection as
-   * the read, blocking or reactive, because only one of them may be stuck.
+   * Reports a failed read to the circuit breaker. The breaker probes for recovery on the read's
+   * connection, blocking or reactive, because one can be stuck while the other works.
    */
   private void onFailure(Throwable failure, boolean reactive) {
     if (ClientTimeouts.isTimeout(failure)) {

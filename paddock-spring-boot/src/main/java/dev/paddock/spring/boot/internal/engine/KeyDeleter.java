@@ -50,7 +50,7 @@ public class KeyDeleter extends RedisDeleter {
     return FactoryRoute.isOutage(failure);
   }
 
-  /** Returns whether a command may go to a shard that the application's own write does not use. */
+  /** Returns whether the key may be on another shard than the one the application writes to. */
   protected final boolean isOffShard(byte[] key) {
     return (storesUnderEngineKeys() && !isForReplay)
         ? route.serverState().mayBeOnOtherShard(key)

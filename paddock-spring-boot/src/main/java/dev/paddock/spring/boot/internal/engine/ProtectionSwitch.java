@@ -47,7 +47,7 @@ public final class ProtectionSwitch
   private static final String REFRESH_EVENT_CLASS =
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
-  /** The {@code protection} properties. A copy, because a refresh rebinds the properties bean. */
+  /** A copy of the {@code protection} properties, unaffected when a refresh rebinds their bean. */
   private record ConfiguredModes(
       ProtectionMode defaultMode,
       Map<String, ProtectionMode> byName,
@@ -214,7 +214,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** Keeps the previous mode if {@code protection} is invalid, and skips other invalid values. */
+  /** Keeps the previous mode if {@code protection} is invalid. Skips other invalid properties. */
   private record LenientBindHandler(ConfiguredModes previousModes) implements BindHandler {
     @Override
     public @Nullable Object onFailure(
@@ -264,7 +264,6 @@ public final class ProtectionSwitch
     return overrideByCache.containsKey(cache);
   }
 
-  /** Makes an engine follow its cache's mode, until its store is closed. */
   void registerEngine(AdoptedStore store, String cache, Coordinator engine) {
     lock.lock();
     try {
@@ -295,7 +294,7 @@ public final class ProtectionSwitch
 
   /**
    * Applies a cache's mode to its engine. If protection was turned off after startup, writes still
-   * revoke leases, because other instances may still have it on.
+   * revoke leases, because other instances may still be protected.
    */
   private void applyModeToEngine(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);

@@ -96,8 +96,9 @@ final class CacheHealth {
   }
 
   /**
-   * Returns whether to poll for a value that is still missing after its load has ended. Usually the
-   * value is another tenant's or was evicted, so polling pauses for a while after it finds nothing.
+   * Returns whether to poll for a value that is still missing after its load has ended, in case the
+   * put is delayed. More often the value belongs to another tenant or was evicted. After polling
+   * has found nothing, this therefore returns false for a while.
    *
    * @param outdated whether that load ended before the caller's miss
    */

@@ -94,9 +94,9 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   /**
-   * Returns whether to skip Paddock's extra read, because it could time out. This is true shortly
-   * after a failed read. It is also true while Redis is unreachable, except for a cache with a load
-   * limit, which needs the read to detect a miss.
+   * Returns whether to skip reads that only Paddock needs, because they could time out. They are
+   * skipped shortly after a failed read. They are also skipped while Redis is unreachable, unless
+   * the cache has a load limit: Paddock must see a miss to apply the limit.
    */
   public boolean skipsExtraRead() {
     return health().hasRecentReadFailure()
@@ -181,7 +181,8 @@ public final class ForeignCache implements CommitRevocations.Revoker {
 
   /**
    * Revokes the leases of a key, or of all keys if it is null, and then runs the application's
-   * write. In that order, an earlier load either finds its lease revoked or has its value replaced.
+   * write. A running load either finds its lease revoked, or has already stored its value, which
+   * the write then replaces.
    */
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     BypassMode bypass = bypass();
@@ -234,8 +235,8 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   /**
-   * Returns the engine's key for a cache key, or null if that has no text form. The text is hashed,
-   * because it may be long or contain a secret.
+   * Returns the engine's key for a cache key, or null if the cache key has no text form. The text
+   * is hashed, because it may be long or contain a secret.
    */
   private byte @Nullable [] engineKey(Object key) {
     try {
@@ -249,7 +250,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
     }
   }
 
-  /** Compares by engine, so that a transaction revokes each key's leases only once. */
+  /** Equates instances with the same engine, so a transaction revokes a key's leases only once. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ForeignCache same && adopted.engine().equals(same.adopted.engine());

@@ -61,7 +61,6 @@ public final class ForeignCaches {
     FOREIGN_TRANSACTION_AWARE
   }
 
-  /** The state that all coordinated caches on one connection factory share. */
   record SharedState(
       AdoptedStore store,
       LeaseRevoker revoker,
@@ -81,7 +80,7 @@ public final class ForeignCaches {
   private final L1CacheDetector l1Detector = new L1CacheDetector();
   private final AtomicReference<@Nullable SharedState> sharedState = new AtomicReference<>();
 
-  /** The factory for leases. Null before startup, or if no cache is coordinated. */
+  /** The connection factory for leases. Null before startup, or if no cache is coordinated. */
   private volatile @Nullable RedisConnectionFactory factory;
 
   public ForeignCaches(
@@ -140,7 +139,6 @@ public final class ForeignCaches {
     l1Detector.recordManager(name, manager);
   }
 
-  /** Returns the coordinated view of a cache, or null if the cache is not coordinated. */
   public @Nullable ForeignCache find(Cache cache) {
     RedisConnectionFactory redis = factory;
     String name = redis == null ? null : cache.getName();

@@ -21,9 +21,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /**
  * A key that a caller did not find in a {@link ForeignCache}.
  *
- * <p>A waiter may not find the value that it has waited for. If another process loaded it, the
- * cache may be local, so the waiter shares a load within this process. If this process loaded it,
- * the value is another tenant's or was not kept, so the waiter loads as it would without Paddock.
+ * <p>A waiter may not find the value that it has waited for. If another process ran the load, the
+ * cache may not be shared between processes, so the waiters in this process share a new load. If
+ * this process ran the load, the value belongs to another tenant or was not kept. Each waiter then
+ * loads as it would without Paddock.
  *
  * <p>Lease commands run on a thread pool, so a caller waits only for the engine's timeout, not for
  * the Redis client's longer one.
@@ -79,8 +80,8 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
       foreignCache.suspectOutage();
       return false;
     }
-    // No second read is needed if the lease was granted right after the miss, because any load that
-    // ended in between would have left its end-of-load signal in Redis.
+    // Skip the second read if Redis granted the lease right after the miss. Had another load ended
+    // in between, this caller would have got that load's signal instead of the lease.
     return sharingScope != SharingScope.FLEET
         || sawLoadEnd
         || claim.whenWaitStarts().isDone()
@@ -99,8 +100,8 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
   @Override
   public @Nullable Found<Object> decode(byte[] signal) {
     Found<Object> found = readAgain();
-    // The signal is outdated if its load ended before this caller's miss. Clock skew between
-    // instances costs at most one extra wait or load.
+    // A signal is outdated if it reports a load that ended before this caller's miss. The two times
+    // may come from different instances, but clock skew costs at most one extra wait or load.
     boolean outdated =
         sharingScope == SharingScope.FLEET
             && !sawLoadEnd
@@ -189,8 +190,8 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
   }
 
   /**
-   * Runs a deferred put, and ends the load after the commit has stored it. This relies on
-   * synchronizations running in registration order.
+   * Runs a put that Spring defers until the commit, and ends the load once the value is stored.
+   * Spring's synchronization stores it, and runs before ours because it is registered first.
    */
   private void putAtCommit(Runnable put) {
     put.run();

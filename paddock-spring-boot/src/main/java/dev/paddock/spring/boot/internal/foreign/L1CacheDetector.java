@@ -14,16 +14,16 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
 /**
- * Distinguishes a two-level cache that annotated methods use from its local (L1) cache, which often
- * has the same name. It compares classes, because a manager may return a new object for each call.
+ * Tells a two-level cache from the local (L1) cache inside it, which often has the same name. It
+ * compares their classes, because a manager may return a new cache object for each call.
  */
 final class L1CacheDetector {
   private final Map<String, Set<CacheManager>> managersByCacheName = new ConcurrentHashMap<>();
   private final Map<String, Set<Class<?>>> classesByCacheName = new ConcurrentHashMap<>();
 
   /**
-   * Records the manager that an annotation uses, so that {@link #isL1Cache} can ask it for the
-   * cache. That is needed if the application writes to the cache before any method has read it.
+   * Records the manager from which annotated methods get a cache. {@link #isL1Cache} asks that
+   * manager for the cache's class, because the application may write before any method has read.
    */
   void recordManager(String name, CacheManager manager) {
     managersByCacheName.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
@@ -36,8 +36,8 @@ final class L1CacheDetector {
   }
 
   /**
-   * Returns whether a cache appears to be the L1 of a two-level cache: annotated methods use
-   * another class under its name, and it has no Redis client.
+   * Returns whether a cache appears to be the L1 of a two-level cache. It does if it has no Redis
+   * client, and annotated methods use a cache with the same name but another class.
    */
   boolean isL1Cache(String name, Cache cache) {
     Class<?> type = unwrappedClassOf(cache);

@@ -20,9 +20,9 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Revokes the leases of coordinated caches, with a circuit breaker for Redis. These caches may keep
- * their values outside Redis, and so work during its outage. After one unanswered command, calls
- * therefore skip Redis until it has answered a probe.
+ * Revokes the leases of coordinated caches. After one unanswered command, it skips Redis until a
+ * probe succeeds. These caches may keep their values elsewhere and work without Redis, so an outage
+ * should not slow them down.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The probe's callback handles its failure.
 final class LeaseRevoker extends KeyDeleter {

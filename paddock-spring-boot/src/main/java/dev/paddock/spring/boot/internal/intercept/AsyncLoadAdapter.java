@@ -122,8 +122,8 @@ final class AsyncLoadAdapter {
 
   /**
    * Returns a Flux for the load. As in Spring, the caller that runs the method gets each element as
-   * it is emitted. The elements are buffered instead for Paddock's own caches, and for a refresh,
-   * whose caller must still get the cached value if the method fails.
+   * it is emitted. Paddock's own caches buffer the elements instead. So does a refresh, because its
+   * caller must get the cached value if the method fails partway.
    */
   private Flux<Object> loadAsFlux(Supplier<Flux<Object>> body, boolean refresh) {
     if (outlivesTransaction || refresh) {

@@ -147,7 +147,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     return method;
   }
 
-  /** Returns the caller. Call this first on the caller's thread, whose state it captures. */
+  /** Returns the caller. The first call must be on the caller's thread, to capture its state. */
   @Override
   public Caller caller() {
     if (caller == null) {
@@ -167,7 +167,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
   }
 
-  /** Makes an operation current, and returns true if Paddock, not Spring, does its read and put. */
+  /** Sets the current operation. Returns true if Paddock, not Spring, does its read and put. */
   boolean tryTakeOverOperation(Operation operation, @Nullable Object result) {
     currentOperation = operation;
     if (operation.isSync() && isProtected()) {
@@ -201,8 +201,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     Operation operation = requireNonNull(currentOperation);
     if (ProtectionContext.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
       addNativeTarget(cache, engine, key);
-      // Skip the lookup where possible. The load reads the key itself, which also lets it serve and
-      // refresh a stale value.
+      // Where possible, report a miss to Spring without reading. Paddock's load then reads the key
+      // itself, and so can also serve and refresh a stale value.
       return async || (operations.size() == 1 && operation.caches().size() == 1)
           ? null
           : lookup.get();
@@ -321,11 +321,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     try {
       hit = foreign.read(key);
     } catch (RuntimeException e) {
-      // Ignore the failure of Paddock's extra read. The cache's own get may succeed or throw.
+      // Only Paddock needed that read, so ignore its failure and go on to get(key, Callable).
       return cacheGet.get();
     }
     if (hit != null) {
-      // Call the cache's own get on a hit too, if that may refresh the value or extend its TTL.
+      // Call get(key, Callable) even on a hit if it may refresh the value or extend its TTL.
       return foreign.hasSideEffectFreeHits() ? (T) hit.get() : cacheGet.get();
     }
     ProtectedEntry entry = foreign.entryForMiss(key, true);
@@ -468,7 +468,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
   }
 
-  /** Reports a miss, except in OFF or OBSERVE mode. Pass null if it leads to a protected load. */
+  /** Reports a miss, except in OFF or OBSERVE mode. The cache is null if the load is protected. */
   void reportMiss(@Nullable Cache unprotected) {
     if (reads.stream().noneMatch(read -> read.observer.isUnprotected())) {
       interceptor
@@ -497,7 +497,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   private @Nullable Object callUnprotected() {
     for (MethodLoad.Target target : loadTargets) {
-      // Read Paddock's own caches now, because the protected load that would read them is skipped.
+      // A native cache is normally read by the protected load. That is skipped, so read it here.
       Cache.ValueWrapper hit =
           target.entry() instanceof NativeEntry
               ? interceptor.read(target.cache(), target.key())

@@ -17,8 +17,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Runs a method that has {@code beforeInvocation} evictions, and revokes the evicted keys' leases
- * again when its result is complete. A load that began after the eviction may have read the row
- * before the method changed it.
+ * again when its result is complete. This stops a load that began after the eviction, but read the
+ * source before the method changed it.
  */
 record EvictingMethod(Method method, CommitRevocations evictions) {
   private static final boolean HAS_REACTOR =
@@ -48,8 +48,8 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
   }
 
   /**
-   * Returns an action that revokes the evicted keys' leases from any thread, without blocking. A
-   * load that encloses this call keeps its lease.
+   * Returns a non-blocking action that revokes the evicted keys' leases and may run on any thread.
+   * If the evicting method was called from within a load, that load keeps its lease.
    */
   private Supplier<CompletableFuture<?>> newRevokeAction() {
     ActiveLoad load = ActiveLoad.current();

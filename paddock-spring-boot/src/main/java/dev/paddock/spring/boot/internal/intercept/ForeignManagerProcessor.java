@@ -18,9 +18,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.Environment;
 
-/**
- * Applies {@link RevokingProxyFactory} to the cache managers, if any cache is to be coordinated.
- */
+/** Proxies the cache managers with {@link RevokingProxyFactory} if any cache is coordinated. */
 public final class ForeignManagerProcessor implements BeanPostProcessor, PriorityOrdered {
   private final ConfigurableListableBeanFactory beans;
   private final Environment environment;

@@ -26,7 +26,6 @@ import org.springframework.context.SmartLifecycle;
  * beans are destroyed is too late, because Spring has stopped the connection factories by then.
  */
 public final class GracefulShutdown implements SmartLifecycle {
-  /** The minimum time that shutdown waits for a reply, even if the command timeout is shorter. */
   private static final Duration MIN_REPLY_TIMEOUT = Duration.ofSeconds(1);
 
   private final ConfigurableListableBeanFactory beans;
@@ -87,7 +86,7 @@ public final class GracefulShutdown implements SmartLifecycle {
         ProtectionContext.adoptedStores(beans)
             .map(store -> WriterRegistry.of(store).resendOnSpareConnection(closers::add))
             .toArray(CompletableFuture[]::new);
-    // A timeout needs no warning here, because each queue logs its unsent writes when it closes.
+    // Do not warn of a timeout, because each replay queue logs its unsent writes when it closes.
     ThreadUtils.awaitQuietly(
         CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), retryRoundTimeout);
     closers.forEach(Runnable::run);
@@ -111,7 +110,7 @@ public final class GracefulShutdown implements SmartLifecycle {
         Collections.max(List.of(store.commandTimeout(), MIN_REPLY_TIMEOUT)));
   }
 
-  /** Releases the leases of running loads, so that no other instance waits for this one. */
+  /** Releases the leases of running loads, so that other instances need not wait for them. */
   private static CompletableFuture<?> releaseLeases(Paddock engine) {
     return CompletableFuture.allOf(
         engine.caches().stream()

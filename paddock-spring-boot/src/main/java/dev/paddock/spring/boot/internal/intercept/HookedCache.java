@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /**
- * A cache wrapper that passes {@code sync} and asynchronous lookups to the interceptor, because
- * before version 6.2, Spring calls the cache directly for them. On every version, the caches of a
+ * A cache wrapper that passes {@code sync} and asynchronous lookups to the interceptor. Before
+ * version 6.2, Spring sends those lookups straight to the cache. On every version, the caches of a
  * {@code CachePut} operation are wrapped too, so that the interceptor recognizes their puts.
  *
  * @param cachePutCall the call whose {@code CachePut} operation has this cache, if any
