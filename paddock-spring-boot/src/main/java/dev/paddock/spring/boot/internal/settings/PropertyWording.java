@@ -32,7 +32,7 @@ public class PropertyWording extends OptionWording {
   private final Supplier<String> cacheName;
   private final PaddockProperties properties;
 
-  /** {@code cacheName} supplies a key of {@code paddock.caches}, or "" if only defaults apply. */
+  /** {@code cacheName} gives the name under {@code paddock.caches}, or "" for the defaults. */
   public PropertyWording(Supplier<String> cacheName, PaddockProperties properties) {
     this.cacheName = cacheName;
     this.properties = properties;

@@ -20,7 +20,6 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
 record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
-  /** Deletes the keys. If Spring manages the open MULTI, the scan uses a second connection. */
   void deleteMatching(BooleanSupplier managed) {
     RedisCallback<Boolean> sweep =
         connection -> {

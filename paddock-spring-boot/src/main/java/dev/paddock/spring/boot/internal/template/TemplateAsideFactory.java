@@ -45,7 +45,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
    */
   private final boolean mayOpenEnginesEarly;
 
-  /** The engines of these cache-asides open once all singletons exist, or at the first call. */
+  /** Cache-asides to open once all singletons exist, unless a call has opened them by then. */
   private final Set<StartupAside> createdDuringStartup = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;

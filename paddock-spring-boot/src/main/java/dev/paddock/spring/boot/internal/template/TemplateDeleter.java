@@ -34,8 +34,8 @@ class TemplateDeleter extends KeyDeleter {
   }
 
   /**
-   * Starts several writes, and combines their first DELs into one command. If Redis refuses that
-   * command, each DEL is retried separately.
+   * Runs {@code writes}, and merges the DELs that it issues on this thread into one command. If
+   * Redis refuses that command, each DEL is retried separately.
    */
   CompletableFuture<?> batchDeletes(Function<Deleter, CompletableFuture<?>> writes) {
     batchingThread = Thread.currentThread();

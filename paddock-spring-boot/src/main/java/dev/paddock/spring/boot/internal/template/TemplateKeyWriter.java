@@ -104,7 +104,7 @@ record TemplateKeyWriter<K, V>(
     RedisCallback<Boolean> isDeferred =
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
-          // Skip a MULTI that Spring manages, because its commit revokes the leases before EXEC.
+          // In a MULTI that Spring manages, the commit revokes the leases instead, before EXEC.
           if (deferred && !(connection.isQueueing() && isTransactionManaged(holder))) {
             revoker().revokeInPipeline(ranges, connection);
           }

@@ -25,9 +25,9 @@ import org.springframework.data.redis.connection.RedisConnection;
  * Revokes the leases of the keys that a template writes, so running loads cannot store old values.
  *
  * <p>A write in a pipeline or MULTI does not wait for its revocation. Waiting would cost a round
- * trip per key, or half a timeout if the callers hold the whole pool. The revocation still comes
- * first in two cases: a plain template on Lettuce or Jedis sends it in the same pipeline, and a
- * Spring transaction sends it at the commit, before EXEC.
+ * trip per key, or half a timeout if the connection pool is exhausted. The revocation still
+ * precedes the write in two cases. A plain template on Lettuce or Jedis sends it in the same
+ * pipeline. A Spring transaction sends it at the commit, before EXEC.
  *
  * <p>The revocation runs in the background for other pipelines, and for the application's own
  * MULTI, where an extra command would change the reply of EXEC. Another process can then store a
@@ -64,7 +64,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
     }
     Deleter pipelined =
         new KeyDeleter(store, store.route()) {
-          /** Sends one DEL per lease, because a refused multi-key DEL would go unnoticed. */
+          /** Sends one DEL per lease. Redis may refuse a multi-key DEL, and no reply is checked. */
           @Override
           protected CompletionStage<?> del(byte[]... leases) {
             for (byte[] lease : leases) {

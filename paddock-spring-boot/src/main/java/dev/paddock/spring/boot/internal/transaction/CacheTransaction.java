@@ -153,9 +153,9 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   /**
-   * Revokes leases and runs the deferred writes. If a later callback uses a cache, it gets a new
-   * instance, on which Spring calls only {@link #afterCompletion}. That instance revokes leases
-   * only for cache-asides, whose writes may still be waiting for the template's EXEC.
+   * Revokes leases and runs the deferred writes. A later afterCommit callback that uses a cache
+   * gets a new CacheTransaction, on which Spring calls only {@link #afterCompletion}. That method
+   * revokes leases only after a cache-aside write, which may still be waiting for EXEC.
    */
   @Override
   public void afterCommit() {
@@ -208,7 +208,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   @Override
   public int getOrder() {
-    // Run before the template's EXEC, and before application callbacks that may read the cache.
+    // Run before RedisTemplate sends EXEC, and before application callbacks that may read a cache.
     return Ordered.HIGHEST_PRECEDENCE + 1_000;
   }
 

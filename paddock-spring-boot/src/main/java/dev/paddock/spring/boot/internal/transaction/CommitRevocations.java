@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The evicted keys whose leases a transaction revokes again when it commits. A load that began
  * between the eviction and the commit may have read the old row, and must neither store it nor
- * answer later callers. Outside a transaction, a {@code beforeInvocation} eviction revokes again
- * when its method ends.
+ * answer later callers. Outside a transaction, the leases of a {@code beforeInvocation} eviction
+ * are revoked again when the annotated method ends.
  */
 public final class CommitRevocations {
   public interface Revoker {
     /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending revokeLeases(Collection<KeyRange> ranges);
 
-    /** Starts a revocation, which cannot undo writes made after the future has completed. */
+    /** Starts revoking leases. A value stored after the future completes is not affected. */
     default CompletableFuture<?> revokeLeasesAsync(Collection<KeyRange> ranges) {
       revokeLeases(ranges);
       return CompletableFuture.completedFuture(true);
@@ -55,8 +55,8 @@ public final class CommitRevocations {
   private final Map<KeyRange, Predicate<KeyRange>> clearMatchers = new HashMap<>();
 
   /**
-   * Runs an eviction, and remembers its keys for a second revocation. In a read-write transaction,
-   * the transaction remembers them instead.
+   * Runs an eviction, and collects its keys in this object so that their leases can be revoked
+   * again. In a read-write transaction, the transaction's own instance collects them instead.
    */
   public void collectEvictedKeys(Runnable eviction) {
     CURRENT_METHOD_REVOCATIONS.runWith(this, eviction);
@@ -75,7 +75,7 @@ public final class CommitRevocations {
 
   /**
    * Remembers evicted keys, so that their leases are revoked again when this thread's read-write
-   * transaction commits. Without one, the enclosing {@link #collectEvictedKeys} call gets the keys.
+   * transaction commits. Outside such a transaction, {@link #collectEvictedKeys} gets the keys.
    */
   public static void revokeAgainLater(Revoker revoker, KeyRange range) {
     CommitRevocations own =
@@ -115,8 +115,8 @@ public final class CommitRevocations {
   }
 
   /**
-   * Revokes the leases without blocking. It keeps the evicted keys, because a method that returns a
-   * publisher revokes them once for each subscriber.
+   * Revokes the leases without blocking. The keys stay in this object, because a method that
+   * returns a publisher needs this revocation once for each subscriber.
    */
   public CompletableFuture<?> revokeAsync() {
     return CompletableFuture.allOf(

@@ -63,8 +63,8 @@ public final class OutboxDeliveries {
 
   /** Runs a write once the deliveries have ended. {@link #await} also waits for this write. */
   public void runAfterDeliveries(Runnable write, Executor executor) {
-    // Read the deliveries field again after waiting, because the write's own transaction may have
-    // committed meanwhile and started another delivery.
+    // Wait for the deliveries field twice. The transaction that made this write may commit during
+    // the first wait, which adds another delivery to the field.
     writesAfterDeliveries =
         CompletableFuture.allOf(
             writesAfterDeliveries,
@@ -75,7 +75,7 @@ public final class OutboxDeliveries {
     return STARTED_BY_THREAD.get() != null;
   }
 
-  /** Waits for the deliveries, so that they precede this thread's next read or put. */
+  /** Waits for this thread's outbox deliveries, so that its next read or put comes after them. */
   public static void await() {
     OutboxDeliveries started = STARTED_BY_THREAD.get();
     if (started == null) {

@@ -51,7 +51,7 @@ public interface OutboxRecorder {
     return null;
   }
 
-  /** Like {@link #newPutCheck}, but only for a value that may have been read before this call. */
+  /** Like {@link #newPutCheck}, but null unless the value may have been read before the put. */
   default @Nullable StalenessCheck newConditionalPutCheck(
       String name, Cache<Object, ?> engine, Object key) {
     StalenessCheck check = newPutCheck(name, engine, key);

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 public interface StalenessCheck {
 
   /**
-   * Completes with false if a commit may have outdated the value, or if the check fails. A true
-   * result is conclusive once the value has been stored or its lease has been granted. Completes on
-   * a thread of the store.
+   * Completes with false if a commit may have outdated the value, or if the check fails. Rely on
+   * true only if the value was already stored or its lease granted, because a later commit then
+   * removes the value or revokes the lease. Completes on a store's I/O thread.
    */
   CompletableFuture<Boolean> isCurrent();
 

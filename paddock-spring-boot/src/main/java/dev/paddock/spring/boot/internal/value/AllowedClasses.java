@@ -55,7 +55,8 @@ public final class AllowedClasses {
       return;
     }
     if (type.getName().startsWith("com.google.common.collect.")) {
-      // Reject a declared Guava type, because Guava collections are restored as JDK collections.
+      // A Guava collection is restored as a JDK collection, which would not fit a field or return
+      // type that is declared with a Guava type.
       if (hasDeclaredSupertype(type)) {
         throw new UnsupportedValueException(type, "is declared by its Guava type");
       }
@@ -130,7 +131,8 @@ public final class AllowedClasses {
     } catch (ClassNotFoundException | LinkageError e) {
       throw new UnsupportedValueException("it names a class that this application does not have");
     }
-    // Allow JDK classes for arrays and enums. That is safe: ClassLayout never instantiates them.
+    // Allow JDK classes, which a stored enum or array may name. A stored object cannot misuse them,
+    // because ClassLayout refuses to instantiate JDK classes.
     if (type.isArray()
         || (ClassLayout.isJdk(type) && (type.isPrimitive() || name.startsWith("java.")))) {
       return type;

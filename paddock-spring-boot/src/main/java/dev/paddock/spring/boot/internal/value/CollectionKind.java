@@ -47,10 +47,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
-/**
- * A kind of collection or map, rebuilt through its public API. The constant names are part of the
- * stored format.
- */
+/** A kind of collection or map. The constant names are part of the stored format. */
 // Element types are erased here, and the application chose the collection classes.
 @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"})
 enum CollectionKind {
@@ -173,7 +170,7 @@ enum CollectionKind {
     if (value instanceof SortedMap<?, ?> map) {
       return map.comparator();
     }
-    // Get the comparator from the spliterator, because an unmodifiable wrapper hides it.
+    // An unmodifiable wrapper hides the comparator, but its spliterator still exposes it.
     Spliterator<?> keys = keys(value).spliterator();
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }
@@ -293,7 +290,6 @@ enum CollectionKind {
     return new ArrayList<>((Collection<?>) container);
   }
 
-  /** Fills a collection or map from a list in the format of {@link #items}. */
   static Object addItems(Object container, List<@Nullable Object> items) {
     if (container instanceof Map map) {
       for (int i = 0; i < items.size(); i += 2) {

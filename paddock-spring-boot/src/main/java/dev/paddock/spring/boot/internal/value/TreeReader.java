@@ -144,7 +144,7 @@ public final class TreeReader {
     }
     Object instance = type.isRecord() ? null : layout.instantiate();
     objectsById.set(id, instance);
-    // Unknown fields are read too, because references identify objects by their position.
+    // Read even fields that the class lacks, because a "ref" node counts all objects before it.
     Map<Object, @Nullable Object> fields = new HashMap<>();
     stored.forEach((name, node) -> fields.put(name, readNode(node)));
     if (instance == null) {

@@ -179,7 +179,7 @@ public final class TreeWriter {
     for (int i = 0; i < items.size(); i++) {
       items.set(i, writeNode(items.get(i)));
     }
-    // Ignore order when comparing these maps, because a copy of them cannot preserve it.
+    // Compare these two map types without their order, because a copy may iterate differently.
     boolean unordered = container instanceof ConcurrentHashMap || container instanceof Hashtable;
     return forComparison && unordered ? CollectionKind.addItems(new HashMap<>(), items) : items;
   }

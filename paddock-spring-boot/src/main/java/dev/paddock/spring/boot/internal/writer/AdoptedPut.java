@@ -77,7 +77,6 @@ public record AdoptedPut(
     writes.startBackgroundWrite(() -> writes.cache().writes().putInBackground(toChange(), command));
   }
 
-  /** Evicts the key in the background, after its earlier writes. */
   public void enqueueEviction() {
     writes.startBackgroundWrite(
         () -> writes.cache().writes().evictInBackground(revokingChange(null)));
@@ -95,7 +94,7 @@ public record AdoptedPut(
     return writes.changeOfPut(key, value, ttl);
   }
 
-  /** Returns a change that always revokes leases, for a put that may end as an eviction. */
+  /** Like {@link #toChange}, but always revokes leases, as the put may turn into an eviction. */
   private Change revokingChange(byte @Nullable [] stored) {
     return writes.newChange(KeyRange.key(key), stored, writes.deleter());
   }

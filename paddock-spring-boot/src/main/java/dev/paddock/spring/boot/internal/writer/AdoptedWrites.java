@@ -50,8 +50,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (writer.leaseAndValueShareServer() || !started.isCompletedExceptionally()) {
         return started;
       }
-      // Warn of the failed revocation, but let the write proceed. The write may go to a different
-      // server that is still up.
+      // Only warn, because the write itself may go to a different server that is still up.
       writer.warnOfFailedRevocation();
       return completedFuture(true);
     }

@@ -183,7 +183,7 @@ public class FactoryDeleter extends KeyDeleter {
           scan == null
               ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
               : redis.scan(scan);
-      // Delay a scan error until the current batch is deleted, so the clear does not end early.
+      // If the scan fails, finish deleting the current batch before reporting the error.
       return keys.map(ByteUtils::getBytes)
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
@@ -210,7 +210,7 @@ public class FactoryDeleter extends KeyDeleter {
   public @Nullable CachePattern cachePatternOf(KeyRange range) {
     String text = new String(range.bytes(), UTF_8);
     int standard = text.indexOf(cacheName + "::");
-    // Assume that only Spring's "name::" prefix is unique to the cache. A custom one may be shared.
+    // Only Spring's "name::" prefix surely belongs to one cache. Caches may share a custom prefix.
     String prefix =
         standard >= 0
             ? text.substring(0, standard) + cacheName + "::"

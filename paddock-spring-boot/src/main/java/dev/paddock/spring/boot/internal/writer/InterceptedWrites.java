@@ -52,7 +52,7 @@ final class InterceptedWrites {
               .cache()
               .writes()
               .revokeLeases(ranges, writes.deleter(), writes.grantsToKeep(ranges));
-      // With the outbox, do not make the commit wait for Redis: it holds a database connection.
+      // With the outbox, do not wait for Redis while the commit holds a database connection.
       return commitWaits && !storeWriters.hasOutbox() ? pending : null;
     }
   }
@@ -89,7 +89,8 @@ final class InterceptedWrites {
             (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
               if (!new WriterKey(writer, cache, key).awaitPendingWrites()) {
-                // Retry the failed delete first, so that an evicted value is never returned.
+                // An earlier write of this key is unconfirmed. Delete the key first, so that
+                // putIfAbsent cannot return the old value.
                 writes.evictAndConfirm(KeyRange.key(key));
               }
               return call.proceed();
@@ -158,8 +159,8 @@ final class InterceptedWrites {
   }
 
   /**
-   * Treats a key as already evicted by this thread's transaction, which is about to load it. Spring
-   * defers the actual write until the commit, but the database row has changed already.
+   * Called when a transaction reads a key whose put or eviction Spring has deferred to the commit.
+   * Treats the key as evicted, because its database row has already changed.
    */
   void onDeferredWrite(byte[] key) {
     CommitRevocations.revokeAgainLater(
@@ -167,8 +168,8 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns non-null if a write may go straight to the application's writer: protection is off, no
-   * background put of these keys is pending, and there is no outbox, which needs ordered writes.
+   * Returns non-null if a write may go straight to the application's writer, because protection is
+   * off. An outbox or a pending background put of these keys rules that out: both need ordering.
    */
   private @Nullable BypassMode bypassForWrite(KeyRange range) {
     BypassMode bypass = cache.bypass();
@@ -187,7 +188,7 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  /** Returns whether to use {@link ProbingDeleter}, whose EXISTS cannot see pending writes. */
+  /** Returns false if a write of the key is pending, which the deleter's EXISTS would not see. */
   private boolean mayUseProbingDeleter(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().usesSingleServer()

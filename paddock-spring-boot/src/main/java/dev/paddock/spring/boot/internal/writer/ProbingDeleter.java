@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes leases for {@code evictIfPresent}, which must report whether the value existed. One DEL
- * of both value and leases would not show that. This deleter sends EXISTS first, so an absent key
- * costs one command and a key being loaded costs three. Only transactions use it, because they
- * often evict absent keys. The EXISTS must go to the primary, because applications use the result
- * to redeem one-time tokens.
+ * Revokes leases for {@code evictIfPresent}, which must report whether the value existed. The count
+ * from one DEL of both value and leases would not show that. This deleter sends EXISTS first, and
+ * skips the DELs that are needless. An absent key thus costs one command, but a key being loaded
+ * costs three. Only transactions use this class, because they often evict absent keys. EXISTS must
+ * go to the primary, because applications redeem one-time tokens with {@code evictIfPresent}.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;
