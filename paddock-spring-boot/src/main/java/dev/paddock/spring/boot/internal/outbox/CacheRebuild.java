@@ -17,9 +17,9 @@ import org.apache.commons.logging.Log;
 
 /**
  * Tracks a method that clears a cache first, and then puts values in several transactions. If every
- * commit recorded the clear in the outbox, a relay could remove those values. Once there are values
- * to keep, commits after the first therefore record no clear. Instead, the clear is repeated once
- * when the method ends, and skips the values that the method has put.
+ * commit recorded the clear in the outbox, a relay could remove those values. So from the second
+ * commit on, the clear is not recorded if the method has put values. Instead, the clear is repeated
+ * once when the method ends, and skips those values.
  */
 final class CacheRebuild {
   private static final Log log = Logs.of(OutboxCall.class);
@@ -41,7 +41,7 @@ final class CacheRebuild {
 
   /**
    * Defers a clear until the method ends. Returns false instead if the method has put no values in
-   * this cache, or if the cache has a custom writer, whose clear cannot skip them.
+   * this cache, or if the cache has a custom writer, which cannot skip values in a clear.
    */
   boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().allowsDirectAccess() && hasPutsIn(writes.cache());

@@ -45,8 +45,8 @@ final class ChangeLogClient {
   private final boolean mayBeCluster;
 
   /**
-   * Deletes the keys of adopted caches, or is null for Paddock's own manager. Adopted caches may
-   * share keys, so the change log names their keys without a cache prefix.
+   * Deletes the keys of adopted caches. It is null for Paddock's own cache manager. If it is set,
+   * keys are logged without the engine's cache prefix, because adopted caches may share keys.
    */
   private final @Nullable Deleter adoptedDeleter;
 
@@ -62,7 +62,7 @@ final class ChangeLogClient {
     return invalidator;
   }
 
-  /** Creates the change log and finds out whether Redis permits it, before any value is checked. */
+  /** Creates the change log, which also tests access to it before any value is checked. */
   void initializeLog() {
     ThreadUtils.awaitQuietly(keepLogAlive(), LOG_INIT_TIMEOUT);
   }
@@ -95,9 +95,9 @@ final class ChangeLogClient {
   }
 
   /**
-   * Sends the invalidation of a row that is already in the change log. For an adopted cache, it
-   * deletes the value and revokes its leases. If that fails, it also calls {@code byEngine}, so
-   * that the engine queues a retry.
+   * Sends the invalidation of an outbox row whose change has been logged. For an adopted cache,
+   * deletes the value and revokes its leases directly. Calls {@code byEngine} for any other cache,
+   * and also after a failed delete, so that the engine queues a retry.
    */
   CompletionStage<?> sendInvalidation(
       Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
@@ -105,8 +105,8 @@ final class ChangeLogClient {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
-    // If a cluster's change log is unavailable, a shard may be down. Avoid evict() then, because it
-    // also revokes the separate lease that custom writers use, which may be on that shard.
+    // If a cluster's change log is unavailable, its shard may be down. Avoid evict() then. It also
+    // revokes the lease on the signal key (used by custom writers), which may be on that shard.
     CompletionStage<?> evicted =
         mayBeCluster && !changeLog.isAvailable()
             ? adoptedDeleter
@@ -125,7 +125,7 @@ final class ChangeLogClient {
         key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
-  /** Logs a change without waiting. If that fails, this process treats values as outdated. */
+  /** Logs a change without waiting. A failed attempt is not retried. */
   void logChangeInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
@@ -153,7 +153,7 @@ final class ChangeLogClient {
       public CompletableFuture<Boolean> isCurrent() {
         CompletableFuture<Boolean> unchanged =
             changeLog.isUnchanged(subjects, since, writer, target);
-        // Without the change log, Paddock's own manager must not store what a transaction loads.
+        // Paddock's own cache manager stores a transaction's load only if the log could check it.
         return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && valueMayPredatePut
             ? unchanged.thenApply(current -> current && changeLog.isAvailable())
             : unchanged;

@@ -34,7 +34,6 @@ record Database(
     String defaultSchema,
     Set<String> outboxSchemas) {
 
-  /** Returns the data sources by label, with each routing data source replaced by its targets. */
   static Map<String, DataSource> expandRoutingDataSources(Map<String, DataSource> sources) {
     Map<String, DataSource> targets = new LinkedHashMap<>();
     sources.forEach((label, source) -> collectTargets(label, source, targets));
@@ -58,7 +57,7 @@ record Database(
             .getResolvedDataSources()
             .forEach((key, target) -> collectTargets(label + "." + key, target, targets));
       } catch (IllegalStateException notResolved) {
-        // This subclass resolves its targets itself, so treat it as a single database.
+        // This routing data source does not list its targets, so treat it as a single database.
       }
     }
     if (targets.size() == before && !targets.containsValue(source)) {
@@ -131,7 +130,6 @@ record Database(
     return outboxSchemas.contains(schema) ? schema : defaultSchema;
   }
 
-  /** Returns whether the table exists and is writable. It is not writable on a replica. */
   boolean canUpdate(String table) throws SQLException {
     return statementSucceeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
   }

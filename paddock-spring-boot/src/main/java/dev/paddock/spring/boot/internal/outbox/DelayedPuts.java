@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Delays background puts until the outbox deliveries that could evict them have ended, without
- * blocking their threads. A later write of the key discards a delayed put. That costs only a miss,
- * because the key has already been evicted.
+ * Delays background puts until the outbox deliveries that could evict them have ended. Their
+ * callers are not blocked. A later write of the key discards a delayed put. That costs only a miss,
+ * because the key is evicted whenever a put is delayed.
  */
 final class DelayedPuts {
   private static final int MAX_DELAYED_PUTS = 10_000;

@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the evictions that got an outbox row before this thread's commit, and that Spring
- * performs after it. They must not enter the change log a second time, because values that were
+ * Remembers the evictions that already have an outbox row, but that Spring will only perform after
+ * this thread's commit. They must not enter the change log a second time, because values that were
  * read since the commit would then count as outdated.
  */
 final class ExpectedEvictions {

@@ -28,8 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
  * creates the {@linkplain ChangeLogClient checks} that keep outdated values out of the cache.
  *
- * <p>The checks assume that a loaded value is as old as its database snapshot or JPA session, and
- * that the value of a put is as old as its call, transaction or session, whichever began first.
+ * <p>The checks assume that a loaded value is as old as its database snapshot or JPA session. The
+ * value of a put counts as being as old as its call, transaction or session, whichever began first.
  */
 final class JdbcRecorder implements OutboxRecorder {
 
@@ -178,9 +178,9 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null) {
       began = TransactionStart.earlierNanos(began, call.startNanos);
     }
-    // A put's value normally reflects its own thread's commits, so the check ignores those commits.
-    // A loaded value, or a direct put after an inner transaction, may have been read before them.
-    // In those two cases, pass ANONYMOUS_WRITER, which makes the check count every commit.
+    // The check normally ignores this thread's own commits, because a put's value reflects them.
+    // But a loaded value may predate those commits, and so may that of a Cache.put call after an
+    // inner transaction. For these two, ANONYMOUS_WRITER makes the check count every commit.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER

@@ -16,8 +16,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Records when each JPA session was opened. A session can return entities as old as itself, and
- * with open-in-view it outlives its transactions.
+ * Records when each JPA session was opened. A session can return entities that it read at any time
+ * since then, and with open-in-view it outlives its transactions.
  */
 final class JpaSessionTracker {
   private static final Map<Object, Long> OPENED_AT_NANOS =

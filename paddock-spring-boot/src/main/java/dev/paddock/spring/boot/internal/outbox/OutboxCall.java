@@ -38,12 +38,12 @@ import org.springframework.util.ObjectUtils;
 
 /**
  * Tracks a call of an annotated method for the outbox. If a transaction commits inside the call,
- * Spring would evict too late to insert a row, so this class evaluates the annotations just before
- * that commit.
+ * Spring evicts after the commit, too late to insert an outbox row. This class therefore evaluates
+ * the annotations itself, just before the commit.
  *
- * <p>If several transactions commit inside one call, each records and delivers the evictions. A
- * clear is delivered after the first commit. For later commits, it is delivered when the method
- * ends, or by the relay.
+ * <p>If several transactions commit inside one call, each records and delivers the evictions. From
+ * the second commit on, clears wait for the method's end or for a relay, unless the method has a
+ * {@code CachePut} annotation.
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
@@ -140,9 +140,7 @@ final class OutboxCall {
     return !call.operations().stream().allMatch(Operation::isCacheable);
   }
 
-  /**
-   * Returns a {@link CacheRebuild} for each method on this thread's stack that began with a clear.
-   */
+  /** Returns a {@link CacheRebuild} for each of this thread's calls that began with a clear. */
   static List<CacheRebuild> rebuildsOfThisThread() {
     List<CacheRebuild> refills = new ArrayList<>(0);
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
@@ -168,9 +166,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /**
-   * Delivers a {@link CacheRebuild}'s postponed clears before its first put, so the put survives.
-   */
+  /** Delivers postponed clears now, or they would remove a {@link CacheRebuild}'s first put. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
       CacheRebuild refill = frame.getOrCreateRebuild();
@@ -326,7 +322,7 @@ final class OutboxCall {
     return hasResult || !expression.contains("#result");
   }
 
-  /** Records an eviction or a clear by calling the cache, since its decorators may change keys. */
+  /** Records an eviction or clear via the Spring cache, whose decorators may change the key. */
   static void recordEviction(Cache cache, @Nullable Object key) {
     if (isCoveredByOutbox(cache)) {
       try {

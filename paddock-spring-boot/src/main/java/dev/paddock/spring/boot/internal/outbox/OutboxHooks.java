@@ -28,10 +28,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Connects the outbox to transaction managers and transactional proxies, whatever their order.
+ * Connects the outbox to transaction managers and transactional proxies, in any advice order.
  *
- * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
- * the beans that they need, before all post-processors exist.
+ * <p>It is marked as AOP infrastructure. Otherwise, creating it would also create the application's
+ * advisors and their dependencies, before all post-processors exist.
  */
 public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBean {
   public OutboxHooks() {
@@ -118,8 +118,8 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
   }
 
   /**
-   * A write to a transaction-aware cache. Until the commit it exists only as a callback, which has
-   * captured the cache and the arguments: none for a clear, one for an eviction and two for a put.
+   * A write to a transaction-aware cache. Until the commit it exists only as a Spring callback. The
+   * arguments are empty for a clear, the key for an eviction, and the key and value for a put.
    */
   private record DeferredWrite(Cache cache, List<@Nullable Object> arguments) {
     static List<DeferredWrite> allInCurrentTransaction() {

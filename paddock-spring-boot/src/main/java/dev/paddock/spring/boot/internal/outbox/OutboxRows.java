@@ -42,7 +42,7 @@ final class OutboxRows extends UniqueSynchronization {
 
   boolean recordingBeforeInvocationEviction;
 
-  /** The method whose {@code beforeInvocation} clear is being recorded again, or null. */
+  /** Set while a later commit of a {@link CacheRebuild} records the method's initial clear. */
   @Nullable CacheRebuild clearingRebuild;
 
   private final Map<Destination, OutboxTransaction> rowsByDestination = new LinkedHashMap<>();
@@ -126,8 +126,8 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /**
-   * Returns the uncommitted read-write transaction that owns a bound resource, or null. It may be
-   * suspended, because an inner transaction on another database leaves the outer connection bound.
+   * Returns the uncommitted read-write transaction that owns a bound resource, or null. The owner
+   * may be suspended: its connection stays bound during an inner transaction on another database.
    */
   static @Nullable OutboxRows writableOwnerOf(@Nullable Object resource) {
     OutboxRows owner = null;
@@ -218,16 +218,17 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /**
-   * Buffers rows until {@link #insertDeferred}, which must be called before the commit and inserts
-   * them as one batch. Relays skip recent rows, so a late insert also gives the transaction time to
-   * deliver its rows before a relay does. On MySQL, an early insert that is rolled back to a
-   * savepoint would block every other writer.
+   * Buffers rows until {@link #insertDeferred}, which must be called before the commit.
+   *
+   * <p>Inserting late has three benefits. The rows go in as one batch. They are still recent at the
+   * commit, so relays leave their delivery to the transaction. And no savepoint rollback can undo
+   * an insert, which on MySQL would block every other writer.
    */
   void deferInserts() {
     defersInserts = true;
   }
 
-  /** Inserts the rows, or throws to prevent the commit. Later rows are inserted immediately. */
+  /** Inserts the buffered rows and stops buffering. Throws on failure, to prevent the commit. */
   void insertDeferred() {
     beforeCommit(false);
     defersInserts = false;
@@ -320,8 +321,8 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /**
-   * Makes this callback run first, so that the delivery does not evict the transaction's deferred
-   * puts, and other callbacks do not read old values.
+   * Makes this callback run first. Otherwise its evictions could remove values that were put at the
+   * commit, and other callbacks could read old values.
    */
   @Override
   public int getOrder() {

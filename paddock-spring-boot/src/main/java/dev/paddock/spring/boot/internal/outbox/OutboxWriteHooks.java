@@ -117,8 +117,8 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
           check == null ? put::storeAsync : () -> putIfCurrentAsync(put, check, fill);
       if (fill) {
         CompletionStage<?> sent = send.get();
-        // The put of a loaded value is not ordered with other writes, so a rollback must evict
-        // again once that put has ended.
+        // The put of a loaded value is not ordered with other writes, so it may arrive after a
+        // rollback's eviction. On rollback, evict again once the put has ended.
         outboxRecorder.onRollback(
             () -> sent.whenComplete((stored, failure) -> undoByEvicting(put)));
       } else if (unfinished == null) {

@@ -106,7 +106,6 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       sources.put(name, other);
     }
     if (settings.getTable() != null && !settings.getTable().matches("[\\w$.]+")) {
-      // Reject other characters, because the table name is concatenated into SQL.
       throw new InvalidPropertyException(
           "paddock.outbox.table",
           settings.getTable(),
@@ -152,7 +151,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   /** Opens the outboxes, now that migrations and schema scripts have run. */
   @Override
   public void afterSingletonsInstantiated() {
-    // Create lazy managers too, so that their relay runs even if this process never uses them.
+    // Create lazy cache managers too, so that their relays run even if nothing here uses them.
     beans
         .getBeansOfType(CacheManager.class, false, true)
         .forEach(

@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the values that a transaction or a {@link CacheRebuild} has put into adopted caches and
- * has not evicted since. When it delivers its own evictions, it skips those values, because they
- * are newer. A relay's delivery or a custom writer's clear still removes them. Loaded values are
- * never skipped, because they may have been read before the database changed.
+ * has not evicted since. Delivering its own evictions skips those values, which are newer. A
+ * relay's delivery or a custom writer's clear still removes them. Loaded values are never skipped,
+ * because they may have been read before the database changed.
  *
  * <p>The values are skipped instead of being put again, because a second put could overwrite a
- * later write. Only Paddock's own manager puts them again, because it cannot compare stored bytes.
- * The digests stay out of the outbox table, because older versions must be able to read every row.
+ * later write. Paddock's own cache manager cannot compare stored bytes, so it does put them again.
+ * Values are recognized by their digests, which stay out of the outbox table so that older Paddock
+ * versions can read every row.
  */
 final class PutTracker {
   private static final int MAX_PUTS_PER_CACHE = 100_000;
@@ -52,7 +53,7 @@ final class PutTracker {
 
   /**
    * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction is recorded at
-   * the commit but ran earlier, so it does not affect the committing transaction's puts.
+   * the commit, but actually ran before the transaction's puts, so those puts are kept.
    */
   static void forgetEvicted(AdoptedCache cache, KeyRange range) {
     OutboxRows current = OutboxRows.currentIfWritable();
@@ -82,7 +83,7 @@ final class PutTracker {
         .anyMatch(engine -> !valueDigestsByEngine.getOrDefault(engine, Map.of()).isEmpty());
   }
 
-  /** Rewrites a row's payload to skip the transaction's own puts. Returns null if none match. */
+  /** Rewrites a row's payload to keep the transaction's own puts. Null if no put is affected. */
   static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.currentIfDelivering();

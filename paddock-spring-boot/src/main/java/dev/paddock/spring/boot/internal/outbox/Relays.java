@@ -23,7 +23,7 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tables of a named outbox, and runs a relay for each, which redelivers its rows. It
+ * Finds the tables of a named outbox, and runs one relay per table to redeliver rows. The search
  * covers each data source's default schema, the configured schemas, and those that this process
  * writes to. Rows in other schemas only cause a warning, because they may belong to another
  * installation with its own Redis.
@@ -274,8 +274,8 @@ final class Relays {
   }
 
   /**
-   * Starts a table's relay, unless the table is unwritable, as on a replica, or {@link #MAX_TABLES}
-   * tables have relays. A skipped table is retried only after a transaction tries to write to it.
+   * Starts a table's relay. Skips the table if it is unwritable, as on a replica, or if {@link
+   * #MAX_TABLES} is reached. A skipped table is retried only after a transaction tries to use it.
    */
   private void startRelayIfWritable(
       Database database, TableLocation location, String table, String label) throws SQLException {

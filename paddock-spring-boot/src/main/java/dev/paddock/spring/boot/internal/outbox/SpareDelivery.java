@@ -26,14 +26,14 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the outbox relay a spare connection while the application's connection does not answer,
- * because other instances may still be reading from Redis. At all other times the relay uses the
- * application's connection, which is sure to reach the server that the application reads.
+ * Gives the outbox relay a spare connection while the application's connection does not answer.
+ * Evictions must still get through, because other instances may be reading from Redis. Normally the
+ * relay uses the application's connection, which is sure to reach the right server.
  *
- * <p>Lettuce stays connected to a frozen primary, and waits up to 30 seconds between reconnects, so
- * the relay switches after one to two seconds. The server's identity is read on the connection that
- * delivers a row, so a delivery to an old primary is noticed and repeated. Cluster clients and
- * custom cache writers have no spare connection.
+ * <p>The relay switches after one to two seconds. It cannot wait for Lettuce, which stays connected
+ * to a frozen primary and waits up to 30 seconds between reconnects. The server's identity is read
+ * on the connection that delivers a row, so a delivery to an old primary is noticed and repeated.
+ * Cluster clients and custom cache writers have no spare connection.
  */
 final class SpareDelivery implements DeliveryRoute {
 
@@ -93,8 +93,8 @@ final class SpareDelivery implements DeliveryRoute {
   }
 
   /**
-   * Returns whether the relay should use the spare connection, which it opens, replaces or closes
-   * as needed. May block for a few seconds.
+   * Opens, replaces or closes the spare connection as needed, and returns whether the relay should
+   * use it. May block for a few seconds.
    */
   boolean activateIfNeeded() {
     if (lock.tryLock()) {

@@ -20,8 +20,8 @@ final class TransactionStart {
 
   /**
    * When the transaction began, or null if that is unknown. Only transaction managers that are
-   * beans call {@link #onBegin}. With any other manager, this stays at the end of the thread's
-   * previous transaction, which is the earliest possible start.
+   * beans call {@link #onBegin}. With any other manager, the field keeps the end time of the
+   * thread's previous transaction, which is the earliest possible start.
    */
   private @Nullable Long startNanos = LAST_TRANSACTION_END_NANOS.get();
 

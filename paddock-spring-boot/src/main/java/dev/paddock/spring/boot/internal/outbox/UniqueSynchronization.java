@@ -14,14 +14,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>Searching Spring's synchronizations is slow, because Spring copies and sorts them each time,
  * and a transaction-aware cache adds one per write. Instead, this class relies on Spring keeping
- * them in a set: registering a second instance passes the first to {@link #equals}, which remembers
- * it. Unlike a thread-local or a bound resource, that also works for a transaction that begins in
- * another's completion callback.
+ * them in a set. The set calls {@link #equals} on a new instance, which thereby learns of the
+ * registered one. Unlike a thread-local or a bound resource, this also works for a transaction that
+ * begins in another's completion callback.
  */
 abstract class UniqueSynchronization implements TransactionSynchronization {
   private UniqueSynchronization registeredInstance = this;
 
-  /** Returns the transaction's instance of this class, registering this one if there is none. */
   final UniqueSynchronization getOrRegister() {
     TransactionSynchronizationManager.registerSynchronization(this);
     return registeredInstance;

@@ -297,7 +297,7 @@ public final class CacheOptions {
     return configuration.otherwise() instanceof Otherwise.Fail ? "fail" : "load-degraded";
   }
 
-  /** Passes the value of {@code paddock.<name>} to a builder, if it is set. */
+  /** Passes a non-null value to a setter, and reports a rejection under {@code paddock.<name>}. */
   public static <T> void applyIfSet(String name, @Nullable T value, Consumer<T> setter) {
     if (value == null) {
       return;
@@ -309,7 +309,6 @@ public final class CacheOptions {
     }
   }
 
-  /** Returns a cache's value of a property, falling back to {@code paddock.defaults}. */
   public static <T> Optional<T> get(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return getIgnoringDefaults(cache, properties, setting)

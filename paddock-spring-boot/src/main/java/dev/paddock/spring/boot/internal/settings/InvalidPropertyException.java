@@ -13,7 +13,7 @@ public final class InvalidPropertyException extends RuntimeException {
   private final String property;
 
   public InvalidPropertyException(String property, Object value, RuntimeException cause) {
-    // Remove the option's Java name from the builder's message, because the user set a property.
+    // Drop the builder option's name from the message, because the user knows only the property.
     super(
         property
             + " = "

@@ -223,8 +223,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     }
 
     /**
-     * Logs a warning for the real bean only. Newer versions of Spring Cloud bind a temporary
-     * instance first, which would duplicate the warning.
+     * Logs a warning, unless a temporary copy of the properties is being bound. Newer versions of
+     * Spring Cloud bind such a copy before the real bean, which would duplicate the warning.
      */
     private void warn(String warning) {
       if (properties != null
