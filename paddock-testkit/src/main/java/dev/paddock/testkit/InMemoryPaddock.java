@@ -51,7 +51,6 @@ public final class InMemoryPaddock implements AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CLOSE_TIMEOUT = Duration.ofMinutes(10);
 
-  /** The command timeout in real time. It is long because a build machine may stall. */
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(30);
 
   private final @Nullable VirtualEnvironment virtualEnvironment;
@@ -103,7 +102,7 @@ public final class InMemoryPaddock implements AutoCloseable {
     Environment clock =
         environment instanceof SkewedEnvironment skewed ? skewed.base() : environment;
     if (clock instanceof VirtualEnvironment virtual) {
-      // Drive the virtual environment while the store opens, or its tasks would never run.
+      // Use await(), which runs the virtual environment's tasks. A blocking open would hang.
       return virtual.await(
           RedisFillStore.openAsync(redis.connect(client, environment), environment, options),
           options.connectTimeout());
@@ -150,10 +149,11 @@ public final class InMemoryPaddock implements AutoCloseable {
   }
 
   /**
-   * Runs a blocking cache call and returns its result. In real time, it simply calls the body.
+   * Runs a blocking cache call and returns its result. In real time, {@code body} runs directly.
    *
-   * <p>In virtual time, the body runs on another thread while this thread runs the tasks that the
-   * body waits for. The clock does not advance, so a call that waits for a timeout cannot finish.
+   * <p>In virtual time, the body runs on another thread while this thread runs the tasks of the
+   * {@link #environment()}. The clock does not advance, so a call that waits for a timeout cannot
+   * finish.
    *
    * @throws Exception if the body throws it
    * @throws AssertionError in virtual time, if the body has not returned after 30 seconds of real

@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It implements the commands that Paddock's scripts use, and their errors: wrong types, out of
  * memory, a read-only replica, a flushed script cache and denied channels. As on a real server,
  * only a script's first write can fail for lack of memory. As on a cluster, a script may access
- * only its declared keys, which must share a slot. Its clock is the environment's wall clock plus
- * any {@linkplain #stepClock offset}.
+ * only its declared keys, which must share a slot. The server's clock is the environment's wall
+ * clock plus any {@linkplain #stepClock offset}.
  *
  * <p>Two Lua operations differ from a real server's, so scripts must avoid them: concatenating a
  * number to a string with {@code ..}, and ordering strings that contain bytes above 127.
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * a {@link RequestInterceptor} delays or drops them.
  *
  * <p>As a {@link RedisConsole}, it is an administrative connection that is neither intercepted nor
- * counted. The console also supports basic forms of these commands:
+ * included in {@link #commandCounts}. The console also supports basic forms of these commands:
  *
  * <ul>
  *   <li>{@code CONFIG SET maxmemory}, where any limit other than 0 counts as reached, and {@code
@@ -67,7 +67,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>This class is thread-safe, and each command and script is atomic. Interceptors, subscribers
- * and stages never run under its lock.
+ * and reply callbacks never run under its lock.
  *
  * @since 0.1.0
  */
@@ -112,7 +112,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     this.startedAtMillis = clockMillis();
   }
 
-  /** Derives a run ID from a counter, so that restarts don't shift the seeded random sequence. */
+  /** Uses a counter, because drawing a random ID would change a seeded test's later choices. */
   private static String newRunId() {
     return Sha1.hex(("run " + RUN_ID_COUNTER.incrementAndGet()).getBytes(UTF_8));
   }
@@ -178,7 +178,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Makes INFO report a real server's run ID, start time and mode, so their replies match. */
+  /** Makes INFO report a real server's values, for tests that compare the two servers' replies. */
   void setServerInfo(String realRunId, long realStartMillis, String realMode) {
     lock.lock();
     try {
@@ -283,8 +283,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   /**
    * Simulates a restart from a snapshot. The server gets a new run ID, its uptime and script cache
    * are reset, and all connections break. Subscriptions stay in effect, as if clients had
-   * resubscribed. Delayed requests reach the restarted server, like those that a client resends
-   * after reconnecting.
+   * resubscribed. Requests that an interceptor has delayed still execute, as if the client had
+   * resent them after reconnecting.
    */
   public void restart(Saved saved) {
     lock.lock();
@@ -316,11 +316,10 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** The cached reply to INFO server, with the values that it was built from. */
   private record ServerInfo(String mode, String runId, long uptimeSeconds, String text) {}
 
   private String serverInfo() {
-    // Like Redis, truncate both times to seconds before subtracting.
+    // Like Redis, truncate the current time and the start time to seconds before subtracting.
     long uptime = Math.floorDiv(clockMillis(), 1000) - Math.floorDiv(startedAtMillis, 1000);
     ServerInfo info = cachedServerInfo;
     if (info == null

@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects {@link LeaseStoreTck} to the store under test. It supplies dedicated servers and control
- * over time.
+ * Connects {@link LeaseStoreTck} to the store under test. It opens stores on servers that only the
+ * tests use, and lets time pass.
  *
  * @since 0.1.0
  */

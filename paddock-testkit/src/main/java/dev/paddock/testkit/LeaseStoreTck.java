@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The conformance tests for a {@link LeaseStore}. To test a store, extend this class and implement
  * {@link #newHarness()}.
  *
- * <p>The tests do not depend on the machine's speed: leases that must survive are long, and expiry
- * is awaited.
+ * <p>The tests do not depend on the machine's speed. They use long leases, except for the expiry
+ * tests, which poll until the lease has expired.
  *
  * @since 0.1.0
  */
@@ -61,8 +61,8 @@ public abstract class LeaseStoreTck {
   protected LeaseStoreTck() {}
 
   /**
-   * Creates a harness for one test. The suite closes it afterwards. Its servers must hold no leases
-   * other than those left by earlier tests of this suite.
+   * Creates a harness for one test. The suite closes it afterwards. The harness's servers must hold
+   * no leases other than those left by earlier tests of this suite.
    */
   protected abstract LeaseStoreHarness newHarness() throws Exception;
 
@@ -226,8 +226,8 @@ public abstract class LeaseStoreTck {
   private record Holder(String owner, long token) {}
 
   /**
-   * Retries until the lease is granted. Each attempt uses a new owner, because the store may still
-   * be sending a release for the owner of a refused attempt.
+   * Retries until the lease is granted. Each attempt uses a new owner ID, because a store may clean
+   * up a refused attempt with a late release, which would free a new lease of the same owner.
    */
   private Holder acquireEventually(LeaseStore by) {
     Holder[] last = new Holder[1];
@@ -456,14 +456,14 @@ public abstract class LeaseStoreTck {
   final void minimumHold_holderExited_expiresButNotEarly() {
     Duration hold = harness.shortLease().multipliedBy(3);
     if (!(store instanceof LeaseExpiry)) {
-      // This store cannot shorten a lease, so request one that lasts only the minimum hold time.
+      // This store cannot shorten a lease to holdAtLeast on release, so request a short lease.
       longLeaseMillis = hold.toMillis();
     }
     VirtualTimeClient holder = new VirtualTimeClient();
     long before = System.nanoTime();
     holder.acquireAndRelease(hold);
 
-    // Never advance the holder's clock, so it never releases the lock, as if it had exited.
+    // The holder's clock stands still, as if it had exited, so only expiry can free the lock.
     acquireEventually(store);
 
     if (harness.isRealTime()) {

@@ -114,7 +114,6 @@ final class LuaInterpreter {
     return picked;
   }
 
-  /** Compiles a script, or throws {@link RedisReplyException} on a syntax error. */
   static Prototype compile(byte[] script) {
     try {
       return LuaC.instance.compile(new ByteArrayInputStream(script), "@user_script");
@@ -335,7 +334,7 @@ final class LuaInterpreter {
     };
   }
 
-  /** Replaces LuaJ's {@code error}, which turns tables into text and always adds the position. */
+  /** Replaces LuaJ's {@code error}, which turns tables into text and always adds a line number. */
   private static Varargs raiseError(Varargs args) {
     LuaValue thrown = args.arg(1);
     throw thrown.type() == LuaValue.TSTRING && args.optint(2, 1) > 0

@@ -33,7 +33,7 @@ public final class PrimaryWithReplicas implements AutoCloseable {
   }
 
   /**
-   * Like {@link #start(int, String...)}, with a custom command.
+   * Like {@link #start(int, String...)}, with a custom command line to launch each server.
    *
    * @param command as for {@link RedisServerProcess#start(List, String...)}
    */
@@ -76,8 +76,8 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // Send a write and wait for it to reach the replicas, because even an online replica may get no
-    // writes for a second after a full sync. PUBLISH is replicated, but creates no key.
+    // After a full sync, a replica can be online for a second before it receives writes. So send a
+    // PUBLISH, which is replicated but creates no key, and wait for it to reach the replicas.
     try (RedisCommands commands = primary().connect()) {
       commands.command("PUBLISH", "paddock-testkit", "sync");
     }

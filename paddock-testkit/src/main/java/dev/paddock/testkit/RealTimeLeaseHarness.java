@@ -68,7 +68,7 @@ public final class RealTimeLeaseHarness implements LeaseStoreHarness {
     RealTimeWaits.awaitUntil(what, condition);
   }
 
-  /** Stops the environment's threads. The servers keep running. */
+  /** Stops this harness's threads. The servers keep running. */
   @Override
   public void close() {
     environment.close();

@@ -101,7 +101,6 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  /** Returns a free port whose cluster bus port is free too. */
   private static int freePort(SplittableRandom random) {
     for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
@@ -153,8 +152,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until all slots are served, all running nodes agree on their owners, and each running
-   * replica is connected to its master.
+   * Waits until all slots are served, all running nodes agree on each slot's owner, and each
+   * running replica is connected to its master.
    *
    * @throws IllegalStateException if that takes more than two minutes
    */
@@ -357,9 +356,9 @@ public final class RedisClusterProcess implements AutoCloseable {
   /**
    * A slot migration that runs step by step, so that a test can observe clients between the steps.
    *
-   * <p>After {@link #begin()}, the source replies ASK for keys that it does not have, and TRYAGAIN
-   * if it has only some of a command's keys. The target serves the redirected commands. After
-   * {@link #finish()}, the source replies MOVED.
+   * <p>After {@link #begin()}, the slot's old master replies ASK for keys that it does not have,
+   * and TRYAGAIN if it has only some of a command's keys. The new master serves the redirected
+   * commands. After {@link #finish()}, the old master replies MOVED.
    *
    * @since 0.1.0
    */
@@ -374,7 +373,7 @@ public final class RedisClusterProcess implements AutoCloseable {
       this.target = target;
     }
 
-    /** Marks the slot as importing on the target and migrating on the source. */
+    /** Marks the slot as importing on its new master and as migrating on its old master. */
     public void begin() {
       target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", nodeId(source));
       source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", nodeId(target));

@@ -55,7 +55,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
    * @param timeout the timeout for connecting and for each reply; at least 1 ms
    * @throws StoreException if the server can't be reached
    */
-  // The returned connection closes the socket, or the catch block does.
+  // The socket does not leak: the returned connection owns it, and a failed connect closes it.
   @SuppressWarnings("resource")
   public static RedisCommands connect(int port, Duration timeout) {
     Socket socket = new Socket();
@@ -191,7 +191,6 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     }
   }
 
-  /** Returns whether this side closed the connection, after a failure or in {@link #close()}. */
   boolean isClosed() {
     return socket.isClosed();
   }

@@ -55,7 +55,7 @@ final class RedisKeyspace {
 
     final List<PubSubMessage> publishedMessages = new ArrayList<>();
 
-    /** Whether the script has written. Redis checks the memory limit only on the first write. */
+    /** Whether the script has run a write command. Only its first write checks the memory limit. */
     boolean hasWritten;
 
     CommandContext(

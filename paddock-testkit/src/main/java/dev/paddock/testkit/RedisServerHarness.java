@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A {@link FillStoreHarness} for a real server or cluster, in real time.
  *
  * <p>It does not start or stop servers, so a whole test class can share one. Each new harness
- * deletes all keys and resets the settings that the suite changes. It is not thread-safe.
+ * deletes all keys and resets the server settings that the tests change. It is not thread-safe.
  *
  * @since 0.1.0
  */
@@ -110,7 +110,7 @@ public final class RedisServerHarness implements FillStoreHarness {
     RealTimeWaits.awaitUntil(what, condition);
   }
 
-  /** Stops the environment's threads. The server keeps running. */
+  /** Stops this harness's threads. The server keeps running. */
   @Override
   public void close() {
     environment.close();

@@ -103,7 +103,7 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Like {@link #start(String...)}, with a custom command, for a server that needs a wrapper.
+   * Like {@link #start(String...)}, for a server that is launched through a wrapper program.
    *
    * @param command the program and any arguments that precede redis-server's own options
    */
@@ -121,10 +121,7 @@ public final class RedisServerProcess implements AutoCloseable {
     return start(List.of(program.toString()), settings);
   }
 
-  /**
-   * Starts a server on a free port from {@code ports}. If another process takes the port first,
-   * this method asks for a new port.
-   */
+  /** Starts a server on a port from {@code ports}, and tries another if that one is taken. */
   static RedisServerProcess start(Path program, IntSupplier ports, String... settings) {
     return launch(
         new RedisServerProcess(List.of(program.toString()), List.of(settings), null), ports);
@@ -234,8 +231,8 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Returns a shared connection for test setup and assertions. It is replaced after a restart or a
-   * connection failure.
+   * Returns a shared connection for test setup and assertions. After a restart or a connection
+   * failure, call this method again to get a new one.
    *
    * @throws StoreException if the server can't be reached
    */
@@ -280,7 +277,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean isPaused(Path state) {
     try {
-      // The format is "pid (name) T ...". Search from the end, because the name may contain ")".
+      // A paused process shows "pid (name) T ...". Find the last ")", as the name may contain one.
       String text = Files.readString(state, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
@@ -346,7 +343,7 @@ public final class RedisServerProcess implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
-      // Leave the hook registered. The JVM is shutting down, and the hook has nothing left to do.
+      // The JVM is shutting down, so the hook cannot be removed. Running it does no harm.
       return;
     }
   }
@@ -437,7 +434,7 @@ public final class RedisServerProcess implements AutoCloseable {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
-      // NOAUTH is the only error that counts as ready, although the pid cannot be checked.
+      // A server with a password is ready once it replies NOAUTH, but its pid cannot be checked.
       return String.valueOf(e.getMessage()).startsWith("NOAUTH");
     } catch (RuntimeException e) {
       // The server is not listening yet.
