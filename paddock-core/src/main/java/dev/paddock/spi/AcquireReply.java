@@ -133,7 +133,7 @@ public record AcquireReply(
     USUAL,
     /** Another client has deleted the value, and may do so again during the load. */
     UNSEEN_DELETE,
-    /** Like {@link #UNSEEN_DELETE}, but after too many confirming loads in a row. */
+    /** Like {@link #UNSEEN_DELETE}, but the key has reached its limit of confirming loads. */
     REPEATED_DELETES,
     /**
      * The stored value may predate another client's delete, so a confirming load replaces it. The

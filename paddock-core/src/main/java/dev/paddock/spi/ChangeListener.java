@@ -26,9 +26,9 @@ public interface ChangeListener {
 
   /**
    * Called when a notification announces an invalidation that the store has no record of. Either
-   * the invalidation belongs to another database, or its marker has already been lost.
+   * the invalidation belongs to another database, or the store has already lost its record.
    *
-   * @param label the {@link BarrierRequest#label()} of the marker
+   * @param label the {@link BarrierRequest#label()} of the invalidation timestamp
    */
   default void unconfirmed(String label) {}
 }

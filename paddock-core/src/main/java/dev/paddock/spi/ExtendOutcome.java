@@ -8,9 +8,7 @@ package dev.paddock.spi;
 public enum ExtendOutcome {
   /** The lease now lasts at least the requested time from when the store renewed it. */
   EXTENDED,
-  /**
-   * The lease no longer belongs to this owner, because it was released or another owner took over.
-   */
+  /** This owner has lost the lease, because it was released or another owner took over. */
   LOST,
   /**
    * The lease's epoch has ended, because the key was written or invalidated or the lease record is

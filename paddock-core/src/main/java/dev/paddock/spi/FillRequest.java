@@ -38,7 +38,7 @@ public record FillRequest(
     IF_AWAITED,
     /** A receipt is always written. */
     ALWAYS,
-    /** The receipt marks the value as unconfirmed, so callers that had a miss load it again. */
+    /** The receipt asks for a confirming load, so callers that had a miss load the key again. */
     UNCONFIRMED
   }
 

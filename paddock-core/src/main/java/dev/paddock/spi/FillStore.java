@@ -256,7 +256,7 @@ public interface FillStore {
    * Reads the generation of the server that holds a key. The generation changes whenever the server
    * may have lost writes.
    *
-   * @param allShards whether to combine the generations of all shards instead
+   * @param allShards whether to return one generation that covers all shards
    * @return the generation; by default {@link Generation#UNKNOWN}
    */
   default CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
@@ -265,11 +265,11 @@ public interface FillStore {
 
   /**
    * Records and reads the times of recent invalidations. The store executes the requests in order,
-   * as one atomic step. If the log has lost or dropped entries, it must treat them as changes to
-   * every subject.
+   * as one atomic step. If the log has lost or dropped entries, the store must assume that they
+   * concerned every key and cache.
    *
-   * <p>The reply starts with the server's current time. It then has one timestamp per request. No
-   * other writer has recorded a change to the request's subject after that time.
+   * <p>The reply starts with the server's current time. It then has one timestamp per request.
+   * After that timestamp, no other writer has recorded a change to the request's key or cache.
    *
    * @param key the full key of the log
    * @param requests at least one request
@@ -328,8 +328,8 @@ public interface FillStore {
 
   /**
    * Returns the operations that let a cache detect a lost marker, which is the record of an
-   * invalidation timestamp. A store without them must keep each marker for its whole TTL. Caches
-   * with tags then limit the TTL of their values to half of the marker's.
+   * invalidation timestamp. A store without these operations must keep each marker for its whole
+   * TTL. Caches with tags then limit the TTL of their values to half of the marker's TTL.
    *
    * @return the operations, or null if the store has none, which is the default
    */

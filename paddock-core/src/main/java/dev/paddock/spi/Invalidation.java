@@ -27,10 +27,7 @@ public record Invalidation(
     ALL
   }
 
-  /**
-   * Returns the target without the cache's prefix: the formatted key, the tag in UTF-8, or no
-   * bytes.
-   */
+  /** Returns the formatted key without its prefix, the tag in UTF-8, or no bytes for a clear. */
   public byte[] subject() {
     return Arrays.copyOfRange(target.bytes(), target.space().length, target.bytes().length);
   }

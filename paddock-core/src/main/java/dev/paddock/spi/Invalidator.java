@@ -49,7 +49,7 @@ public interface Invalidator {
    * a restart or failover may have lost the invalidation. Read the generation before sending. The
    * invalidation has not been lost as long as later reads return the same generation.
    *
-   * @param allShards whether to combine the generations of all shards instead
+   * @param allShards whether to return one generation that covers all shards
    */
   CompletionStage<Generation> generation(Invalidation invalidation, boolean allShards);
 

@@ -9,13 +9,13 @@ import java.util.concurrent.CompletionStage;
 /**
  * An optional ability of a {@link LeaseStore}: ending a lease at a given time, so that {@code
  * holdAtLeast} applies even if the holder's process exits. On other stores, Paddock renews the
- * lease until that time. In both cases it then releases the lease if the process is still running.
+ * lease until that time. With any store, a process that is still running then releases the lease.
  */
 public interface LeaseExpiry {
   /**
    * Makes the owner's lease expire after the given time, which may shorten it or exceed the store's
-   * longest lease. The lease may expire late, but never early. It is called only after the holder
-   * has stopped using the lease, and may be called repeatedly.
+   * longest lease. The lease may expire late, but never early. Paddock calls this method only after
+   * the holder has stopped using the lease, and may call it repeatedly.
    *
    * @param owner the owner from the {@link LeaseRequest}
    * @param millis at least 1

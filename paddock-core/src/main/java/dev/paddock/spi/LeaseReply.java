@@ -17,8 +17,8 @@ import static java.util.Objects.requireNonNull;
  * @param handedOver whether the grant also released the lease of the request's predecessor
  * @param contested for {@code HELD}, whether concurrent requests kept each other from getting the
  *     lease, so that it may be free. Paddock then asks again immediately under a new owner, so a
- *     store should delay this reply for a time that differs between the requests. The status stays
- *     {@code HELD}, so that code that calls a store directly needs no further case.
+ *     store should delay each such reply differently to prevent another collision. Code that calls
+ *     a store directly can ignore this flag.
  */
 public record LeaseReply(
     Status status, long token, long millis, boolean handedOver, boolean contested) {

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>No operation may block. A failure completes the stage with a {@link
  * dev.paddock.StoreException}, whose {@link dev.paddock.StoreException#mayHaveHappened()
- * mayHaveHappened()} says whether the operation may have taken effect. A stage may also never
- * complete, because Paddock applies a {@linkplain #patience timeout}. Never report a failure as a
+ * mayHaveHappened()} says whether the operation may have taken effect. A stage is allowed to stay
+ * incomplete, because Paddock applies a {@linkplain #patience timeout}. Never report a failure as a
  * refusal, or a refusal as a failure.
  *
  * <p>Implementations must be thread-safe. Stages may complete on any thread, but not while the
@@ -27,9 +27,7 @@ import java.util.concurrent.CompletionStage;
  */
 public interface LeaseStore {
 
-  /**
-   * Returns a lowercase name for this kind of store, such as {@code redis}, for use in messages.
-   */
+  /** Returns the lowercase name of this kind of store in messages, such as {@code redis}. */
   String kind();
 
   /** Returns the shortest lease that the store grants, which is at least 1 ms. */
@@ -90,8 +88,8 @@ public interface LeaseStore {
    *
    * @param owner the owner from the {@link LeaseRequest}
    * @return true if this call freed the lease; false if the lease was not this owner's, which
-   *     Paddock reports as a lost lease. A resent release must not return false because its first
-   *     copy succeeded.
+   *     Paddock reports as a lost lease. If the store resends a release whose first attempt freed
+   *     the lease, it must not return false.
    */
   CompletionStage<Boolean> release(String name, String owner);
 

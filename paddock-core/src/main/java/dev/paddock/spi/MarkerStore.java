@@ -11,12 +11,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32;
 
 /**
- * Lets a cache detect that a marker, the record of a tag's or a cache's last invalidation, was
- * lost.
+ * Lets a cache detect a lost marker. A marker records when a tag or a cache was last invalidated.
  *
- * <p>A marker gets a new version whenever it is created or {@linkplain FillStore#raiseBarrier
- * raised}. The store must preserve {@link StoredEntry#markerVersions()}, and a {@link
- * FillStore#read} of a marker must return its version as the epoch and its log length as the seq.
+ * <p>A marker gets a new version when it is created, and with each {@linkplain
+ * FillStore#raiseBarrier invalidation}. The store must preserve {@link
+ * StoredEntry#markerVersions()}. A {@link FillStore#read} of a marker must return an entry whose
+ * epoch is the marker's version, and whose seq is its {@link Marker#logLength()}.
  *
  * <p>Each operation is atomic, runs on the primary and follows the rules of {@link FillStore}.
  */
@@ -28,7 +28,7 @@ public interface MarkerStore {
    * The state of a marker.
    *
    * @param version its version, or {@link #NO_VERSION}
-   * @param barrierMillis its invalidation timestamp; 0 if it was not raised since it was created
+   * @param barrierMillis its invalidation timestamp; 0 if it has recorded no invalidation
    * @param logLength for a cache's marker, the number of tag invalidations under this version
    * @param ttlMillis its remaining lifetime
    * @param nowMillis the store's clock
@@ -44,9 +44,7 @@ public interface MarkerStore {
    * @param hashes the {@linkplain #hash hashes} of the requested entries
    */
   record TagLog(long version, long length, boolean complete, Set<Integer> hashes) {
-    /**
-     * Returns the log entry for a tag, which is the CRC-32 of its {@link BarrierRequest#label()}.
-     */
+    /** Returns a tag's log entry, which is the CRC-32 of its {@link BarrierRequest#label()}. */
     public static int hash(String label) {
       CRC32 crc = new CRC32();
       crc.update(label.getBytes(UTF_8));
@@ -71,20 +69,22 @@ public interface MarkerStore {
   CompletionStage<Marker> read(StoreKey key);
 
   /**
-   * Creates a marker if it is missing, and extends its lifetime if that is too short. Unreadable
-   * data in its place is replaced by a raised marker. Idempotent.
+   * Creates a marker if it is missing, and extends its lifetime if that is too short. If the key
+   * holds unreadable data, the new marker also records an invalidation, because that data may have
+   * overwritten one. Idempotent.
    *
    * @param request the marker and its minimum lifetime
-   * @return its state afterwards
+   * @return the marker's state afterwards
    */
   CompletionStage<Marker> keep(BarrierRequest request);
 
   /**
-   * Appends a tag to its cache's log, and {@linkplain #keep creates or extends} the cache's marker.
-   * Must complete before the tag's marker is raised.
+   * Adds a tag to the cache's log of tag invalidations. It also applies {@link #keep} to the
+   * cache-wide marker, which counts the log's entries. Paddock waits for the reply before it
+   * invalidates the tag with {@link FillStore#raiseBarrier}.
    *
-   * @param request the request that will raise the tag's marker
-   * @return the state of the cache's marker afterwards
+   * @param request the request that Paddock will pass to {@code raiseBarrier}
+   * @return the state of the cache-wide marker afterwards
    */
   CompletionStage<Marker> append(BarrierRequest request);
 

@@ -10,7 +10,7 @@ import java.util.List;
  * The reply to a {@link PermitRequest}. The process now holds {@code allowed} permits or the number
  * that it reported holding, whichever is greater.
  *
- * @param allowed the process may start a load while it is running fewer than this many
+ * @param allowed how many loads the process may run at once; any excess loads may finish
  * @param permits the size of the limit in effect
  * @param processes how many processes use the limit; 0 if the store does not support load limits
  * @param againMillis the delay after which the reply may change without a notification

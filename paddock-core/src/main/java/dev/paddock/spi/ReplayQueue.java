@@ -96,7 +96,7 @@ public final class ReplayQueue<T> {
     return add(target, 0, send);
   }
 
-  /** As {@link #add(Object, Supplier)}, but keeps a queued command that has a higher rank. */
+  /** Like {@link #add(Object, Supplier)}, but never replaces a command of higher {@code rank}. */
   public boolean add(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
     lock.lock();
     try {
@@ -143,7 +143,7 @@ public final class ReplayQueue<T> {
     return supersede(target, 0);
   }
 
-  /** As {@link #supersede(Object)}, but a queued command of higher rank stays. */
+  /** Like {@link #supersede(Object)}, but keeps a command that was added with a higher rank. */
   public Runnable supersede(T target, int rank) {
     QueuedCommand entry = entries.get(target);
     return entry == null || entry.rank > rank ? () -> {} : () -> onAttemptEnded(entry, true);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An unreadable value may just predate a deployment, so callers share the first load that
  * replaces it. If the key is still unreadable soon afterwards, waiting is useless, so each caller
- * runs its own method. These keys need their own {@link RecentUnstoredLoads}, because a hit or a
- * fill must not end this bypass. Thread-safe.
+ * runs its own method. This class has a separate {@link RecentUnstoredLoads}, because the cache's
+ * instance would make callers wait again after each hit or fill. Thread-safe.
  */
 public final class UnreadableKeys {
   private final RecentUnstoredLoads recentlyReplaced;

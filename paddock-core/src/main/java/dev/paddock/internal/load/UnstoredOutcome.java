@@ -5,9 +5,9 @@
 package dev.paddock.internal.load;
 
 /**
- * The ways in which a load can end without a value to store. Releasing its lease adds {@link
- * #counterIncrement} to a counter in the store, the <em>tally</em>, from which waiters in other
- * processes learn how many loads ended in each way.
+ * The ways in which a load can end without a value to store. When the load releases its lease, it
+ * adds {@link #counterIncrement} to a counter in the store, the <em>tally</em>. Each outcome has
+ * five decimal digits of the tally, so waiters in other processes can count each kind.
  */
 enum UnstoredOutcome {
   /** The result was excluded from caching, or was a null that is not cached. */

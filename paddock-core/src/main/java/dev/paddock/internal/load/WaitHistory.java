@@ -31,12 +31,12 @@ final class WaitHistory {
     lastSeq = seq;
   }
 
-  /** Counts a load of the call's own flight. */
+  /** Counts a load that ran in this process, without checking whether it is already counted. */
   void countLoad() {
     awaitedLoads++;
   }
 
-  /** Returns the hedge count for loads without a lease, which the store cannot track. */
+  /** Returns how often the call's loads were hedged while no lease existed to record the count. */
   int hedgesWithoutLease() {
     return hedgesWithoutLease;
   }

@@ -20,7 +20,7 @@ final class WaitTimer {
   private int activeWaits;
   private Environment.@Nullable Timer timer;
 
-  /** One deadline. If cancelled, it stays queued until it is due or no wait is active. */
+  /** One caller's deadline. Cancelling leaves it queued until it is due or all waits have ended. */
   final class Wait implements Comparable<Wait> {
     private final long deadlineNanos;
     private @Nullable Runnable onTimeout;

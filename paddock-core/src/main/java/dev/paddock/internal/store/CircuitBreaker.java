@@ -31,12 +31,11 @@ import org.jspecify.annotations.Nullable;
 final class CircuitBreaker {
   static final int TIMEOUTS_TO_OPEN = 3;
 
-  /** The average delay between probes. Jitter varies it by up to 50% either way. */
   static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * Limits the open circuits of the application's client. Each runs a probe, which takes a thread
-   * and perhaps a pooled connection.
+   * The most circuits that may be open for reads through the application's own Redis client. Each
+   * open circuit runs a probe, which takes a thread and perhaps a pooled connection.
    */
   private static final int MAX_OPEN_APP_CIRCUITS = 32;
 
@@ -224,8 +223,8 @@ final class CircuitBreaker {
                 // Accept a late reply too, because it shows that the shard is responding again.
                 boolean inTime = probe.tryFinish();
                 if (error == null) {
-                  // Close the probed circuit even if the key has moved to another server, which
-                  // sent this reply.
+                  // Close the circuit by its ID. The key may have moved to another shard, so a
+                  // lookup by key could leave this circuit open forever.
                   closeCircuit(id, cache, key);
                 } else if (inTime) {
                   scheduleProbe(id, shard, cache, key);

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A proxy for a store that is being opened in the background, with retries. Operations wait for the
- * first attempt to end. If it fails, they fail immediately and without effect until the store is
- * open. Thread-safe.
+ * first attempt to end. If that attempt fails, operations fail immediately and without effect until
+ * the store is open. Thread-safe.
  */
 public final class DeferredStore implements FillStore {
   private final RetryingStoreOpener<FillStore> opener;
@@ -231,7 +231,7 @@ public final class DeferredStore implements FillStore {
   @Override
   public long silentNanos(StoreKey key) {
     if (!opener.hasFirstAttemptEnded()) {
-      // Report progress so that commands do not time out. Connecting has its own timeout.
+      // Pretend that the store is responding, so that only the connect timeout applies.
       return 0;
     }
     FillStore store = openedStore();

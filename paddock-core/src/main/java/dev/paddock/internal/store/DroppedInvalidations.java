@@ -39,7 +39,7 @@ public final class DroppedInvalidations {
   private final long originNanos;
   private final long marginMillis;
 
-  /** Created at the first drop. It is never freed, as an outdated value may have any TTL. */
+  /** Null until an invalidation is dropped. Never freed, as outdated values may have any TTL. */
   private final AtomicReference<@Nullable DropHistory> history = new AtomicReference<>();
 
   DroppedInvalidations(StoreGateway gateway, CacheConfiguration<?, ?> config) {
@@ -51,7 +51,7 @@ public final class DroppedInvalidations {
   /**
    * Records that a key's invalidation was dropped.
    *
-   * @param requeue queues the invalidation of any key, and returns whether there was room
+   * @param requeue queues an invalidation for a given key; returns false if the queue is full
    */
   public void add(StoreKey key, Predicate<StoreKey> requeue) {
     DropHistory current;
@@ -75,7 +75,8 @@ public final class DroppedInvalidations {
       return false;
     }
     if (entry.loadStartMillis() == 0) {
-      // A value in an adopted cache has no load timestamp to compare, so invalidate its key once.
+      // Values in adopted caches do not record when they were loaded. Treat the value as outdated,
+      // and queue one new invalidation of its key. Calls that begin after that can trust the key.
       Long requeuedAt = current.requeuedAtNanos.get(key);
       if (requeuedAt != null && requeuedAt > droppedAt) {
         return sinceNanos - originNanos <= requeuedAt;

@@ -106,7 +106,7 @@ public final class EngineContext {
     return stopped;
   }
 
-  /** Counts an asynchronous call as pending. If too many are, fails the call and returns false. */
+  /** Counts each key of a call as pending. Above the limit, fails the call and returns false. */
   public boolean tryAdmitAsyncCall(String cache, CompletableFuture<?> call, int keys) {
     if (pendingCalls.addAndGet(keys) > MAX_PENDING_CALLS) {
       pendingCalls.addAndGet(-keys);
@@ -120,7 +120,6 @@ public final class EngineContext {
     return true;
   }
 
-  /** Schedules a task, unless the environment has been closed. */
   public Environment.Timer schedule(Runnable task, long delayNanos) {
     try {
       return env.schedule(task, delayNanos);
@@ -145,7 +144,6 @@ public final class EngineContext {
     return events;
   }
 
-  /** Runs a task on the executor. Returns false if the executor has been shut down. */
   public boolean execute(Runnable task) {
     try {
       env.executor().execute(task);

@@ -53,7 +53,6 @@ public final class PendingInvalidations {
     return !queue.isEmpty() && queue.contains(new Target(key, false));
   }
 
-  /** Sends a command once the key's queued invalidation, if any, has succeeded. */
   <T> CompletionStage<T> sendAfterReplay(StoreKey key, Supplier<CompletionStage<T>> send) {
     return queue
         .replay(new Target(key, false))
@@ -110,8 +109,8 @@ public final class PendingInvalidations {
 
   private List<Target> queuedTags(List<String> tags) {
     List<Target> queued = new ArrayList<>();
-    // Check for a queued clear last. A concurrent overflow adds a clear and then removes the tags,
-    // so this order cannot miss both.
+    // Check for a queued clear last. If the queue overflows meanwhile, it adds a clear before it
+    // removes the tags. This loop therefore finds either the tags or the clear.
     for (int i = 0; i <= tags.size(); i++) {
       Target target =
           new Target(BarrierRequest.keyOf(keyPrefix, i < tags.size() ? tags.get(i) : null), true);
@@ -123,8 +122,9 @@ public final class PendingInvalidations {
   }
 
   /**
-   * Creates the exception for a command that was not sent because a replay failed. For a write,
-   * {@code mayHaveHappened} is copied from the replay, which may have changed the same key.
+   * Creates the exception for a command that was not sent because a queued invalidation failed
+   * again. For a write, it copies the invalidation's {@code mayHaveHappened}, because the
+   * invalidation may have changed the same key.
    */
   private static StoreException replayFailure(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
@@ -134,7 +134,7 @@ public final class PendingInvalidations {
         write && cause instanceof StoreException failed && failed.mayHaveHappened());
   }
 
-  /** Wraps the failure of a replay that blocked a command, so that it is not reported twice. */
+  /** Marks an error that a failed replay caused, so that the problem is not reported twice. */
   static final class ReplayFailure extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -26,7 +26,7 @@ public final class ProblemTracker {
   /** After this long without recurring, a problem is resolved by a success on any key or shard. */
   private static final long RECOVERY_QUIET_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The kinds of problem that stay listed after {@link #RECOVERY_QUIET_PERIOD_NANOS}. */
+  /** The problems that {@link #current} lists even if they have not recurred for 10 seconds. */
   private static final Set<Kind> LONG_LIVED_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
@@ -35,8 +35,8 @@ public final class ProblemTracker {
           Kind.INVALIDATIONS_OVERFLOWED);
 
   /**
-   * How long one of the {@link #LONG_LIVED_KINDS} stays listed if its end is never reported. Queued
-   * invalidations do not expire.
+   * How long a long-lived problem stays listed after it was last reported, unless it is resolved
+   * first. {@code INVALIDATIONS_QUEUED} always stays until it is resolved.
    */
   private static final long LONG_LIVED_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -97,7 +97,6 @@ public final class ProblemTracker {
     return active.containsKey(new Id(cache, kind));
   }
 
-  /** Returns the problems that have not expired. An expiry does not log a recovery. */
   public List<CacheProblem> current() {
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(

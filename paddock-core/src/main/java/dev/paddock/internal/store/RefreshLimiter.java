@@ -8,13 +8,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Limits the concurrent early refreshes across all adopted caches of an engine. Each refresh delays
- * a request that had a hit, so a hanging source must not block more than a few. Thread-safe, but a
- * race may exceed the limit slightly.
+ * Limits the concurrent early refreshes across all adopted caches of an engine. A refresh runs
+ * within a request that had a hit. Without a limit, a hanging source could block many such
+ * requests. Thread-safe, but a race may exceed the limit slightly.
  */
 public final class RefreshLimiter {
   public interface Refresh {
-    /** Returns whether to stop counting this refresh, which holds no thread and may never end. */
+    /** Returns whether this refresh is asynchronous and overdue, and so no longer counts. */
     boolean isAbandoned();
   }
 

@@ -145,8 +145,8 @@ public final class StoreGateway {
   }
 
   /**
-   * Waits for one key of a {@link #readAll}. A server is silent while it builds a large reply, so
-   * larger batches get more time.
+   * Passes the reply for one key of a {@link #readAll} to the callback, with a timeout. Larger
+   * batches get more time, because a server sends nothing while it builds a large reply.
    */
   public void awaitBatchRead(
       String cache,
@@ -176,7 +176,7 @@ public final class StoreGateway {
     stage.whenComplete(command);
   }
 
-  /** Starts a bulk read, and returns a function from each key to its reply, without a timeout. */
+  /** Starts a bulk read without a timeout, and returns a function that gives each key's reply. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
         replayQueues.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
@@ -200,7 +200,7 @@ public final class StoreGateway {
     return key -> Objects.requireNonNullElseGet(replies.get(key), () -> store.read(key));
   }
 
-  /** Checks in the background that the store accepts such a key, and reports a problem if not. */
+  /** Runs {@link FillStore#probe} in the background, and reports a problem if it fails. */
   public void probeKeyAccess(String cache, StoreKey key) {
     store
         .probe(key)
@@ -241,7 +241,6 @@ public final class StoreGateway {
     store.close();
   }
 
-  /** A command in progress. It serves as both deadline and completion handler. */
   private final class Command<T> extends DeadlineTimer.Deadline
       implements BiConsumer<@Nullable T, @Nullable Throwable> {
     private final String cache;
@@ -295,8 +294,8 @@ public final class StoreGateway {
       if (extraTimeoutPeriods == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
-      // Measure the batch's extra time from when it was sent. The store may extend the deadline
-      // too, and the two extensions must not add up.
+      // Count a large batch as making progress until its extra time has passed. That time starts at
+      // the send, so that it is not added to any extension that the store itself grants.
       long allowance = extraTimeoutPeriods * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }

@@ -7,17 +7,17 @@
  *
  * <ul>
  *   <li>{@code StoreGateway} turns each command into exactly one reply or exception, and {@code
- *       CircuitBreaker} is its circuit breaker.
+ * CircuitBreaker} is its circuit breaker.
  *   <li>{@code CacheEvents} emits events, and {@code ProblemTracker} and {@code StoreHealth} report
- *       warnings and health. {@code EngineContext} holds the state that all layers share.
- *   <li>{@code PendingInvalidations} queues failed invalidations. A read of such a key replays
- *       first, so recovery needs no unprotected loads.
+ * warnings and health. {@code EngineContext} holds the state that all layers share.
+ *   <li>{@code PendingInvalidations} queues failed invalidations. A read first resends its key's
+ * queued invalidation, and can then use the store as usual.
  * </ul>
  *
- * <p>If that queue overflows in a cache without tags, {@code DroppedInvalidations} remembers the
- * loss. Scanning for the cache's keys would need more ACL permissions, and distrusting all values
- * would let one dead shard disable the whole cache. Like tags, this assumes that Redis's clock does
- * not step back.
+ * <p>If that queue overflows in a cache without tags, {@code DroppedInvalidations} remembers which
+ * keys may be outdated. Clearing the cache with a scan would need more ACL permissions, and
+ * distrusting all values would let one dead shard disable the whole cache. Like tags, {@code
+ * DroppedInvalidations} assumes that Redis's clock does not step back.
  */
 @NullMarked
 package dev.paddock.internal.store;
