@@ -178,6 +178,16 @@ public final class FenceTable {
    */
   public void raiseFloor(Connection connection, String resource, long floor) throws SQLException {
     // Use an id that no lease has, so that a token equal to the floor is rejected too.
-    pass(connection, resource, floor, "-".repeat(32));
+    String nobody = "-".repeat(32);
+    if (!pass(connection, resource, floor, nobody).accepted()) {
+      // If the stored token equals the floor, its lease could still write.
+      String sql = "UPDATE " + table + " SET owner = ? WHERE resource = ? AND token = ?";
+      try (PreparedStatement update = connection.prepareStatement(sql)) {
+        update.setString(1, nobody);
+        update.setString(2, resource);
+        update.setLong(3, floor);
+        update.executeUpdate();
+      }
+    }
   }
 }

@@ -449,6 +449,19 @@ abstract class FencedWritesContract {
   }
 
   @Test
+  void raiseFloor_toTheLastAcceptedToken_rejectsItsHolder() throws SQLException {
+    first.setAutoCommit(false);
+    assertThat(fences.pass(first, "board", 50, ID_A).accepted()).isTrue();
+    fences.raiseFloor(first, "board", 49);
+    assertThat(fences.pass(first, "board", 50, ID_A).accepted()).isTrue();
+    fences.raiseFloor(first, "board", 50);
+    first.commit();
+
+    assertThat(fences.pass(first, "board", 50, ID_A)).isEqualTo(new FenceOutcome.Rejected(50, 50));
+    first.commit();
+  }
+
+  @Test
   void write_nullKey_isRejected() {
     assertThatThrownBy(
             () -> board.write(first, 1, ID_A, Arrays.asList("eu", null), List.of("x", "y")))

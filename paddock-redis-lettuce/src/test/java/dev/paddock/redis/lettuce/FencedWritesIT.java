@@ -150,6 +150,13 @@ final class FencedWritesIT {
   }
 
   @Test
+  void raiseFloor_toTheLastAcceptedToken_rejectsItsHolder() {
+    assertThat(set(50, A, "x").accepted()).isTrue();
+    assertThat(send(FencedWrite.raiseFloor(KEY, 50)).accepted()).isTrue();
+    assertThat(set(50, A, "y")).isEqualTo(new Rejected(50, 50));
+  }
+
+  @Test
   void unknownScript_inATransaction_staysInIt() throws Exception {
     server.console().command("SCRIPT", "FLUSH");
     var commands = connection.async();
