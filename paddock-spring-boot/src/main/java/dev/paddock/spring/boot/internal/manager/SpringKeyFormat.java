@@ -74,12 +74,17 @@ public final class SpringKeyFormat implements KeyFormat<Object> {
         || key.getClass() == PageRequest.class
         || (key instanceof Pageable page && page.isUnpaged())
         || key instanceof Record
+        // As plain text, Optional.of("") would share the key of Optional.empty().
+        || (key instanceof Optional<?> it && it.isPresent() && formatSimple(it).isEmpty())
         || (key.getClass().isArray() && !(key instanceof byte[]));
   }
 
   private static String formatCompound(Object key) {
     if (key instanceof SimpleKey simple) {
       return join("", parametersOf(simple));
+    }
+    if (key instanceof Optional<?> optional) {
+      return join("\\optional", optional.stream().toArray());
     }
     if (key instanceof List<?> list) {
       return join("\\list", list.toArray());

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,15 @@ final class SpringKeyFormatTest {
     assertThat(text(new LinkedHashSet<>(List.of(2, 1)))).isEqualTo("\\set(1,2)");
     assertThat(text(new TreeMap<>(Map.of("a", 1, "b", 2)).descendingMap()))
         .isEqualTo("\\map(a,1,b,2)");
+  }
+
+  @Test
+  void optional_ofAnEmptyString_differsFromAnEmptyOptional() {
+    assertThat(text(Optional.of("a"))).isEqualTo("a");
+    assertThat(text(Optional.empty())).isEmpty();
+    assertThat(text(Optional.of(""))).isEqualTo("\\optional(\\e)");
+    assertThat(text(new SimpleKey(1, Optional.of(""))))
+        .isNotEqualTo(text(new SimpleKey(1, Optional.empty())));
   }
 
   @Test
