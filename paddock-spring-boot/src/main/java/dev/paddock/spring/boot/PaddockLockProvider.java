@@ -42,7 +42,7 @@ import org.apache.commons.logging.LogFactory;
  * crashed job keeps its lock until its current lease expires. That can be sooner than {@code
  * lockAtMostFor} or {@code lockAtLeastFor}, or take 2 seconds if {@code lockAtMostFor} is shorter
  * than that. A name with control characters or more than 200 characters is stored as its first 100
- * characters and a hash.
+ * characters, a {@code #} and a hash.
  *
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
  * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
