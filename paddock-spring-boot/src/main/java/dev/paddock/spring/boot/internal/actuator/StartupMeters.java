@@ -21,8 +21,8 @@ import org.springframework.context.event.ContextRefreshedEvent;
 /**
  * Registers the meters of the caches that are known at startup. Otherwise Prometheus would miss
  * each counter's first increase, because it never saw the zero. Other caches get meters at their
- * first event. These include a cache that starts as {@code observe} or {@code off}, one whose name
- * or kind only a call reveals, and a cache-aside that is created later.
+ * first event. These are caches that start in mode {@code observe} or {@code off}, and caches that
+ * Paddock discovers only after startup.
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;

@@ -12,10 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the events of protected caches for the report, which must work without Micrometer.
- *
- * <p>A load that a transaction runs for itself counts like any other, and causes no warning or
- * advice. If it overlaps another load of its key, its meter has {@code cause=bypassed}.
+ * Counts the events of protected caches for the report, which must work without Micrometer. A load
+ * whose caller bypasses waiting because of its transaction counts like any other load.
  */
 final class StatsCollector implements PaddockListener {
   private final Map<String, Counters> countersByCache = new ConcurrentHashMap<>();

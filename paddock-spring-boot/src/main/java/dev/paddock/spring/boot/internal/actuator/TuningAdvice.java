@@ -11,11 +11,7 @@ import dev.paddock.spring.boot.internal.settings.LoadLimits;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A recommended property change, based on a cache's statistics.
- *
- * @param property text for a properties file
- */
+/** A recommended change, as text for a properties file, based on a cache's statistics. */
 record TuningAdvice(String property, String reason) {
   private static final int MIN_LOADS_FOR_ADVICE = 10;
 
@@ -24,7 +20,7 @@ record TuningAdvice(String property, String reason) {
    *
    * @param name its name in properties
    * @param timeToLive null if it is not known, or if values do not expire
-   * @param hasWaitsAtExpiry whether callers wait at expiries that an early refresh would prevent
+   * @param hasWaitsAtExpiry whether early refresh would spare callers from waiting at expiry
    * @param hasLoadLimit whether it has a fleet-wide load limit
    */
   record CacheProfile(

@@ -22,7 +22,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /**
  * Intercepts the application's {@link RedisCacheWriter}, and passes its calls to {@link
  * WriterDispatcher}. It is a proxy because the interface's methods differ between Spring Data Redis
- * 3 and 4. Until {@link #attach} is called, it only delegates.
+ * 3 and 4. Until {@link #attach} is called, calls go straight to the application's writer.
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;

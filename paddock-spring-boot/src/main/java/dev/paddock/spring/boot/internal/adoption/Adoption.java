@@ -56,7 +56,7 @@ public final class Adoption implements AutoCloseable {
 
   /**
    * Supplies the function that opens a store. The supplier may look up beans, but the function must
-   * not, because it runs under the lock.
+   * not, because it runs under {@link #lock}.
    */
   private final Supplier<Function<FactoryRoute, AdoptedStore>> storeOpener;
 
@@ -164,7 +164,6 @@ public final class Adoption implements AutoCloseable {
     return proxy == null ? writer : proxy.target();
   }
 
-  /** Returns the store for a writer's connection factory, or null after {@link #close}. */
   private @Nullable AdoptedStore storeForWriter(RedisCacheWriter writer) {
     if (SpringFeatures.WRITER_UNSUPPORTED_REASON != null) {
       throw new IllegalStateException(SpringFeatures.WRITER_UNSUPPORTED_REASON);
@@ -203,7 +202,7 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
-  /** Binds a writer whose store has closed to a new store. Returns null if none can be opened. */
+  /** Returns a new dispatcher for a writer whose store has closed, or null if no store opens. */
   private @Nullable WriterDispatcher recreateWriterCalls(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = existingStore(factory);
@@ -243,7 +242,7 @@ public final class Adoption implements AutoCloseable {
    * Returns a factory's store, or null if a new store must be opened. If the factory's server or
    * database has changed, this closes the store, so that its loads and replays do not reach the new
    * database. An application may switch databases on every request, so at most one store per minute
-   * is replaced. In between, the closed store is returned.
+   * is replaced. For the rest of that minute, this returns the closed store.
    */
   private @Nullable AdoptedStore existingStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
@@ -339,9 +338,8 @@ public final class Adoption implements AutoCloseable {
   }
 
   /**
-   * Runs an action for each open store, and for each store that opens later. It replaces any
-   * earlier action. The function may look up beans, but the consumer that it returns must not,
-   * because the consumer may run under the lock.
+   * Sets the listener for all stores that are open now or open later. {@code action} may look up
+   * beans. The consumer that it returns must not, because it may run under {@link #lock}.
    */
   public void setStoreListener(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
     List<AdoptedStore> open;

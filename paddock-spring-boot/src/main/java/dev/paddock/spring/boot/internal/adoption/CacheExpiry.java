@@ -74,7 +74,7 @@ public final class CacheExpiry {
 
   public static @Nullable String whyNoEarlyRefresh(
       List<?> managers, String name, AdoptedOptions options) {
-    // A method may use any Redis manager, so give a reason only if all of them prevent a refresh.
+    // The cache may belong to any of the managers, so return a reason only if each of them has one.
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);
@@ -111,7 +111,7 @@ public final class CacheExpiry {
         .map(RedisCache::getCacheConfiguration)
         .findAny()
         .orElseGet(
-            // Ignore the defaults of a manager subclass, which may not apply them to its caches.
+            // Fall back to the defaults of a standard manager. A subclass might not apply them.
             () ->
                 managers.size() == 1 && managers.get(0).getClass() == RedisCacheManager.class
                     ? SpringInternals.defaultConfiguration(managers.get(0))
@@ -146,10 +146,7 @@ public final class CacheExpiry {
     return all;
   }
 
-  /**
-   * Returns the constant TTL, or zero for none. Returns null for a custom TTL function, which must
-   * not be called with a dummy key.
-   */
+  /** Returns the constant TTL, zero for none, or null if a custom function computes it per key. */
   private static @Nullable Duration fixedTtl(RedisCacheConfiguration configuration) {
     if (TTL_FUNCTION_GETTER != null
         && !configuration

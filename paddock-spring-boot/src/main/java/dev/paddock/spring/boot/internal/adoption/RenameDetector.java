@@ -17,12 +17,13 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.data.redis.cache.RedisCache;
 
 /**
- * Finds the caches that their manager renames, as tenant managers do. It learns the mapping by
- * comparing an annotation's names with the caches that a call resolves.
+ * Detects that a cache manager renames its caches, for example by adding a tenant. It compares the
+ * names in an annotation with the names of the caches that a call resolves.
  *
- * <p>A decorator is unwrapped only if the annotation's name has a property or a protection mode set
- * at runtime. For other names, the report lists a tenant's cache separately if a decorator hides
- * its real name, and lists renamed caches beyond the first 10,000 as {@code (other)}.
+ * <p>It looks behind a cache decorator only if the annotation's name has its own properties or a
+ * mode set at runtime. For other names, the report is less exact. A cache whose decorator hides its
+ * real name is listed separately, and renamed caches beyond the first 10,000 are listed as {@code
+ * (other)}.
  */
 public final class RenameDetector {
   private final PaddockProperties properties;
@@ -43,7 +44,7 @@ public final class RenameDetector {
       Cache cache = resolved.next();
       boolean needed =
           CacheOptions.isConfigured(name, properties) || protectionSwitch.hasModeOverride(name);
-      // Unwrap only if needed: unwrapping takes reflection, and each call may get a new decorator.
+      // Looking behind a decorator is slow: it uses reflection, and each call may get a new one.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
         protectionSwitch.onRenamed(name, actual, needed);

@@ -26,7 +26,6 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Registers a {@link LeaseLock} if the application defines none. */
 public final class LockConfiguration {
   LockConfiguration() {}
 

@@ -30,7 +30,7 @@ public final class MetricsConfiguration {
   @ConditionalOnBean(MeterRegistry.class)
   @ConditionalOnMissingBean
   PaddockMetrics paddockMetrics(MeterRegistry registry, ConfigurableBeanFactory beans) {
-    // Omit cache.gets if Paddock only adopts caches, because Spring Boot already reports it.
+    // Omit the cache.gets meter if Paddock only adopts caches, because Spring Boot then reports it.
     return PaddockMetrics.newBuilder(registry)
         .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader()))
         .build();

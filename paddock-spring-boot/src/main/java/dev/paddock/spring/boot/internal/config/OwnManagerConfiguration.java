@@ -86,7 +86,6 @@ public final class OwnManagerConfiguration {
         Objects.requireNonNullElse(loader, ArtifactDetector.class.getClassLoader()));
   }
 
-  /** Returns false if the application sets a cache type, or depends only on the adopt artifact. */
   static boolean wantsOwnManager(ConditionContext context) {
     return !context.getEnvironment().containsProperty("spring.cache.type")
         && !hasOnlyAdoptArtifact(context.getClassLoader());

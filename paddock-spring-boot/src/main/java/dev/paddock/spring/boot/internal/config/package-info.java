@@ -3,8 +3,8 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * The parts that {@code PaddockAutoConfiguration} imports. They have no {@code @Configuration}, so
- * that a component scan cannot register them without its conditions.
+ * The parts that {@code PaddockAutoConfiguration} imports. They have no {@code @Configuration},
+ * because a component scan would then register them even if Paddock is disabled.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.config;

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A store proxy that switches from Paddock's own connections to the factory's when the factory's
- * server or database changes. Other instances may cache in the new database, so evictions, replays
- * and the outbox must reach that database.
+ * A store proxy that handles a change of the connection factory's server or database. After the
+ * change, it uses the factory's connections instead of Paddock's own. Other instances may cache in
+ * the new database, so evictions, replays and the outbox must reach that database.
  */
 final class AddressFollowingStore {
   private final FillStore originalStore;
@@ -92,9 +92,9 @@ final class AddressFollowingStore {
     }
     FillStore store =
         latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
-    // A synchronous method cannot wait for the new store to open. Meanwhile, call the interface's
-    // default method if there is one. Otherwise call the old store, which by now only supplies
-    // clocks and subscriptions.
+    // A synchronous method cannot wait for the new store to open. Until it is open, call the
+    // interface's default method if there is one. The remaining methods only read the clock or
+    // subscribe, so the old store can serve them.
     return store.equals(originalStore) && method.isDefault()
         ? InvocationHandler.invokeDefault(proxy, method, args)
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);
@@ -110,7 +110,7 @@ final class AddressFollowingStore {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (factoryStore.compareAndSet(
           last, chosen.thenCompose(go -> factoryStoreOpener.get().thenApply(store -> store)))) {
-        // Publish the attempt before checking `closed`, so a concurrent close() cannot miss it.
+        // Check `closed` only after setting factoryStore, so that close() cannot miss a new store.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }

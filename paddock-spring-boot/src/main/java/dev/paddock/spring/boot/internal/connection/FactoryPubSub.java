@@ -30,9 +30,9 @@ import org.springframework.data.redis.connection.SubscriptionListener;
 /**
  * Pub/sub on a connection of the application's factory, borrowed only while there are channels.
  *
- * <p>One control thread sends every command and closes the connection, so a pooled connection never
- * goes back with a write in progress. Spring's listener container does not ensure that when
- * channels come and go quickly, and it cannot name binary channels.
+ * <p>One control thread sends every command and closes the connection, so a pooled connection is
+ * never returned in the middle of a write. Spring's listener container does not ensure that when
+ * subscriptions change quickly, and it does not support binary channel names.
  */
 // Failures are reported as events, and each ByteBuffer wraps a whole array.
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
@@ -58,8 +58,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   private CompletableFuture<?> readerTask = CompletableFuture.completedFuture(true);
 
   /**
-   * The last channel, kept subscribed for a while after its last use. Otherwise Lettuce would open
-   * a new connection for the next stampede.
+   * An unused channel that stays subscribed for a few seconds because it is the only one left. This
+   * keeps the Lettuce connection open for the next subscription.
    */
   private @Nullable ByteBuffer lingeringChannel;
 
@@ -165,8 +165,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   /**
-   * Checks every second whether the unused last channel should be unsubscribed, or the factory has
-   * stopped. Stopping a Jedis factory does not close this connection.
+   * Checks every second whether to give up the connection, because {@link #lingeringChannel} has
+   * expired or the factory has stopped. A Jedis factory leaves the connection open when it stops.
    */
   private void scheduleConnectionCheck(RedisConnection borrowed) {
     Runnable check =

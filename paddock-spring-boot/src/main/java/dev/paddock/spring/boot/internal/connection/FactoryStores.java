@@ -48,11 +48,11 @@ public final class FactoryStores {
   private FactoryStores() {}
 
   /**
-   * Returns the store for Paddock's own caches. They read on any thread, so they cannot follow a
-   * factory that chooses a server or database for each calling thread.
+   * Returns the store for Paddock's own caches. These caches send commands from any thread, so they
+   * cannot support a factory that chooses a server or database for each calling thread.
    *
-   * @param forManager whether Paddock's cache manager uses the store. That manager caches nothing
-   *     if the factory may choose a different server or database for each thread
+   * @param forManager whether Paddock's cache manager uses the store. With such a factory, the
+   *     manager caches nothing.
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
@@ -176,7 +176,7 @@ public final class FactoryStores {
 
   private record Address(String host, int port, int database) {}
 
-  /** Returns a supplier of a factory's current server and database, or of a constant if unknown. */
+  /** Supplies the current server and database, or a constant if the factory hides them. */
   static Supplier<Object> addressSupplier(RedisConnectionFactory factory, boolean plain) {
     Object target = SpringInternals.unproxied(factory);
     if (!plain && Interception.interceptingClassName(target.getClass(), Set.of()) != null) {

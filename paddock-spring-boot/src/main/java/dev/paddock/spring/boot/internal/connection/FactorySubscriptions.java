@@ -68,7 +68,7 @@ final class FactorySubscriptions {
     ThreadUtils.awaitQuietly(
         subscriptions.close().toCompletableFuture(), CONNECTION_RELEASE_TIMEOUT);
     controlExecutor.shutdown();
-    // Interrupt the readers, or one that is still subscribing would wait forever for its reply.
+    // Interrupt the reader threads. One that is still subscribing would otherwise wait forever.
     readerExecutor.shutdownNow();
   }
 }

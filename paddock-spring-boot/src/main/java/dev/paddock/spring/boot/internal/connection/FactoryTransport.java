@@ -78,8 +78,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 : AnyShardReader.ROUTING_KEYS.subList(0, 1),
             (task, nanos) ->
                 CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
-    // A route that this transport does not own belongs to an AdoptedStore, whose scripts each
-    // return a single value, so VALUE works there.
+    // A transport that does not own its route serves adopted caches. Their scripts never return an
+    // array, so VALUE works for them even with Lettuce.
     this.blockingReturnType =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }
@@ -253,8 +253,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   }
 
   /**
-   * Converts a client's exception to Paddock's. It drops the message except for Redis's error
-   * reply, because Redisson appends the command's arguments.
+   * Converts a client's exception to Paddock's. Of the message, only Redis's error reply is kept,
+   * because Redisson appends the command's arguments, which may be sensitive.
    */
   static RuntimeException translateException(Throwable failure, boolean sent) {
     if (failure instanceof StoreException own) {

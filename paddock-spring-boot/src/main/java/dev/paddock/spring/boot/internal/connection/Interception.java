@@ -36,9 +36,9 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Decides whether a connection factory or template is <em>plain</em>: one of Spring's or Redisson's
- * own classes, with nothing in front of it that could choose a database, key or value per caller.
- * Only then may Paddock read and write values itself.
+ * Decides whether a connection factory or template is <em>plain</em>. A plain one is a standard
+ * Spring or Redisson class, with no proxy or override that could change the database, key or value.
+ * Paddock reads and writes values itself only through plain factories and templates.
  */
 public final class Interception {
   private static final Set<String> PLAIN_CLASS_NAMES =
@@ -86,13 +86,13 @@ public final class Interception {
     return ReflectionUtils.findMethod(type, method.getName(), method.getParameterTypes()) != null;
   }
 
-  /** Unwraps each proxy whose advice is all trusted and whose target never changes. */
+  /** Unwraps proxies with a fixed target and no advice outside {@code paddock.trusted-advice}. */
   public RedisConnectionFactory unwrap(RedisConnectionFactory factory) {
     return unwrap(factory, this::hasFixedTarget);
   }
 
   /**
-   * Unwraps each proxy whose advice is all trusted and whose kind of target source is known. The
+   * Unwraps singleton, lazy, scoped and hot-swappable proxies that have only trusted advice. The
    * target may change, so the result is valid only for the current call.
    */
   public <K, V> RedisTemplate<K, V> unwrap(RedisTemplate<K, V> template) {
@@ -140,7 +140,6 @@ public final class Interception {
         || source.getClass() == LazyInitTargetSource.class;
   }
 
-  /** Returns the class name of the first advice that is not in {@code paddock.trusted-advice}. */
   private Optional<String> firstUntrustedAdvice(Advised proxy) {
     return Arrays.stream(proxy.getAdvisors())
         .map(Advisor::getAdvice)
@@ -175,8 +174,8 @@ public final class Interception {
   }
 
   /**
-   * Returns the name of a subclass with untrusted overrides, or of a type that extends no standard
-   * class, such as a proxy that Spring AOP did not create. Returns null for a plain class.
+   * Returns the name of the class that keeps a type from being plain, or null. That is an untrusted
+   * subclass that overrides methods, or a type that extends none of {@link #PLAIN_CLASS_NAMES}.
    */
   static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
     for (Class<?> each = type;

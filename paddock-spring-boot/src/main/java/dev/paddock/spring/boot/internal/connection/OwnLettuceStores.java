@@ -30,8 +30,8 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 /**
  * Creates Paddock's own Lettuce connections from the settings of the application's factory:
  * servers, credentials, client resources and options, including TLS. The factory's client is not
- * reused, because Spring stops it while beans still run, and it stays connected to a server that
- * hangs.
+ * reused, because Spring stops it while other beans still run. That client also stays connected to
+ * a server that hangs.
  */
 final class OwnLettuceStores {
   private OwnLettuceStores() {}

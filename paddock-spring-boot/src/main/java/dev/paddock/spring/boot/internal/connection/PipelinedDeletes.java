@@ -14,8 +14,8 @@ import org.springframework.data.redis.connection.jedis.JedisConnection;
 import org.springframework.data.redis.core.RedisConnectionUtils.RedisConnectionProxy;
 
 /**
- * Adds a command to the application's pipeline without changing the pipeline's results. The command
- * goes straight to the client, because Spring returns only the replies to its own commands.
+ * Adds a DEL to the application's pipeline without changing the pipeline's results. The DEL goes
+ * straight to the Redis client, so Spring does not know of it and leaves out its reply.
  */
 public final class PipelinedDeletes {
   private PipelinedDeletes() {}

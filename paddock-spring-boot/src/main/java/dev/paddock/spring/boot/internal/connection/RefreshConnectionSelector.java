@@ -28,8 +28,8 @@ final class RefreshConnectionSelector {
   private static final int OWNER_ID_BYTES = 32;
 
   /**
-   * The maximum number of lease owners whose connection is remembered. They are not removed when
-   * their refresh ends, because a release may be retried much later.
+   * The maximum number of lease owners whose connection is remembered. An owner is not removed when
+   * its refresh ends, because a release may be retried much later.
    */
   private static final int MAX_TRACKED_LEASE_OWNERS = 1_024;
 
