@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Prototype;
 
 /**
- * The scripts that one {@link InMemoryRedis} knows by their SHA-1. The server's lock guards an
- * instance, and the static methods are thread-safe.
+ * The scripts that one {@link InMemoryRedis} knows by their SHA-1. Instance methods need that
+ * server's lock. Static methods are thread-safe.
  */
 final class ScriptCache {
   private static final int MAX_COMPILED_SCRIPTS = 1000;
@@ -59,7 +59,6 @@ final class ScriptCache {
     };
   }
 
-  /** Returns a cached script, or fails with {@code NOSCRIPT}. */
   Script get(String sha1) {
     Script known = scripts.get(sha1);
     if (known == null) {
@@ -76,7 +75,7 @@ final class ScriptCache {
     return known == null ? null : known.text;
   }
 
-  /** Compiles a script, without adding it to any server's cache. */
+  /** Returns the compiled form of a script, without making it known to any server's EVALSHA. */
   static Script getOrCompile(byte[] script) {
     ScriptKey bytes = new ScriptKey(script);
     Script known = COMPILED_SCRIPTS.get(bytes);
@@ -91,7 +90,6 @@ final class ScriptCache {
     return known;
   }
 
-  /** Returns the source of a script sent with EVAL, even if it does not compile. */
   static String decodeText(byte[] script) {
     Script known = COMPILED_SCRIPTS.get(new ScriptKey(script));
     return known == null ? new String(script, UTF_8) : known.text;

@@ -18,10 +18,10 @@ import java.util.Locale;
  * The Redis and Valkey versions that a test can start. If a version is not installed, the JUnit
  * test is skipped.
  *
- * <p>Redis 7.0 is bundled. Redis 6.2 is looked up in {@code target/redis-6.2}, which must exist, or
- * the test fails; the build has to unpack it there. The others are the executables {@code redis-8}
- * and {@code valkey-8} in the directory named by the environment variable {@code PADDOCK_SERVERS},
- * or else in {@code target/servers}.
+ * <p>Redis 7.0 is bundled. Your build must unpack Redis 6.2 into {@code target/redis-6.2}; without
+ * that directory, the test fails. The other versions are the executables {@code redis-8} and {@code
+ * valkey-8} in the directory named by the environment variable {@code PADDOCK_SERVERS}, or else in
+ * {@code target/servers}.
  *
  * @since 0.1.0
  */
@@ -83,7 +83,7 @@ public enum ServerRelease {
     };
   }
 
-  /** Finds Redis 6.2, which the build unpacks from a jar that must stay off the class path. */
+  /** Finds the Redis 6.2 binary that the build has unpacked. Its jar is not on the class path. */
   private static Path findRedis62() {
     String os =
         System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("mac") ? "darwin" : "linux";

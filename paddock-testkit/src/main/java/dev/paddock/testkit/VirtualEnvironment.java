@@ -364,7 +364,6 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /** Runs ready work until none is left or the condition holds, and returns whether it holds. */
   private boolean runReadyWorkUntil(BooleanSupplier condition) {
     for (int steps = 0; steps < MAX_TASKS_PER_INSTANT; steps++) {
       if (condition.getAsBoolean()) {

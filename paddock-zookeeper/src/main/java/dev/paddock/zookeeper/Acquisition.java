@@ -78,7 +78,7 @@ final class Acquisition {
     }
   }
 
-  /** Records that the node was created. Returns false if the lease was abandoned meanwhile. */
+  /** Records that the node was created. Returns false if this acquisition has already ended. */
   boolean markHeld(long czxid, long leaseMillis) {
     lock.lock();
     try {
@@ -139,7 +139,6 @@ final class Acquisition {
     onExpiry.run();
   }
 
-  /** Stops the timer, and prevents the lease from being held or extended again. */
   void markEnded() {
     lock.lock();
     try {
@@ -164,9 +163,9 @@ final class Acquisition {
   }
 
   /**
-   * Returns an earlier release that has not failed, or else registers and returns {@code mine}. If
-   * two releases overlapped, both could see the node as theirs, and the slower one could then
-   * delete the next holder's node.
+   * Returns the future of a running or successful release. If there is none, returns {@code mine},
+   * and the caller must perform the release. Releases must not overlap: both could pass the owner
+   * check, and the slower one could then delete the next holder's node.
    */
   CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> mine) {
     lock.lock();

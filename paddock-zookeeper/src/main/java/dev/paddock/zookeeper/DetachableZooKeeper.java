@@ -32,16 +32,16 @@ final class DetachableZooKeeper extends ZooKeeper {
     super(servers, sessionTimeout, watcher, false, hosts);
   }
 
-  /** Disconnects and lets the session expire. Waits a limited time for its threads to end. */
+  /** Disconnects, leaving the session to time out. Waits a limited time for the I/O threads. */
   void detach() {
     // Replace Curator's watcher, which would see a lost session and start a new one.
     register(event -> {});
     boolean interrupted = false;
     boolean gone = false;
     for (int i = 0; i < MAX_DETACH_ATTEMPTS && !gone; i++) {
-      // Mark the session as expired in this client only, and repeat that until its threads stop. A
-      // send thread that has just connected can overwrite the client's closed state and keep
-      // running. Calling disconnect() instead would wait for that thread forever.
+      // Stop the client by making it believe that its session has expired. Repeat until its threads
+      // end, because a send thread that has just connected can undo the stop. disconnect() has the
+      // same race, and would then wait for that thread forever.
       getTestable().injectSessionExpiration();
       try {
         gone = awaitThreadsStopped(THREAD_STOP_WAIT_MILLIS);
@@ -68,10 +68,7 @@ final class DetachableZooKeeper extends ZooKeeper {
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean closed;
 
-    /**
-     * Returns whether Curator got a client from this factory. The result is false if the
-     * application configured its own ZookeeperFactory, and after {@link #detachAllAndClose}.
-     */
+    /** Returns false once closed, or if the application gave Curator another ZookeeperFactory. */
     boolean isInUse() {
       lock.lock();
       try {

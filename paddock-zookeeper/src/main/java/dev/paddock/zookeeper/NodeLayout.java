@@ -49,7 +49,7 @@ final class NodeLayout {
                 .forPath(relativeParentPath + "/" + percentEncode(name), data)
                 .get()
                 .toRequestRecord();
-    // Undo any compression by Curator, because every process must be able to read the owner.
+    // Curator may have compressed the data. Restore the plain text, which every process can read.
     request.setData(data);
     return request;
   }
@@ -85,7 +85,6 @@ final class NodeLayout {
     return end < 0 ? text : text.substring(0, end);
   }
 
-  /** Returns the lease time that is stored in a node, or 0 if there is none. */
   static long parseLeaseMillis(String text) {
     try {
       return Math.max(0, Long.parseLong(text.substring(text.indexOf(' ') + 1).split(" ", 2)[0]));

@@ -12,8 +12,9 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Deletes a node that a closed store left in the application's session, retrying through outages.
- * It uses {@link CompletableFuture#delayedExecutor}, because the store's timers have stopped.
+ * Deletes a lock's node after its store has closed, retrying through outages. On the application's
+ * own client, the session outlives the store, so ZooKeeper would keep the node. This class uses
+ * {@link CompletableFuture#delayedExecutor}, because the store's timers have stopped.
  */
 final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);

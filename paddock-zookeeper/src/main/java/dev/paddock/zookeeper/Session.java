@@ -172,8 +172,8 @@ final class Session {
   }
 
   /**
-   * Reads a node after a no-op write. The write needs a quorum, so it proves that the data is
-   * current and that the session is alive.
+   * Reads a node after a no-op write. The write needs a quorum, so its success proves that the read
+   * is up to date and that the session is alive.
    */
   CompletableFuture<WriteResult<NodeData>> readWithQuorum(String operation, String path) {
     long sentNanos = environment.nanoTime();

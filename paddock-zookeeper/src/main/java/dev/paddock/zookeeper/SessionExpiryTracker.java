@@ -14,11 +14,12 @@ final class SessionExpiryTracker {
    * report, up to half a tick (ZooKeeper's tickTime) later. A follower that has lost its leader
    * still answers reads for several ticks, so a successful read proves nothing about the expiry.
    *
-   * A successful write does. It reaches the leader on the same channel as the reports, and is
-   * rejected if the session is expiring. T is at least two ticks, so a report is at most T/4 late.
-   * After a successful write, the leader therefore knows of every request that was sent at least
-   * T/4 before the write. If the client changed servers meanwhile, that also contacted the leader.
-   * The session lasts for at least T after the last of those requests was sent.
+   * A successful write proves more. It reaches the leader on the same channel as the reports, and
+   * is rejected if the session is expiring. T is at least two ticks, so a report is at most T/4
+   * late. After a successful write, the leader therefore knows of every request that was sent at
+   * least T/4 before the write. The session lasts for at least T after the last of those requests
+   * was sent. This also holds if the client has changed servers, because reconnecting contacts the
+   * leader.
    *
    * A process that was paused for most of T has sent no recent request, so it gets no guarantee
    * until it has been sending requests for another T/4.
@@ -37,7 +38,7 @@ final class SessionExpiryTracker {
 
   void recordReply(long sentNanos) {
     Long last = sendTimestamps.peekLast();
-    // Skip closely spaced request times, so that the bounded queue spans the session timeout.
+    // Skip timestamps that are close together, so that the bounded queue covers a session timeout.
     if (last == null || sentNanos - last >= sessionTimeoutNanos / (MAX_TIMESTAMPS / 2)) {
       sendTimestamps.addLast(sentNanos);
       if (sendTimestamps.size() > MAX_TIMESTAMPS) {

@@ -27,7 +27,7 @@ final class SessionTracker {
   private boolean closed;
   private Environment.@Nullable Timer heartbeatTimer;
 
-  /** A lower bound for when the current or next session begins, or null if none is known. */
+  /** The earliest time at which the newest session can have started, or null if unknown. */
   private @Nullable Long minSessionStartNanos;
 
   /** Tracks a client. {@code fresh} means that the client was started after {@code startNanos}. */
@@ -68,8 +68,9 @@ final class SessionTracker {
 
   /**
    * Returns a lower bound for the time at which the leader last heard from the session. Creating a
-   * session contacts the leader, so the session's earliest start time is used if it is known.
-   * Otherwise, a ping is assumed to have reached the leader within the last 7/12 of the timeout.
+   * session contacts the leader, so {@link #minSessionStartNanos} is such a bound. If that is null,
+   * the contact is assumed to be 7/12 of the session timeout old. An idle client pings after 1/3 of
+   * the timeout, and a follower takes up to 1/4 to report the ping.
    */
   private long leaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
@@ -79,7 +80,7 @@ final class SessionTracker {
   }
 
   private @Nullable ZooKeeper connectedHandle() {
-    // Return early if disconnected, because getZooKeeper() could block to close the old client.
+    // Check first, because getZooKeeper() can block while Curator replaces a disconnected client.
     if (client.getState() != CuratorFrameworkState.STARTED
         || !client.getZookeeperClient().isConnected()) {
       return null;

@@ -137,8 +137,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /**
-   * Returns half the session timeout. A lease must not outlast its session, and {@link
-   * SessionExpiryTracker} can guarantee that much time for a healthy session after a write.
+   * Returns half the session timeout, because a lease must not outlast its session. After a write,
+   * {@link SessionExpiryTracker} can guarantee that a healthy session lasts at least that long.
    */
   @Override
   public Duration leaseTimeMax() {
@@ -253,7 +253,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (!known.mayHaveHappened()) {
               acquisitionsByOwner.remove(request.owner(), own);
             }
-            // Leave the cleanup to LeaseLock, which sends a release if the node may exist.
+            // If the node may have been created, LeaseLock sends a release to delete it.
             result.completeExceptionally(known);
           }
         });
@@ -663,8 +663,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     acquisitionsByOwner.clear();
     if (ownedClientFactory != null && holding && !ownedClientFactory.isInUse()) {
-      // Delay the close until the held leases have expired. A client from the application's
-      // ZookeeperFactory cannot disconnect without ending its session, which frees the leases.
+      // Closing the client would end its session and free the held leases, so wait until they have
+      // expired. The client cannot just be detached, as the application's own factory created it.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
     } else if (ownedClientFactory != null) {

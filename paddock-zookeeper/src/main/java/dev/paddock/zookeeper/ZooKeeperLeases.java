@@ -21,15 +21,16 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
  * <p>A lock never has two valid leases, even if servers crash, pause or are partitioned. This
  * requires that a majority of the ensemble keep their data, and that their clocks run within 1% of
  * this process's rate. A holder may still be running after its lease has ended, so pass the fencing
- * token to the resource. The token is the czxid of the lock's node.
+ * token to the resource that the lock protects. The token is the ID of the transaction that created
+ * the lock's node (czxid).
  *
  * <p>Each lease is the ephemeral node {@code paddock/leases/<name>}. The holder's process deletes
  * the node when the lease ends. If that process dies, others wait until its session times out.
  *
  * <p>An explicit {@code leaseTime} must be between 100 ms and <b>half the session timeout</b>,
  * which gives 15 seconds with {@link #connect}. For longer work, use {@link
- * dev.paddock.LeaseOptions#renewFor}. The default lease time of 30 seconds may exceed the limit,
- * because Paddock renews a shorter lease to reach it.
+ * dev.paddock.LeaseOptions#renewFor}. The limit does not apply to the default lease time of 30
+ * seconds, which Paddock reaches by renewing a shorter lease.
  *
  * <p>If ZooKeeper is slow or has no quorum, operations fail within three command timeouts. Without
  * a connection they fail immediately. A holder is notified before its lease ends, or as soon as its
@@ -46,8 +47,8 @@ public final class ZooKeeperLeases {
   private ZooKeeperLeases() {}
 
   /**
-   * Returns a factory that creates its own Curator client for each {@code LeaseLock}, and closes
-   * the two together. The client asks for a session timeout of 30 seconds.
+   * Returns a factory that creates a Curator client for each {@code LeaseLock}. Closing the lock
+   * closes its client. The client asks for a session timeout of 30 seconds.
    *
    * @param uri {@code zookeeper://user:password@host:2181,host:2181/path}. The optional path is the
    *     parent of Paddock's nodes, and is created if it is missing. Credentials are optional and

@@ -8,7 +8,3 @@ package dev.paddock.zookeeper;
 
 import org.jspecify.annotations.NullMarked;
 
-/*
- * The class comment of ZooKeeperLeaseStore describes the lock protocol. SessionExpiryTracker tracks
- * the earliest time at which the ZooKeeper session could expire.
- */

@@ -141,7 +141,7 @@ public final class ChildJvm {
 
   /** Suspends the process (SIGSTOP), to simulate a long GC pause or a VM migration. */
   public void pause() throws IOException {
-    // Use a shell that sends SIGCONT when its input closes, which also happens if this JVM dies.
+    // The shell sends SIGCONT when its input closes, so the child resumes even if this JVM dies.
     Process helper =
         new ProcessBuilder(
                 "/bin/sh",
@@ -167,7 +167,6 @@ public final class ChildJvm {
     }
   }
 
-  /** Asks the process to exit, by sending a last line and closing its input. */
   public void requestExit(String lastLine) {
     exitRequested.set(true);
     try {

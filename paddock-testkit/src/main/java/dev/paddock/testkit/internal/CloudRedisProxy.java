@@ -99,7 +99,7 @@ public final class CloudRedisProxy implements AutoCloseable {
     openConnections.forEach(proxied -> proxied.replacementCommand = List.of());
   }
 
-  /** Answers NOAUTH on the current connections. */
+  /** Answers every further command on the open connections with a NOAUTH error. */
   public void expireCredentials() {
     openConnections.forEach(
         proxied ->

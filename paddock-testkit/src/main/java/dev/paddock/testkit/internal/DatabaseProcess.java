@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an installed database or connection pooler on a free loopback port, in a temporary
- * directory. If the program is missing, the factory methods skip the calling test, unless an
- * environment variable gave its path.
+ * directory. If the program is not installed, the calling test is skipped. A wrong path in an
+ * environment variable fails the test instead.
  */
 @NullMarked
 public final class DatabaseProcess {
@@ -198,7 +198,6 @@ public final class DatabaseProcess {
     return url;
   }
 
-  /** Kills the server and deletes its data. */
   public void stop() throws IOException, InterruptedException {
     process().destroyForcibly().waitFor();
     try (Stream<Path> files = Files.walk(folder)) {

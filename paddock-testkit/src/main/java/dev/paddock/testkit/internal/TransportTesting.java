@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class TransportTesting {
   public static final Duration TEST_TIMEOUT = Duration.ofSeconds(30);
 
-  /** Timeouts that a slow machine does not reach. */
+  /** Timeouts that are long enough even for a slow machine. */
   public static final StoreOptions LONG_TIMEOUT_OPTIONS =
       new StoreOptions(TEST_TIMEOUT, TEST_TIMEOUT);
 
