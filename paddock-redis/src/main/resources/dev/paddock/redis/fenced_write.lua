@@ -14,12 +14,12 @@
 
 local V, F = KEYS[1], KEYS[2]
 local token, id, what, value, millis = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
--- The id with which a floor is raised. It replaces the holder of an equal token.
-local NO_LEASE = '-'
+-- A floor belongs to no lease, and replaces the holder of an equal token.
+local raises_floor = what == 'FLOOR' and id == '-'
 
 local fence = redis.call('HMGET', F, 't', 'o')
 local last = fence[1]
-if last and (token < last or (token == last and fence[2] ~= id and id ~= NO_LEASE)) then
+if last and (token < last or (token == last and fence[2] ~= id and not raises_floor)) then
   return {'REJECTED', last}
 end
 redis.call('HSET', F, 't', token, 'o', id)
