@@ -13,16 +13,20 @@ import java.util.concurrent.Executor;
 /**
  * A limit on the loads that run concurrently in all processes that share a store. Caches whose
  * limits have the same name share the permits. See {@link CacheBuilder#loadLimit(LoadLimit)}.
+ *
  * <p>Nested loads borrow the outer load's permit, one at a time. A deadlock is still possible if a
  * permit holder waits for a cache without this limit, whose loader in turn needs a permit. If that
  * wait lasts over a second and no queued load starts, each process may run one extra nested load.
+ *
  * <p>A Spring application may reserve one permit for calls that hold a database connection. To
  * processes that reserve none, such as plain Java ones, that application's limit looks one smaller,
  * so they warn of conflicting sizes. Until their running loads end, the limit can be exceeded by
  * one.
+ *
  * <p>If Redis loses the limit's state, it grants no permit until all processes have reported the
  * permits they hold, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded
  * briefly.
+ *
  * @param name 1 to 100 ASCII letters, digits, dots, colons, underscores or hyphens
  * @param permits 1 to 1,000,000; if loading processes disagree, the smallest number applies
  * @param leaseTime how long the permits of a dead process stay taken; 100 ms to 1 minute

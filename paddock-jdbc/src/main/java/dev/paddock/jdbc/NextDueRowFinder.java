@@ -14,11 +14,13 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the <em>head</em> of each {@link OutboxRow} state, which is the row that is due first.
+ *
  * <p>Normally, every poll runs a cheap <em>sweep</em>, which reads the table's index from its
  * start. During a long transaction, such as a {@code pg_dump}, the database keeps deleted rows, and
  * a sweep reads them all. So if sweeps become slow, this class runs them up to 30 seconds apart.
  * Timing sweeps works on every database and needs no privileges, unlike looking for long
  * transactions.
+ *
  * <p>Between sweeps, the search in each known state starts at the due time of its last head, or 10
  * seconds ago if that is earlier. Some rows must therefore wait for the next sweep: those that
  * commit over 10 seconds after their due time, and those in a state that is new to this relay.

@@ -75,7 +75,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         () -> stateGauges.openBreakerCount().orElseGet(openBreakerCount::get));
     breakerOpenings =
         meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
-    builder.caches.forEach(this::of);
+    builder.caches.forEach(this::cacheMeters);
   }
 
   /** Creates a listener with default settings that registers its meters in the given registry. */
@@ -113,6 +113,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
    * Registers cache meters now, so that they show as zero before the first event. The monitored
    * Paddocks' caches are included if they store values in Paddock's format. In Spring Boot, Paddock
    * calls this method at startup.
+   *
    * @param adopted the names of further caches, whose values the application stores itself
    */
   public void registerCaches(Collection<String> adopted) {
@@ -141,7 +142,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       }
       return;
     }
-    of(event.cache()).count(event);
+    cacheMeters(event.cache()).count(event);
     if (!(event instanceof CacheEvent.Hit || event instanceof CacheEvent.NearHit)) {
       stateGauges.registerOnFirstEvent(event.cache());
     }
@@ -152,7 +153,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     leaseMeters(event.name()).count(event);
   }
 
-  private CacheMeters of(String cache) {
+  private CacheMeters cacheMeters(String cache) {
     CacheMeters known = metersByCache.get(cache);
     return known != null
         ? known

@@ -25,10 +25,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The script compares and writes atomically. A key's <em>fence</em> records its last token. The
- * key accepts a greater token, or
- * the same token from the same lease. A holder that was paused past its lease therefore changes
- * nothing once its successor has claimed or written the key. If the new value depends on the old
- * one, send a {@link #claim} before you read it.
+ * key accepts a greater token, or the same token from the same lease. A holder that was paused past
+ * its lease therefore changes nothing once its successor has claimed or written the key. If the new
+ * value depends on the old one, send a {@link #claim} before you read it.
  *
  * <p>Other commands can still write the key, and a failover, flush or eviction can lose the fence.
  * To avoid losing the lease and the fence together, keep them on different servers.

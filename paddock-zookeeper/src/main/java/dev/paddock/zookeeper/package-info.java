@@ -7,4 +7,3 @@
 package dev.paddock.zookeeper;
 
 import org.jspecify.annotations.NullMarked;
-

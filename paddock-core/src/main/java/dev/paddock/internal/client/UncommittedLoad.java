@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With
  * Paddock, one load's value is stored and the others are rejected. That is wrong if two loads see
- * different versions of a row, and nobody knows yet which will last. An empty key is right either way,
- * so a transaction that has evicted the key:
+ * different versions of a row, and nobody knows yet which will last. An empty key is right either
+ * way, so a transaction that has evicted the key:
  *
  * <ol>
  *   <li>frees its lease, because nobody may wait for a row that can be rolled back. A put that
  *       waits for the commit keeps the lease, since its waiters get only committed values;
- *   <li>evicts again if its value is rejected. The stored value may be the old row, which would hide
- *       the change from the transaction and outlast the commit;
+ *   <li>evicts again if its value is rejected. The stored value may be the old row, which would
+ *       hide the change from the transaction and outlast the commit;
  *   <li>evicts at a rollback, because it has stopped the loads that would have repaired the key.
  * </ol>
  *
@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * the put both wait for the commit.
  *
  * <p>On a {@linkplain dev.paddock.ConfirmLoads key in doubt}, any read-write transaction may have
- * changed the row, but most have not. If they all evicted, concurrent transactions would keep removing each
- * other's values. So:
+ * changed the row, but most have not. If they all evicted, concurrent transactions would keep
+ * removing each other's values. So:
  *
  * <ul>
  *   <li>Step 2 applies only if the miss follows another client's delete, and a different value is

@@ -7,11 +7,11 @@
  *
  * <ul>
  *   <li>{@code StoreGateway} turns each command into exactly one reply or exception, and {@code
- * CircuitBreaker} is its circuit breaker.
+ *       CircuitBreaker} is its circuit breaker.
  *   <li>{@code CacheEvents} emits events, and {@code ProblemTracker} and {@code StoreHealth} report
- * warnings and health. {@code EngineContext} holds the state that all layers share.
+ *       warnings and health. {@code EngineContext} holds the state that all layers share.
  *   <li>{@code PendingInvalidations} queues failed invalidations. A read first resends its key's
- * queued invalidation, and can then use the store as usual.
+ *       queued invalidation, and can then use the store as usual.
  * </ul>
  *
  * <p>If that queue overflows in a cache without tags, {@code DroppedInvalidations} remembers which

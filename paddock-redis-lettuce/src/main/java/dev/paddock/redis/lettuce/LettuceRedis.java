@@ -42,8 +42,7 @@ import java.util.List;
  * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. Paddock keeps a connection to
  * each Sentinel, and switches within a second when they report a new primary. If the server turns
  * out to be a replica, Paddock holds commands back for two seconds. A failover loses the writes
- * that were
- * not yet replicated, including invalidations.
+ * that were not yet replicated, including invalidations.
  *
  * <p><b>Reads from replicas.</b> A {@link ReadFrom} other than {@link ReadFrom#UPSTREAM} applies to
  * reads of values; all other commands go to the primary. A read that starts after {@code

@@ -7,14 +7,15 @@
  *
  * <ul>
  *   <li>{@code Interception} decides which factories and templates intercept commands. AOP advice
- * for tracing looks like advice that selects a tenant's database, so anything unknown counts as
- * intercepting. A wrong guess costs an extra read, but never exposes another tenant's value.
+ *       for tracing looks like advice that selects a tenant's database, so anything unknown counts
+ *       as intercepting. A wrong guess costs an extra read, but never exposes another tenant's
+ *       value.
  *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
- * is lost.
+ *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
- * on a factory's connections. {@code PrimaryCommand} supports older versions of Lettuce.
+ *       on a factory's connections. {@code PrimaryCommand} supports older versions of Lettuce.
  *   <li>{@code AddressChangeDetector} stops Paddock's own manager from caching when its factory's
- * server changes, and {@code AddressFollowingStore} sends its writes to the new server.
+ *       server changes, and {@code AddressFollowingStore} sends its writes to the new server.
  * </ul>
  */
 @NullMarked

@@ -322,6 +322,7 @@ public final class ProtectionSummary {
 
   /**
    * On a method's first miss, replaces the {@link Verdict} that was predicted for it at startup.
+   *
    * @param unprotected the cache that missed, or null if the load was protected
    */
   void recordMiss(Method method, Object target, @Nullable Cache unprotected) {

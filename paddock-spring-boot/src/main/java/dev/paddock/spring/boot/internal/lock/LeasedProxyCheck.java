@@ -37,6 +37,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Rejects beans with a {@link Leased} method that would run without its lease. For valid beans, it
  * looks up the {@code LeaseLock} early.
+ *
  * <p>This class is an {@link AopInfrastructureBean}, so Spring does not try to proxy it. Trying
  * would create the application's advisors and their dependencies before all post-processors exist.
  */
