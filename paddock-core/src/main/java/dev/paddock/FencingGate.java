@@ -31,12 +31,12 @@ import java.util.concurrent.locks.ReentrantLock;
  * thread. The gate keeps a small entry for each resource and never removes it.
  */
 public final class FencingGate {
-  private final ConcurrentHashMap<String, Fence> fences = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, ResourceFence> fences = new ConcurrentHashMap<>();
 
   /** Creates a gate that has not accepted any token yet. */
   public FencingGate() {}
 
-  private static final class Fence {
+  private static final class ResourceFence {
     final ReentrantLock lock = new ReentrantLock();
     long highestToken;
     String lastLeaseId = "";
@@ -82,7 +82,7 @@ public final class FencingGate {
     requireNonNull(uniqueId, "uniqueId");
     requireNonNull(write, "write");
     checkToken(token);
-    Fence fence = fences.computeIfAbsent(resource, r -> new Fence());
+    ResourceFence fence = fences.computeIfAbsent(resource, r -> new ResourceFence());
     fence.lock.lock();
     try {
       if (token < fence.highestToken
@@ -111,7 +111,7 @@ public final class FencingGate {
   public void raiseFloor(String resource, long floor) {
     requireNonNull(resource, "resource");
     checkToken(floor);
-    Fence fence = fences.computeIfAbsent(resource, r -> new Fence());
+    ResourceFence fence = fences.computeIfAbsent(resource, r -> new ResourceFence());
     fence.lock.lock();
     try {
       if (floor >= fence.highestToken) {

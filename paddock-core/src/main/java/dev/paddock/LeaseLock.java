@@ -69,7 +69,7 @@ public final class LeaseLock implements AutoCloseable {
     this.connection = connection;
   }
 
-  private LeaseWorkRunner newLeasedWork(String name) {
+  private LeaseWorkRunner newWorkRunner(String name) {
     return new LeaseWorkRunner(this, connection.engine(name));
   }
 
@@ -156,7 +156,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runIfAcquired(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return newLeasedWork(name).run(name, options, withoutResult(work));
+    return newWorkRunner(name).run(name, options, withoutResult(work));
   }
 
   /**
@@ -167,7 +167,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callIfAcquired(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return newLeasedWork(name).run(name, options, requireNonNull(work, "work"));
+    return newWorkRunner(name).run(name, options, requireNonNull(work, "work"));
   }
 
   /**
@@ -184,7 +184,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runExclusively(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return newLeasedWork(name).runExclusively(name, options, withoutResult(work));
+    return newWorkRunner(name).runExclusively(name, options, withoutResult(work));
   }
 
   /**
@@ -196,7 +196,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return newLeasedWork(name).runExclusively(name, options, requireNonNull(work, "work"));
+    return newWorkRunner(name).runExclusively(name, options, requireNonNull(work, "work"));
   }
 
   private static <X extends Exception> LeaseWork<Void, X> withoutResult(LeaseTask<X> work) {
@@ -287,7 +287,7 @@ public final class LeaseLock implements AutoCloseable {
     private @Nullable Duration commandTimeout;
     private @Nullable Boolean startWithoutStore;
     private @Nullable String holderLabel;
-    private @Nullable Long tokenBase;
+    private @Nullable Long epochTokenFloor;
     private final List<LeaseListener> listeners = new ArrayList<>();
 
     private Builder() {}
@@ -418,7 +418,7 @@ public final class LeaseLock implements AutoCloseable {
      * @throws IllegalStateException if it was set before
      */
     public Builder tokenEpoch(int epoch) {
-      tokenBase = setOnce("tokenEpoch", tokenBase, tokenFloor(epoch));
+      epochTokenFloor = setOnce("tokenEpoch", epochTokenFloor, tokenFloor(epoch));
       return this;
     }
 
@@ -453,7 +453,7 @@ public final class LeaseLock implements AutoCloseable {
                 List.copyOf(listeners),
                 new LeaseIdentity(
                     holderLabel == null ? LeaseIdentity.hostAndPid() : holderLabel,
-                    tokenBase == null ? 0 : tokenBase),
+                    epochTokenFloor == null ? 0 : epochTokenFloor),
                 Boolean.TRUE.equals(startWithoutStore)));
       } catch (RuntimeException e) {
         env.close();

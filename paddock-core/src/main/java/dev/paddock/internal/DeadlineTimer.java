@@ -93,7 +93,7 @@ public final class DeadlineTimer {
     private final ShortLock lock = new ShortLock();
     private final ArrayDeque<Deadline> pendingDeadlines = new ArrayDeque<>();
     private final List<Deadline> extendedDeadlines = new ArrayList<>();
-    private long recheckExtendedAtNanos;
+    private long nextExtensionEndNanos;
     private long pauseGraceEndNanos = env.nanoTime();
     private boolean timerScheduled;
 
@@ -134,7 +134,7 @@ public final class DeadlineTimer {
           long grace = Math.min(now - plannedNanos, timeoutNanos);
           pauseGraceEndNanos = now + Math.max(grace, pauseGraceEndNanos - now);
         }
-        if (!extendedDeadlines.isEmpty() && now - recheckExtendedAtNanos >= 0) {
+        if (!extendedDeadlines.isEmpty() && now - nextExtensionEndNanos >= 0) {
           List<Deadline> again = new ArrayList<>(extendedDeadlines);
           extendedDeadlines.clear();
           again.forEach(deadline -> extendOrCollectExpired(deadline, now, due));
@@ -150,7 +150,7 @@ public final class DeadlineTimer {
           pendingDeadlines.poll();
         }
         if (!extendedDeadlines.isEmpty()) {
-          next = Math.min(next, recheckExtendedAtNanos - now);
+          next = Math.min(next, nextExtensionEndNanos - now);
         }
         timerScheduled = next != Long.MAX_VALUE;
       } finally {
@@ -171,8 +171,8 @@ public final class DeadlineTimer {
         due.add(deadline);
         return;
       }
-      if (extendedDeadlines.isEmpty() || left < recheckExtendedAtNanos - now) {
-        recheckExtendedAtNanos = now + left;
+      if (extendedDeadlines.isEmpty() || left < nextExtensionEndNanos - now) {
+        nextExtensionEndNanos = now + left;
       }
       extendedDeadlines.add(deadline);
     }

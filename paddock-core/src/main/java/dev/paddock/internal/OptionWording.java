@@ -68,7 +68,7 @@ public class OptionWording {
   }
 
   /** Returns false if the cache's keys are hashes rather than real Redis keys. */
-  public boolean hasReadableKeys() {
+  public boolean hasUnhashedKeys() {
     return true;
   }
 

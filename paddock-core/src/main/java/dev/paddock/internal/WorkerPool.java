@@ -27,12 +27,12 @@ final class WorkerPool implements Executor {
   private final AtomicBoolean stallCheckScheduled = new AtomicBoolean();
   private final AtomicInteger workerCount = new AtomicInteger();
   private final ExecutorService threadPool;
-  private final Executor delayedExecutor;
+  private final Executor stallCheckScheduler;
   private final int maxWorkers;
 
-  WorkerPool(ExecutorService threadPool, Executor delayedExecutor, int maxWorkers) {
+  WorkerPool(ExecutorService threadPool, Executor stallCheckScheduler, int maxWorkers) {
     this.threadPool = threadPool;
-    this.delayedExecutor = delayedExecutor;
+    this.stallCheckScheduler = stallCheckScheduler;
     this.maxWorkers = maxWorkers;
   }
 
@@ -65,7 +65,7 @@ final class WorkerPool implements Executor {
   private void scheduleStallCheck() {
     Runnable oldest = queue.peek();
     if (oldest != null && stallCheckScheduled.compareAndSet(false, true)) {
-      delayedExecutor.execute(
+      stallCheckScheduler.execute(
           () -> {
             stallCheckScheduled.set(false);
             if (oldest.equals(queue.peek())

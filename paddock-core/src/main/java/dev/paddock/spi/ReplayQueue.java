@@ -49,7 +49,7 @@ public final class ReplayQueue<T> {
     final Supplier<? extends CompletionStage<?>> send;
     final long sequence = nextSequence++;
     long failures;
-    @Nullable CompletableFuture<@Nullable Void> attempt;
+    @Nullable CompletableFuture<@Nullable Void> runningAttempt;
 
     QueuedCommand(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
       this.target = target;
@@ -193,10 +193,10 @@ public final class ReplayQueue<T> {
         attempt.complete(null);
         return attempt;
       }
-      if (entry.attempt != null) {
-        return entry.attempt.copy();
+      if (entry.runningAttempt != null) {
+        return entry.runningAttempt.copy();
       }
-      entry.attempt = attempt;
+      entry.runningAttempt = attempt;
     } finally {
       lock.unlock();
     }
@@ -221,7 +221,7 @@ public final class ReplayQueue<T> {
   private void onAttemptEnded(QueuedCommand entry, boolean succeeded) {
     lock.lock();
     try {
-      entry.attempt = null;
+      entry.runningAttempt = null;
       if (succeeded) {
         entries.remove(entry.target, entry);
         updateTimer();
@@ -244,7 +244,7 @@ public final class ReplayQueue<T> {
       // Resend the commands that still await a reply, because an outage may have lost them.
       entries.replaceAll(
           (target, old) ->
-              old.attempt == null ? old : new QueuedCommand(target, old.rank, old.send));
+              old.runningAttempt == null ? old : new QueuedCommand(target, old.rank, old.send));
     } finally {
       lock.unlock();
     }
@@ -275,7 +275,7 @@ public final class ReplayQueue<T> {
       // Add jitter, so that processes do not all retry together.
       timer =
           schedule(
-              this::retry,
+              this::retryIdleShards,
               RETRY_INTERVAL_NANOS / 2 + Math.floorMod(env.randomLong(), RETRY_INTERVAL_NANOS));
     } else if (!needed) {
       cancelTimer();
@@ -297,7 +297,7 @@ public final class ReplayQueue<T> {
     }
   }
 
-  private void retry() {
+  private void retryIdleShards() {
     Map<Object, List<T>> shards = targetsByShard();
     lock.lock();
     try {

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 public final class StoreKey {
   private final byte[] bytes;
   private final int hash;
-  private final int spaceLength;
+  private final int keySpaceLength;
 
-  private StoreKey(byte[] bytes, int spaceLength) {
+  private StoreKey(byte[] bytes, int keySpaceLength) {
     this.bytes = bytes;
     this.hash = Arrays.hashCode(bytes);
-    this.spaceLength = spaceLength;
+    this.keySpaceLength = keySpaceLength;
   }
 
   /** Creates a key from a copy of the given bytes, which include the prefix. */
@@ -51,7 +51,7 @@ public final class StoreKey {
    * @return a copy of the bytes; empty if the key was created without a separate space
    */
   public byte[] space() {
-    return Arrays.copyOf(bytes, spaceLength);
+    return Arrays.copyOf(bytes, keySpaceLength);
   }
 
   /** Returns the bytes of the key. The array is not a copy and must not be modified. */

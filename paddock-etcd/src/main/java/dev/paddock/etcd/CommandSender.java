@@ -82,7 +82,8 @@ final class CommandSender {
         return;
       }
       if (count == MAX_HEDGED_ATTEMPTS) {
-        result.completeExceptionally(EtcdErrors.timedOut(operation, lockName, timeout, lastError));
+        result.completeExceptionally(
+            EtcdErrors.timeoutError(operation, lockName, timeout, lastError));
         return;
       }
       try {

@@ -70,7 +70,7 @@ final class EtcdErrors {
     return false;
   }
 
-  static StoreException timedOut(
+  static StoreException timeoutError(
       String operation, String name, Duration timeout, @Nullable Throwable lastError) {
     return new StoreException(
         operation
@@ -106,7 +106,7 @@ final class EtcdErrors {
     return new StoreException("ACQUIRE of the lease " + name + " was abandoned", null, false);
   }
 
-  static StoreException leaderChanged(String name) {
+  static StoreException leaderChangedError(String name) {
     return new StoreException(
         "EXTEND of the lease "
             + name
@@ -115,7 +115,7 @@ final class EtcdErrors {
         true);
   }
 
-  static StoreException unknownLeaseId(String name) {
+  static StoreException unknownLeaseError(String name) {
     return new StoreException(
         "EXTEND of the lease "
             + name

@@ -355,10 +355,10 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                             return LeaseExtension.LOST;
                           }
                           if (kept.ttlSeconds() <= 0) {
-                            throw EtcdErrors.unknownLeaseId(name);
+                            throw EtcdErrors.unknownLeaseError(name);
                           }
                           if (kept.raftTerm() != response.getHeader().getRaftTerm()) {
-                            throw EtcdErrors.leaderChanged(name);
+                            throw EtcdErrors.leaderChangedError(name);
                           }
                           return new LeaseExtension(
                               true, validMillis(leaseMillis, kept.ttlSeconds()));
@@ -570,7 +570,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
               KeyValue found = firstOrNull(response);
               if (found == null) {
                 return CompletableFuture.completedFuture(
-                    inspection(name, LeaseInspection.Verdict.FREE, null, 0, Duration.ZERO, null));
+                    newInspection(
+                        name, LeaseInspection.Verdict.FREE, null, 0, Duration.ZERO, null));
               }
               String owner = LeaseRecord.parseOwner(found.getValue());
               return commands
@@ -581,7 +582,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                           client.getLeaseClient().timeToLive(found.getLease(), LeaseOption.DEFAULT))
                   .thenApply(
                       left ->
-                          inspection(
+                          newInspection(
                               name,
                               LeaseInspection.Verdict.HELD,
                               owner,
@@ -592,7 +593,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  private LeaseInspection inspection(
+  private LeaseInspection newInspection(
       String name,
       LeaseInspection.Verdict verdict,
       @Nullable String owner,

@@ -34,12 +34,12 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
   private static final Duration PING_INTERVAL = Duration.ofSeconds(6);
 
   private final @Nullable Client applicationClient;
-  private final EtcdUris.@Nullable Parsed uri;
+  private final EtcdUris.@Nullable ParsedUri uri;
   private final UnaryOperator<ClientBuilder> customizer;
 
   EtcdLeaseStoreFactory(
       @Nullable Client applicationClient,
-      EtcdUris.@Nullable Parsed uri,
+      EtcdUris.@Nullable ParsedUri uri,
       UnaryOperator<ClientBuilder> customizer) {
     this.applicationClient = applicationClient;
     this.uri = uri;
@@ -98,7 +98,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
         false);
   }
 
-  private List<Client> createClients(EtcdUris.Parsed target, StoreOptions options) {
+  private List<Client> createClients(EtcdUris.ParsedUri target, StoreOptions options) {
     ClientBuilder builder =
         Client.builder()
             .endpoints(target.endpoints().toArray(new URI[0]))

@@ -31,7 +31,7 @@ final class EtcdUris {
 
   private EtcdUris() {}
 
-  record Parsed(
+  record ParsedUri(
       boolean tls, List<URI> endpoints, @Nullable String user, @Nullable String password) {
 
     /** Returns the endpoints without the credentials, for use in messages. */
@@ -48,10 +48,10 @@ final class EtcdUris {
         || uri.regionMatches(true, 0, "etcds://", 0, 8);
   }
 
-  static Parsed parse(String uri) {
+  static ParsedUri parse(String uri) {
     requireNonNull(uri, "uri");
     if (!hasEtcdScheme(uri)) {
-      throw malformed("it does not begin with etcd:// or etcds://");
+      throw syntaxError("it does not begin with etcd:// or etcds://");
     }
     int colon = uri.indexOf(':');
     boolean tls = uri.substring(0, colon).toLowerCase(Locale.ROOT).equals("etcds");
@@ -65,7 +65,7 @@ final class EtcdUris {
     if (at >= 0) {
       int separator = rest.indexOf(':');
       if (separator <= 0 || separator > at) {
-        throw malformed("the part before the '@' is not user:password");
+        throw syntaxError("the part before the '@' is not user:password");
       }
       user = percentDecode(rest.substring(0, separator));
       password = percentDecode(rest.substring(separator + 1, at));
@@ -75,20 +75,20 @@ final class EtcdUris {
     for (String each : rest.split(",", -1)) {
       Matcher matcher = ENDPOINT.matcher(each);
       if (!matcher.matches()) {
-        throw malformed("a host, or its port, is missing or malformed");
+        throw syntaxError("a host, or its port, is missing or malformed");
       }
       String digits = matcher.group(2);
       int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
       if (port < 1 || port > 65_535) {
-        throw malformed("a port is not between 1 and 65535");
+        throw syntaxError("a port is not between 1 and 65535");
       }
       URI endpoint = URI.create((tls ? "https://" : "http://") + matcher.group(1) + ":" + port);
       if (endpoint.getHost() == null) {
-        throw malformed("a host is malformed");
+        throw syntaxError("a host is malformed");
       }
       endpoints.add(endpoint);
     }
-    return new Parsed(tls, List.copyOf(endpoints), user, password);
+    return new ParsedUri(tls, List.copyOf(endpoints), user, password);
   }
 
   private static String percentDecode(String text) {
@@ -97,11 +97,11 @@ final class EtcdUris {
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       // The cause is dropped, because its message contains part of the password.
-      throw malformed("user or password is not percent-encoded");
+      throw syntaxError("user or password is not percent-encoded");
     }
   }
 
-  private static IllegalArgumentException malformed(String what) {
+  private static IllegalArgumentException syntaxError(String what) {
     return new IllegalArgumentException("malformed etcd URI: " + what + SYNTAX_HELP);
   }
 }

@@ -27,8 +27,8 @@ final class KeyLeaseTracker {
   private final Environment environment;
   private final ReentrantLock lock = new ReentrantLock();
   private long etcdLeaseId;
-  private long requestedSeconds;
-  private long minExpiryNanos;
+  private long requestedTtlSeconds;
+  private long mustLiveUntilNanos;
   private long lastStartedMoveId;
   private long lastCompletedMoveId;
   private boolean movesForbidden;
@@ -36,8 +36,8 @@ final class KeyLeaseTracker {
   KeyLeaseTracker(Environment environment, long etcdLeaseId, long leaseMillis) {
     this.environment = environment;
     this.etcdLeaseId = etcdLeaseId;
-    this.requestedSeconds = ceilSeconds(leaseMillis);
-    this.minExpiryNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
+    this.requestedTtlSeconds = ceilSeconds(leaseMillis);
+    this.mustLiveUntilNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
   }
 
   static long ceilSeconds(long millis) {
@@ -59,8 +59,8 @@ final class KeyLeaseTracker {
     lock.lock();
     try {
       long now = environment.nanoTime();
-      long nanos = Math.max(minExpiryNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
-      minExpiryNanos = now + nanos;
+      long nanos = Math.max(mustLiveUntilNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+      mustLiveUntilNanos = now + nanos;
       return (nanos + 999_999) / 1_000_000;
     } finally {
       lock.unlock();
@@ -72,7 +72,7 @@ final class KeyLeaseTracker {
     lock.lock();
     try {
       return lastCompletedMoveId == lastStartedMoveId
-              && ceilSeconds(leaseMillis) == requestedSeconds
+              && ceilSeconds(leaseMillis) == requestedTtlSeconds
           ? etcdLeaseId
           : 0;
     } finally {
@@ -101,7 +101,7 @@ final class KeyLeaseTracker {
       if (move.id() == lastStartedMoveId) {
         lastCompletedMoveId = lastStartedMoveId;
         etcdLeaseId = newLease;
-        requestedSeconds = ceilSeconds(move.ttlMillis());
+        requestedTtlSeconds = ceilSeconds(move.ttlMillis());
       }
     } finally {
       lock.unlock();

@@ -40,7 +40,7 @@ final class KeyWatch {
   private final Environment environment;
   private final ByteSequence key;
   private final Listener listener;
-  private final AtomicBoolean wasActive = new AtomicBoolean();
+  private final AtomicBoolean wasEverReady = new AtomicBoolean();
   private final ReentrantLock lock = new ReentrantLock();
   private boolean closed;
   private Watch.@Nullable Watcher watcher;
@@ -158,7 +158,7 @@ final class KeyWatch {
     @Override
     public void onNext(WatchResponse response) {
       if (response.isCreatedNotify()) {
-        boolean recreated = wasActive.getAndSet(true);
+        boolean recreated = wasEverReady.getAndSet(true);
         dispatch(() -> listener.onReady(recreated));
       }
       for (WatchEvent event : response.getEvents()) {

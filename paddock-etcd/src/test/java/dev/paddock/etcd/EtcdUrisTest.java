@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class EtcdUrisTest {
   @Test
   void parse_allParts_areRead() {
-    EtcdUris.Parsed parsed = EtcdUris.parse("ETCDS://me:p%40ss+word@h1:2380,h2,[::1]:2381/");
+    EtcdUris.ParsedUri parsed = EtcdUris.parse("ETCDS://me:p%40ss+word@h1:2380,h2,[::1]:2381/");
 
     assertThat(parsed.tls()).isTrue();
     assertThat(parsed.endpoints())
@@ -30,7 +30,7 @@ final class EtcdUrisTest {
 
   @Test
   void parse_hostAlone_isEnough() {
-    EtcdUris.Parsed parsed = EtcdUris.parse("etcd://host");
+    EtcdUris.ParsedUri parsed = EtcdUris.parse("etcd://host");
 
     assertThat(parsed.tls()).isFalse();
     assertThat(parsed.endpoints()).containsExactly(URI.create("http://host:2379"));

@@ -219,7 +219,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     try {
       payload = writer.writeValueAsBytes(value);
     } catch (RuntimeException e) {
-      throw failure("can't encode a value of type " + type.toCanonical() + " as JSON", e);
+      throw toCodecException("can't encode a value of type " + type.toCanonical() + " as JSON", e);
     }
     if (isJsonNull(payload)) {
       throw new CodecException(
@@ -245,7 +245,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     try {
       value = reader.readValue(payload);
     } catch (RuntimeException e) {
-      throw failure(
+      throw toCodecException(
           "can't decode a payload of "
               + payload.length
               + " bytes as JSON of type "
@@ -284,7 +284,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
-  private static CodecException failure(String what, RuntimeException e) {
+  private static CodecException toCodecException(String what, RuntimeException e) {
     StringBuilder message =
         new StringBuilder(what).append(": ").append(e.getClass().getSimpleName());
     if (e instanceof InvalidDefinitionException definition && definition.getType() != null) {

@@ -228,7 +228,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
     try {
       payload = writer.writeValueAsBytes(value);
     } catch (JsonProcessingException | RuntimeException e) {
-      throw failure("can't encode a value of type " + type.toCanonical() + " as JSON", e);
+      throw toCodecException("can't encode a value of type " + type.toCanonical() + " as JSON", e);
     }
     if (isJsonNull(payload)) {
       throw new CodecException(
@@ -254,7 +254,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
     try {
       value = reader.readValue(payload);
     } catch (IOException | RuntimeException e) {
-      throw failure(
+      throw toCodecException(
           "can't decode a payload of "
               + payload.length
               + " bytes as JSON of type "
@@ -293,7 +293,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
     return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
-  private static CodecException failure(String what, Exception e) {
+  private static CodecException toCodecException(String what, Exception e) {
     StringBuilder message =
         new StringBuilder(what).append(": ").append(e.getClass().getSimpleName());
     if (e instanceof InvalidDefinitionException definition && definition.getType() != null) {

@@ -69,7 +69,7 @@ final class CustomHandlerExecutor {
               limit.cancel();
               removeFromQueue(call);
             });
-    startNext();
+    startWaitingCalls();
     return call.done;
   }
 
@@ -97,8 +97,8 @@ final class CustomHandlerExecutor {
     }
   }
 
-  private void startNext() {
-    for (Call next = takeNextRunnable(); next != null; next = takeNextRunnable()) {
+  private void startWaitingCalls() {
+    for (Call next = takeStartableCall(); next != null; next = takeStartableCall()) {
       Call call = next;
       try {
         env.executor().execute(() -> run(call));
@@ -109,7 +109,7 @@ final class CustomHandlerExecutor {
     }
   }
 
-  private @Nullable Call takeNextRunnable() {
+  private @Nullable Call takeStartableCall() {
     lock.lock();
     try {
       if (running.size() < MAX_RUNNING_CALLS) {
@@ -140,7 +140,7 @@ final class CustomHandlerExecutor {
         call.done.whenComplete(
             (result, error) -> {
               freeSlot(call);
-              startNext();
+              startWaitingCalls();
             });
     try {
       if (!call.done.isDone()) {

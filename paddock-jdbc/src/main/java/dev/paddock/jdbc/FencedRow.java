@@ -346,7 +346,7 @@ public final class FencedRow {
         : new FenceOutcome.Accepted(token);
   }
 
-  private void requireUnique(int rows) {
+  private void requireAtMostOneRow(int rows) {
     if (rows > 1) {
       throw new IllegalStateException(
           "the key "
@@ -389,7 +389,7 @@ public final class FencedRow {
       update.setLong(at++, token);
       update.setString(at, uniqueId);
       int rows = update.executeUpdate();
-      requireUnique(rows);
+      requireAtMostOneRow(rows);
       return rows == 1;
     }
   }
@@ -469,7 +469,7 @@ public final class FencedRow {
         for (; row.next(); rows++) {
           found = new Fence(row.getLong(1), row.getString(2));
         }
-        requireUnique(rows);
+        requireAtMostOneRow(rows);
         return found;
       }
     }

@@ -50,7 +50,7 @@ enum OutboxDialect {
     return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
   }
 
-  String deleteFrom(String table) {
+  String deleteSqlPrefix(String table) {
     return (this == MYSQL ? "DELETE " + table + " FROM " : "DELETE FROM ")
         + withPrimaryKeyHint(table);
   }

@@ -38,7 +38,7 @@ final class OutboxRelay {
   private static final long CLOCK_SETBACK_THRESHOLD_MILLIS = 10_000;
 
   /** A larger backlog is more expensive to count, so each row delays the next count this long. */
-  private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
+  private static final long RECOUNT_DELAY_NANOS_PER_ROW = 20_000;
 
   final OutboxDelivery delivery;
 
@@ -120,7 +120,7 @@ final class OutboxRelay {
     closed = true;
     nextPollTimer.cancel();
     try {
-      markDelivered();
+      markRowsDelivered();
     } catch (SQLException | RuntimeException e) {
       log.warn(
           "cannot mark its last rows, so they will be delivered again", OutboxLogger.describe(e));
@@ -155,9 +155,9 @@ final class OutboxRelay {
   private CompletableFuture<Boolean> poll() throws SQLException {
     delivery.outage.probe();
     long roundTripNanos = syncDatabaseClock();
-    markDelivered();
+    markRowsDelivered();
     List<OutboxRow> heads = dueRowFinder.findFirstDuePerState(nowMillis(), roundTripNanos);
-    if (env.nanoTime() - backlogCountedAtNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
+    if (env.nanoTime() - backlogCountedAtNanos >= backlog.rows() * RECOUNT_DELAY_NANOS_PER_ROW) {
       countBacklog();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
@@ -216,7 +216,7 @@ final class OutboxRelay {
     return thenOnExecutor(
         delivery.deliver(rows, DeliveryRoute.RELAY_WRITER_ID),
         confirmed -> {
-          markDelivered();
+          markRowsDelivered();
           return completedFuture(full && (confirmed > 0 || state != OutboxRow.CLAIMED));
         });
   }
@@ -229,7 +229,7 @@ final class OutboxRelay {
     return rows.size() == OutboxStore.BATCH_SIZE;
   }
 
-  private void markDelivered() throws SQLException {
+  private void markRowsDelivered() throws SQLException {
     Map<Long, List<byte[]>> byState = new TreeMap<>();
     for (OutboxDelivery.ConfirmedRow row : delivery.takeConfirmedRows()) {
       byState.computeIfAbsent(row.nextState(), state -> new ArrayList<>()).add(row.id());

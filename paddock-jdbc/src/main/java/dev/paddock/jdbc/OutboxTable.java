@@ -193,7 +193,7 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public void delete(List<byte[]> ids, long state) throws SQLException {
-    executeForIds(dialect.deleteFrom(tableName) + " WHERE state = ? AND", ids, state);
+    executeForIds(dialect.deleteSqlPrefix(tableName) + " WHERE state = ? AND", ids, state);
   }
 
   private String updateSqlPrefix() {

@@ -66,7 +66,7 @@ final class RelayStatement implements AutoCloseable {
         // Set the isolation level for the next transaction only. If the statement fails before it
         // starts a transaction, the rollback in close() discards the setting.
         needsRollback = true;
-        executePlain("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+        executeUnprepared("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
         yield prepareAndExecute(sql, parameters);
       }
       case H2 -> {
@@ -92,7 +92,7 @@ final class RelayStatement implements AutoCloseable {
     return prepared;
   }
 
-  private void executePlain(String sql) throws SQLException {
+  private void executeUnprepared(String sql) throws SQLException {
     try (Statement command = connection.createStatement()) {
       command.execute(sql);
     }
@@ -104,7 +104,7 @@ final class RelayStatement implements AutoCloseable {
       statement.close();
     }
     if (needsRollback) {
-      executePlain("ROLLBACK");
+      executeUnprepared("ROLLBACK");
     }
     if (dialect == OutboxDialect.H2 && !dialect.isSafeIsolationForRelay(poolIsolationLevel)) {
       connection.setTransactionIsolation(poolIsolationLevel);

@@ -17,7 +17,7 @@ final class MariaDbFencedWritesIT extends InnoDbContract {
 
   @BeforeAll
   static void startServer() throws IOException, InterruptedException {
-    server = DatabaseProcess.mariaDb();
+    server = DatabaseProcess.startMariaDb();
   }
 
   @AfterAll

@@ -17,7 +17,7 @@ final class MySqlFencedWritesIT extends InnoDbContract {
 
   @BeforeAll
   static void startServer() throws IOException, InterruptedException {
-    server = DatabaseProcess.mySql();
+    server = DatabaseProcess.startMySql();
   }
 
   @AfterAll

@@ -35,7 +35,7 @@ final class PgBouncerFencedWritesIT {
             .setServerConfig("fsync", "off")
             .setServerConfig("default_transaction_isolation", "serializable")
             .start();
-    pooler = DatabaseProcess.pgBouncer(postgres.getPort());
+    pooler = DatabaseProcess.startPgBouncer(postgres.getPort());
   }
 
   @AfterAll

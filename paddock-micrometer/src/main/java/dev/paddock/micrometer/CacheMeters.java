@@ -312,7 +312,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.SourceOverloaded) {
       sourceOverloads.increment();
     } else if (event instanceof CacheEvent.StoreFailed failed
-        && !NativeCacheMeters.coversOperation(failed)) {
+        && !NativeCacheMeters.isNativeOperation(failed)) {
       MeterFactory.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
               failed.operation())

@@ -21,7 +21,7 @@ final class LeaseMeters {
   private final Timer refusedWaitTime;
   private final AtomicInteger activeLeases = new AtomicInteger();
   private final Map<LeaseOutcome, Timer> holdTimeByOutcome;
-  private final Timer timeLeftAtEnd;
+  private final Timer leaseTimeLeftAtEnd;
   private final Counter extensionCount;
   private final Map<LeaseEvent.LossReason, Counter> lossesByReason;
   private final Map<String, Counter> failuresByOperation;
@@ -42,7 +42,7 @@ final class LeaseMeters {
             outcome ->
                 meters.timer(
                     "paddock.lease.held", "How long leases were held", "outcome", outcome));
-    timeLeftAtEnd =
+    leaseTimeLeftAtEnd =
         meters.timer(
             "paddock.lease.margin", "Validity remaining when leases were released; 0 if expired");
     extensionCount = meters.counter("paddock.lease.extended", "Extensions of leases");
@@ -82,7 +82,7 @@ final class LeaseMeters {
     } else if (event instanceof LeaseEvent.Ended ended) {
       activeLeases.decrementAndGet();
       MeterFactory.meterFor(holdTimeByOutcome, ended.outcome()).record(ended.held());
-      timeLeftAtEnd.record(MeterFactory.atLeastZero(ended.margin()));
+      leaseTimeLeftAtEnd.record(MeterFactory.atLeastZero(ended.margin()));
     } else if (event instanceof LeaseEvent.StoreFailed failed) {
       MeterFactory.meterForNameOrOther(
               failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,

@@ -66,7 +66,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     tags = builder.tags;
     meters = new MeterFactory(registry, tags, builder.histograms);
     stateGauges = new StateGauges(meters);
-    cacheManagerName = builder.publishesSpringMeters ? builder.managerOrDefault() : null;
+    cacheManagerName = builder.publishesSpringMeters ? builder.cacheManagerOrDefault() : null;
     leaseTagMapper = builder.leaseTag;
     meters.gauge(
         "paddock.breaker.open",
@@ -269,7 +269,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       return this;
     }
 
-    private String managerOrDefault() {
+    private String cacheManagerOrDefault() {
       return cacheManager == null ? DEFAULT_CACHE_MANAGER_NAME : cacheManager;
     }
 

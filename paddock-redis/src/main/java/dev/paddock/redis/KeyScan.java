@@ -70,7 +70,7 @@ record KeyScan(
                       .skip(1)
                       .map(key -> scansLeases ? valueKeyFromLeaseKey(key) : key)
                       .toList(),
-                  next.equals("0") ? nextServerCursor(slot) : slot + " " + next);
+                  next.equals("0") ? cursorOfNextPrimary(slot) : slot + " " + next);
             });
   }
 
@@ -99,7 +99,7 @@ record KeyScan(
     return StoreKey.of(prefix, ValueFormat.ADOPTED.valueKey(pattern)).bytes();
   }
 
-  private @Nullable String nextServerCursor(int scannedSlot) {
+  private @Nullable String cursorOfNextPrimary(int scannedSlot) {
     Set<Object> servers = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       if (servers.add(transport.nodeOf(SlotTags.hashTag(slot))) && slot > scannedSlot) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes the replies of lock scripts: a status, usually the server's time, and further fields. */
 final class LeaseReplies {
-  private static final int STATUS_AND_TIME_FIELDS = 2;
+  private static final int STATUS_AND_TIME_FIELD_COUNT = 2;
   private static final int TTL_UPDATE_FIELD_COUNT = 3;
   private static final int ACQUIRE_FIELD_COUNT = 4;
   private static final int INSPECTION_FIELD_COUNT = 6;
@@ -40,7 +40,7 @@ final class LeaseReplies {
         throw new MalformedReply("a part of it is missing");
       }
     }
-    if (reply.size() >= STATUS_AND_TIME_FIELDS) {
+    if (reply.size() >= STATUS_AND_TIME_FIELD_COUNT) {
       clock.recordMillis(serverMillis(reply));
     }
     return decoder.decode(reply);
@@ -69,7 +69,7 @@ final class LeaseReplies {
 
   static LeaseExtension decodeExtension(List<byte[]> reply, long validMillis)
       throws MalformedReply {
-    requireLength(reply, STATUS_AND_TIME_FIELDS);
+    requireLength(reply, STATUS_AND_TIME_FIELD_COUNT);
     return status(reply, ExtensionStatus.class) == ExtensionStatus.EXTENDED
         ? new LeaseExtension(true, validMillis)
         : LeaseExtension.LOST;

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The arguments, replies and notifications of {@code permits.lua}. */
 final class PermitProtocol {
-  private static final Pattern REPLY =
+  private static final Pattern REPLY_PATTERN =
       Pattern.compile(
           "PERMITS [0-9]+ [0-9]+ ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9}) ([NRF]) (.*)");
-  private static final Pattern PROCESS_COUNT = Pattern.compile("[0-9]{1,9}");
+  private static final Pattern PROCESS_COUNT_PATTERN = Pattern.compile("[0-9]{1,9}");
 
   private PermitProtocol() {}
 
@@ -54,7 +54,7 @@ final class PermitProtocol {
   }
 
   private static PermitReply parse(byte[] reply) throws ReplyParser.MalformedReply {
-    Matcher parts = REPLY.matcher(new String(reply, US_ASCII));
+    Matcher parts = REPLY_PATTERN.matcher(new String(reply, US_ASCII));
     if (!parts.matches()) {
       throw new ReplyParser.MalformedReply("it does not describe permits");
     }
@@ -74,7 +74,7 @@ final class PermitProtocol {
    */
   static void notifyListener(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);
-    Matcher count = PROCESS_COUNT.matcher(text);
+    Matcher count = PROCESS_COUNT_PATTERN.matcher(text);
     int processes = count.lookingAt() ? Integer.parseInt(count.group()) : 0;
     listener.changed(processes, processes == 0 || text.contains(process));
   }

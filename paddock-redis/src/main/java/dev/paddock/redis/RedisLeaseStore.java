@@ -67,7 +67,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final ServerClocks clocks;
   private final ScriptCaller scripts;
   private final byte[] publishMode;
-  private final String ownQueueEntry;
+  private final String ownWaiterId;
   private final ConcurrentHashMap<String, LockWaitQueue> queuesByLockName =
       new ConcurrentHashMap<>();
   private final int requiredReplicaAcks;
@@ -94,7 +94,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
-    this.ownQueueEntry = LockWaitQueue.newWaiterId(environment);
+    this.ownWaiterId = LockWaitQueue.newWaiterId(environment);
     this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
@@ -282,7 +282,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
           clocks.nowMillis(keys[0])
               + Math.min(validForMillis, ScriptArguments.MAX_DURATION_MILLIS)),
       request.waiting().name().getBytes(US_ASCII),
-      ownQueueEntry.getBytes(US_ASCII),
+      ownWaiterId.getBytes(US_ASCII),
       waiters,
       request.holder().getBytes(UTF_8),
       request.predecessor().getBytes(US_ASCII),
@@ -394,7 +394,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     LockWaitQueue queue =
         new LockWaitQueue(
             environment,
-            ownQueueEntry,
+            ownWaiterId,
             onHint,
             ended -> queuesByLockName.remove(name, ended),
             onMessage -> transport.subscribe(LeaseKeys.leaseAndCounterKeys(name)[0], onMessage));

@@ -352,7 +352,7 @@ final class RedlockAcquire {
       } else if (ok + behind + lost >= group.majority()) {
         // Too few servers still hold this lease. Release it and let the caller retry, because the
         // lock may be free.
-        releaseVotes();
+        abortAndRelease();
         result.complete(CONTESTED_REPLY);
       } else {
         fail("too few servers committed the token " + commitToken);
@@ -381,7 +381,7 @@ final class RedlockAcquire {
   }
 
   private void completeAsHeld() {
-    releaseVotes();
+    abortAndRelease();
     result.complete(heldReply());
   }
 
@@ -410,7 +410,7 @@ final class RedlockAcquire {
   }
 
   private void fail(String why) {
-    boolean mayHold = releaseVotes();
+    boolean mayHold = abortAndRelease();
     List<String> each = new ArrayList<>();
     int forgetful = 0;
     for (RedlockServer server : group.servers()) {
@@ -455,7 +455,7 @@ final class RedlockAcquire {
   }
 
   /** Ends the attempt and starts releasing its lease. Returns whether any server may hold it. */
-  private boolean releaseVotes() {
+  private boolean abortAndRelease() {
     endRounds();
     List<RedlockServer> mayHold = serversThatMayHoldLease();
     retrier.release(mayHold, request.name(), request.owner(), request.leaseMillis());

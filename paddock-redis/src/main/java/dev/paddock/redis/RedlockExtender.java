@@ -113,8 +113,8 @@ final class RedlockExtender {
     private final CompletableFuture<Boolean> allAnswered = new CompletableFuture<>();
     private long token;
     private int answerCount;
-    private int serversExtended;
-    private int serversWithoutLease;
+    private int extendedCount;
+    private int leaseMissingCount;
 
     Extension(String operation, String name, String owner, long leaseMillis) {
       this.operation = operation;
@@ -167,19 +167,19 @@ final class RedlockExtender {
       if (reply == null) {
         failures.add(server + ": " + (error == null ? "" : error.getMessage()));
       } else if (reply.leaseFound()) {
-        serversExtended++;
+        extendedCount++;
         token = Math.max(token, reply.token());
-        if (serversExtended >= group.majority()) {
+        if (extendedCount >= group.majority()) {
           result.complete(true);
         }
       } else {
-        serversWithoutLease++;
+        leaseMissingCount++;
         serversToRestore.add(server);
-        if (serversWithoutLease >= group.majority()) {
+        if (leaseMissingCount >= group.majority()) {
           result.complete(false);
         }
       }
-      if (serversExtended >= group.majority() && extensionsByOwner.containsKey(owner)) {
+      if (extendedCount >= group.majority() && extensionsByOwner.containsKey(owner)) {
         serversToRestore.forEach(this::restoreLease);
         serversToRestore.clear();
       }
@@ -192,9 +192,9 @@ final class RedlockExtender {
                     + " of the lease "
                     + name
                     + ": no majority of the servers agreed; "
-                    + serversExtended
+                    + extendedCount
                     + " extended it, "
-                    + serversWithoutLease
+                    + leaseMissingCount
                     + " do not have it; "
                     + String.join("; ", failures),
                 null,

@@ -27,7 +27,7 @@ final class RedlockGroup {
   static final int MIN_SERVERS = 3;
   static final int MAX_SERVERS = 31;
 
-  private static final String SERVER_DESCRIPTION = "the server";
+  private static final String ERROR_SUBJECT = "the server";
 
   private final List<RedlockServer> servers = new ArrayList<>();
   private final Environment environment;
@@ -121,7 +121,7 @@ final class RedlockGroup {
                 server.callScript(
                     RedlockScript.REDLOCK_STATUS.text(),
                     "STATUS",
-                    SERVER_DESCRIPTION,
+                    ERROR_SUBJECT,
                     RedlockKeys.forServerState(),
                     new byte[][] {configFingerprint},
                     RedlockReplies::decodeStatus))
@@ -183,7 +183,7 @@ final class RedlockGroup {
     return server.callScript(
         RedlockScript.REDLOCK_READMIT.text(),
         "READMIT",
-        SERVER_DESCRIPTION,
+        ERROR_SUBJECT,
         RedlockKeys.forServerState(),
         args,
         RedlockReplies::decodeReadmit);
@@ -193,7 +193,7 @@ final class RedlockGroup {
     return server.callScript(
         RedlockScript.REDLOCK_COUNTERS.text(),
         "COUNTERS",
-        SERVER_DESCRIPTION,
+        ERROR_SUBJECT,
         RedlockKeys.forServerState(),
         new byte[][] {configFingerprint},
         RedlockReplies::decodeCounters);

@@ -74,7 +74,7 @@ final class RedlockMonitor {
 
   /** Checks a server now, unless it was just checked or is waiting for old leases to expire. */
   void requestCheck(RedlockServer server) {
-    serverMonitors.get(server.index()).checkSoon();
+    serverMonitors.get(server.index()).checkUnlessRecent();
   }
 
   void close() {
@@ -110,7 +110,7 @@ final class RedlockMonitor {
       }
     }
 
-    void checkSoon() {
+    void checkUnlessRecent() {
       serial.execute(
           () -> {
             if (checkInProgress || awaitsLeaseExpiry) {
@@ -138,22 +138,22 @@ final class RedlockMonitor {
           .withTimeout(
               4 * group.commandTimeoutNanos(),
               server,
-              group.refreshStatus(server).thenCompose(this::onStatus))
+              group.refreshStatus(server).thenCompose(this::readmitIfNeeded))
           .whenComplete(
               (nextMillis, error) ->
                   serial.execute(
                       () -> {
                         checkInProgress = false;
-                        scheduleCheck(jittered(error == null ? nextMillis : RETRY_DELAY_MILLIS));
+                        scheduleCheck(addJitter(error == null ? nextMillis : RETRY_DELAY_MILLIS));
                       }));
     }
 
-    private long jittered(long millis) {
+    private long addJitter(long millis) {
       return millis + (long) (millis / 4.0 * group.randomFraction());
     }
 
     /** Readmits the server if necessary and safe. Returns the delay in ms until the next check. */
-    private CompletionStage<Long> onStatus(ServerStatus status) {
+    private CompletionStage<Long> readmitIfNeeded(ServerStatus status) {
       if (status.votingStatus() != VotingStatus.AMNESIA || server.misconfiguration() != null) {
         return CompletableFuture.completedFuture(checkIntervalMillis);
       }

@@ -21,7 +21,7 @@ final class RedlockServer {
   private final AtomicReference<@Nullable ConnectedState> connectedState = new AtomicReference<>();
   private volatile @Nullable String runId;
   private volatile @Nullable String misconfiguration;
-  private volatile boolean configMismatch;
+  private volatile boolean inOtherGroup;
 
   /** The helpers that can be created only after the server has reported its time. */
   private record ConnectedState(ServerClocks clocks, ScriptCaller scripts) {}
@@ -60,12 +60,12 @@ final class RedlockServer {
     return misconfiguration;
   }
 
-  boolean hasConfigMismatch() {
-    return configMismatch;
+  boolean isInOtherGroup() {
+    return inOtherGroup;
   }
 
   void setMisconfiguration(@Nullable String why, boolean otherGroup) {
-    configMismatch = otherGroup;
+    inOtherGroup = otherGroup;
     misconfiguration = why;
   }
 

@@ -29,7 +29,7 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   private final List<RedlockServer> responders = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
   private Environment.@Nullable Timer slowServerTimer;
-  private boolean slowServerWaitOver;
+  private boolean majorityIsEnough;
   private int answerCount;
 
   RedlockStartupCheck(RedlockGroup group, Duration connectTimeout) {
@@ -65,7 +65,7 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
                   () ->
                       serial.execute(
                           () -> {
-                            slowServerWaitOver = true;
+                            majorityIsEnough = true;
                             completeIfDecided();
                           }),
                   waitForAll
@@ -105,14 +105,14 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   private void completeIfDecided() {
     for (RedlockServer server : responders) {
       String fault = server.misconfiguration();
-      if (fault != null && (requireSameConfig || !server.hasConfigMismatch())) {
+      if (fault != null && (requireSameConfig || !server.isInOtherGroup())) {
         result.completeExceptionally(
             new StoreException("Redlock can't be opened: " + fault, null, false));
         return;
       }
     }
     if (responders.size() == group.size()
-        || (responders.size() >= group.majority() && slowServerWaitOver)) {
+        || (responders.size() >= group.majority() && majorityIsEnough)) {
       result.complete(List.copyOf(responders));
     } else if (answerCount == group.size()) {
       if (responders.size() >= group.majority()) {

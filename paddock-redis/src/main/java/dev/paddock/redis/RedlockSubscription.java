@@ -38,7 +38,7 @@ final class RedlockSubscription implements HintSubscription {
   private boolean timerAwaitsMajority;
   private boolean closed;
   private int subscribedCount;
-  private int failedCount;
+  private int failedSubscriptions;
 
   private RedlockSubscription(RedlockGroup group, Runnable onRelease) {
     this.group = group;
@@ -72,11 +72,11 @@ final class RedlockSubscription implements HintSubscription {
     if (ok) {
       subscribedCount++;
     } else {
-      failedCount++;
+      failedSubscriptions++;
     }
     if (subscribedCount >= group.majority()) {
       ready.complete(true);
-    } else if (group.size() - failedCount < group.majority()) {
+    } else if (group.size() - failedSubscriptions < group.majority()) {
       ready.complete(false);
     }
   }

@@ -37,7 +37,7 @@ final class ServerClocks {
    * in use always has a timer.
    */
   static final long SYNC_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
-  static final long RESYNC_AGE_NANOS = TimeUnit.SECONDS.toNanos(60);
+  static final long RESYNC_AFTER_NANOS = TimeUnit.SECONDS.toNanos(60);
   static final long MAX_SAMPLE_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
   static final long MIN_SYNC_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final int MAX_SERVERS = 1024;
@@ -102,7 +102,7 @@ final class ServerClocks {
       clock.recentlyUsed = true;
       startTimerIfStopped();
     }
-    if (clock.nanosSinceLastSample(now) >= RESYNC_AGE_NANOS) {
+    if (clock.nanosSinceLastSample(now) >= RESYNC_AFTER_NANOS) {
       requestServerTime(clock, now);
     }
     return clock;

@@ -23,8 +23,8 @@ final class SlotTags {
   private static final byte[] LEASE_KEY_PREFIX = "pdk:{".getBytes(US_ASCII);
   private static final byte[] FENCE_KEY_PREFIX = "pdk:fence:{".getBytes(US_ASCII);
   private static final byte[] TAG_TERMINATOR = "}:".getBytes(US_ASCII);
-  private static final int[] CRC_TABLE = crcTable();
-  private static final byte[][] TAG_BY_SLOT = tagTable();
+  private static final int[] CRC_TABLE = buildCrcTable();
+  private static final byte[][] TAG_BY_SLOT = buildTagTable();
 
   private SlotTags() {}
 
@@ -91,7 +91,7 @@ final class SlotTags {
     return crc;
   }
 
-  private static int[] crcTable() {
+  private static int[] buildCrcTable() {
     int[] table = new int[256];
     for (int i = 0; i < table.length; i++) {
       int crc = i << 8;
@@ -103,7 +103,7 @@ final class SlotTags {
     return table;
   }
 
-  private static byte[][] tagTable() {
+  private static byte[][] buildTagTable() {
     byte[][] tags = new byte[SLOT_COUNT][];
     int missing = SLOT_COUNT;
     for (int length = 1; missing > 0; length++) {
@@ -119,13 +119,13 @@ final class SlotTags {
           tags[slot] = candidate.clone();
           missing--;
         }
-        more = nextTagDigits(digits);
+        more = advanceToNextTag(digits);
       }
     }
     return tags;
   }
 
-  private static boolean nextTagDigits(int[] digits) {
+  private static boolean advanceToNextTag(int[] digits) {
     for (int i = digits.length - 1; i >= 0; i--) {
       if (++digits[i] < TAG_ALPHABET.length) {
         return true;

@@ -45,7 +45,7 @@ final class SplitVoteResolver {
   private final ReleaseRetrier retrier;
   private final LeaseRequest request;
   private final long deadlineNanos;
-  private final List<RedlockServer> ownVoters = new ArrayList<>();
+  private final List<RedlockServer> grantingServers = new ArrayList<>();
   private final Map<String, List<RedlockServer>> votersByOtherOwner = new TreeMap<>();
   private int unknownVotes;
 
@@ -62,7 +62,7 @@ final class SplitVoteResolver {
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];
       if (vote != null && vote.status() == VoteStatus.GRANTED) {
-        ownVoters.add(server);
+        grantingServers.add(server);
       } else if (vote != null && vote.status() == VoteStatus.HELD) {
         votersByOtherOwner.computeIfAbsent(vote.owner(), owner -> new ArrayList<>()).add(server);
       } else {
@@ -80,9 +80,10 @@ final class SplitVoteResolver {
    */
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
-    return countMatching(ownVoters, this::releaseVote)
+    return countMatching(grantingServers, this::releaseVote)
         .thenCompose(
-            released -> released == ownVoters.size() ? checkForOtherHolder() : completed(false))
+            released ->
+                released == grantingServers.size() ? checkForOtherHolder() : completed(false))
         .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
   }
 
@@ -93,7 +94,7 @@ final class SplitVoteResolver {
   private long retryDelayNanos(long roundTripNanos) {
     long ahead =
         votersByOtherOwner.keySet().stream()
-            .filter(owner -> ownVoters.isEmpty() || owner.compareTo(request.owner()) < 0)
+            .filter(owner -> grantingServers.isEmpty() || owner.compareTo(request.owner()) < 0)
             .count();
     return (long)
         ((MIN_RETRY_DELAY_NANOS + 2 * roundTripNanos) * (1 + ahead + group.randomFraction() / 2));

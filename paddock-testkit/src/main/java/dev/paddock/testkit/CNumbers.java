@@ -258,13 +258,13 @@ final class CNumbers {
     if (exponent < -4 || exponent >= precision) {
       String text = formatScientific(exact, precision - 1);
       int e = text.indexOf('e');
-      return keepZeros ? text : trimZeros(text.substring(0, e)) + text.substring(e);
+      return keepZeros ? text : trimTrailingZeros(text.substring(0, e)) + text.substring(e);
     }
     String text = exact.setScale(precision - 1 - exponent, RoundingMode.HALF_EVEN).toPlainString();
-    return keepZeros ? text : trimZeros(text);
+    return keepZeros ? text : trimTrailingZeros(text);
   }
 
-  private static String trimZeros(String text) {
+  private static String trimTrailingZeros(String text) {
     if (text.indexOf('.') < 0) {
       return text;
     }

@@ -139,7 +139,7 @@ public final class CommandCounter implements AutoCloseable {
   private void readMonitorLines() {
     try {
       while (true) {
-        countMonitorLine(String.valueOf(monitorConnection.readPushed()));
+        countMonitorLine(String.valueOf(monitorConnection.readPushMessage()));
       }
     } catch (IOException e) {
       lock.lock();

@@ -169,7 +169,7 @@ public abstract class FillStoreTck {
     for (int i = 0; i < payload.length; i++) {
       payload[i] = (byte) (i ^ (i >> 8));
     }
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     assertThat(fill("a", entry(lease, payload))).isEqualTo(FillOutcome.STORED);
     assertThat(readEntry().payload()).isEqualTo(payload);
     assertThat(requireNonNull(acquire(requestBy("b")).entry()).payload()).isEqualTo(payload);
@@ -182,7 +182,7 @@ public abstract class FillStoreTck {
         .isEqualTo(PutOutcome.STORED);
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
     await(store.invalidate(key, 0));
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.fill(new FillRequest(key, ownerId("a"), entry(lease, randomBytes(3)), tenYears)));
     assertThat(ttl(key)).isBetween(tenYears - LONG_MILLIS, tenYears);
   }
@@ -305,7 +305,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_leaseOfAnother_isToldToWaitNoLongerThanItLasts() {
-    acquireGranted("a");
+    acquireLease("a");
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.WAIT);
     assertThat(reply.granted()).isFalse();
@@ -402,7 +402,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_sameOwnerAgain_isRecognisedAsAReplay() {
-    AcquireReply first = acquireGranted("a");
+    AcquireReply first = acquireLease("a");
     AcquireReply again = acquire(requestBy("a").epoch(99));
     assertThat(again.status()).isEqualTo(Status.MINE);
     assertThat(again.granted()).isTrue();
@@ -440,14 +440,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_replayAfterTheDegradedLoad_keepsItsOwnSeq() {
-    AcquireReply first = acquireGranted("a");
+    AcquireReply first = acquireLease("a");
     assertThat(acquire(requestBy("b").degraded()).seq()).isEqualTo(2);
     assertThat(acquire(requestBy("a")).seq()).isEqualTo(first.seq());
   }
 
   @Test
   public final void acquire_replayWithShorterLease_shortensNothing() {
-    acquireGranted("a");
+    acquireLease("a");
     acquire(requestBy("a").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
     assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
     assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
@@ -462,7 +462,7 @@ public abstract class FillStoreTck {
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
     harness.passTime(PAST_SHORT_EXPIRY);
-    assertThat(acquireGranted("c").seq()).isEqualTo(3);
+    assertThat(acquireLease("c").seq()).isEqualTo(3);
   }
 
   @Test
@@ -496,7 +496,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_clockThatSteppedBack_endsTheLease() {
-    AcquireReply first = acquireGranted("a");
+    AcquireReply first = acquireLease("a");
     // Simulate a backward clock jump: the deadline is more than one lease time away.
     long now = store.nowMillis(key);
     harness
@@ -514,14 +514,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_leaseLongerThanTheAskers_isLiveAllTheSame() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(acquire(requestBy("b").lease(SHORT_MILLIS, GRACE_MILLIS)).status())
         .isEqualTo(Status.WAIT);
   }
 
   @Test
   public final void acquire_afterItsTime_doesNothing() {
-    acquireGranted("warm-up");
+    acquireLease("warm-up");
     await(store.invalidate(key, 0));
     harness.console().command("CLIENT", "PAUSE", CLIENT_PAUSE_MILLIS);
     AcquireReply reply = acquire(requestBy("a").validFor(20));
@@ -532,7 +532,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_oncePerLease_othersGoOnWaiting() {
-    AcquireReply holder = acquireGranted("a");
+    AcquireReply holder = acquireLease("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.granted()).isFalse();
@@ -546,13 +546,13 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_nextLease_allowsTheNextOne() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.DEGRADED);
     long past = store.nowMillis(key) - LONG_MILLIS;
     harness
         .console()
         .command("SETRANGE", requireLeaseKey(), LEASE_DEADLINE_OFFSET, zeroPadded(past, 16));
-    AcquireReply next = acquireGranted("c");
+    AcquireReply next = acquireLease("c");
     AcquireReply degraded = acquire(requestBy("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
     assertThat(degraded.seq()).isEqualTo(next.seq() + 1);
@@ -565,14 +565,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_duringTheCoolDown_isNoWayAroundIt() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(release("a", LONG_MILLIS)).isTrue();
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.COOLDOWN);
   }
 
   @Test
   public final void degraded_fill_isStoredAndLeavesTheHolderAlone() {
-    AcquireReply holder = acquireGranted("a");
+    AcquireReply holder = acquireLease("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(fill("b", entry(degraded, randomBytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(6);
@@ -584,7 +584,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_underItsLease_storesAndFreesIt() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), entry);
@@ -594,7 +594,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_replayed_isStoredOnce() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
@@ -604,7 +604,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_replayedAfterAnInvalidate_storesNothing() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.invalidate(key, 0));
@@ -614,7 +614,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_replayedAfterTheNextFill_changesNothing() {
-    StoredEntry first = entry(acquireGranted("a"), randomBytes(9));
+    StoredEntry first = entry(acquireLease("a"), randomBytes(9));
     fill("a", first);
     AcquireReply lease = acquire(requestBy("b").mode(Mode.FORCED, null).epoch(5));
     StoredEntry second = entry(lease, randomBytes(8));
@@ -640,7 +640,7 @@ public abstract class FillStoreTck {
   public final void fill_lateWithANewerOwner_isStoredAndLeavesThatAlone() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
     harness.passTime(PAST_SHORT_EXPIRY);
-    AcquireReply second = acquireGranted("b");
+    AcquireReply second = acquireLease("b");
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
     assertThat(leaseOwner()).isEqualTo(ownerId("b"));
@@ -653,7 +653,7 @@ public abstract class FillStoreTck {
   public final void fill_lateReplayed_isRecognised() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
     harness.passTime(PAST_SHORT_EXPIRY);
-    acquireGranted("b");
+    acquireLease("b");
     StoredEntry late = entry(first, randomBytes(9));
     fill("a", late);
     assertThat(fill("a", late)).isEqualTo(FillOutcome.STORED);
@@ -662,7 +662,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_afterItsRelease_isStoredLateWithoutANewerOwner() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     assertThat(await(store.releaseEarly(key, ownerId("a"), GRACE_MILLIS))).isTrue();
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
@@ -672,7 +672,7 @@ public abstract class FillStoreTck {
   public final void fill_lowerSeqThanStored_isSuperseded() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
     harness.passTime(PAST_SHORT_EXPIRY);
-    AcquireReply second = acquireGranted("b");
+    AcquireReply second = acquireLease("b");
     StoredEntry newer = entry(second, randomBytes(8));
     fill("b", newer);
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.SUPERSEDED);
@@ -681,7 +681,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_afterAnInvalidate_storesNothing() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.invalidate(key, 0));
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -719,7 +719,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void fill_underAForeignOwner_neverFreesTheLease() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     fill("somebody else", entry(lease, randomBytes(9)));
     assertThat(leaseOwner()).isEqualTo(ownerId("a"));
   }
@@ -735,7 +735,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void put_loadInFlight_isBeaten() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     StoredEntry entry = freshEntry();
     put(entry);
     assertThat(leaseKey()).isNull();
@@ -838,7 +838,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void expire_filledValue_losesItsEpoch() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     StoredEntry entry = entry(lease, randomBytes(9));
     fill("a", entry);
     await(store.expire(key, 0));
@@ -857,7 +857,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void expire_nothingStored_endsTheLeaseAllTheSame() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.expire(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
@@ -894,7 +894,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void extend_shorter_shortensNeitherLeaseNorRecord() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     assertThat(extend("a", lease, SHORT_MILLIS, 2 * SHORT_MILLIS))
         .isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
@@ -906,14 +906,14 @@ public abstract class FillStoreTck {
   public final void extend_leaseOfANewerOwner_isLost() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
     harness.passTime(PAST_SHORT_EXPIRY);
-    acquireGranted("b");
+    acquireLease("b");
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
     assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void extend_releasedLease_isLost() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.releaseEarly(key, ownerId("a"), GRACE_MILLIS));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.GRANTED);
@@ -921,12 +921,12 @@ public abstract class FillStoreTck {
 
   @Test
   public final void extend_leaseThatIsGone_isInvalidatedAndNeverRecreated() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.invalidate(key, 0));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(harness.console().snapshot()).isEmpty();
 
-    AcquireReply second = acquireGranted("b");
+    AcquireReply second = acquireLease("b");
     fill("b", entry(second, randomBytes(9)));
     assertThat(extend("b", second, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(leaseKey()).isNull();
@@ -934,7 +934,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void extend_afterAnInvalidateWithHoldOff_isInvalidated() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     await(store.invalidate(key, LONG_MILLIS));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.HOLDOFF);
@@ -951,7 +951,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_ownLease_isFreeAtOnceWithEpochAndSeqKept() {
-    AcquireReply first = acquireGranted("a");
+    AcquireReply first = acquireLease("a");
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(release("a", 0)).isTrue();
     assertThat(leaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
@@ -963,7 +963,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_firstGrantWithoutAWaiter_isFreeAtOnce() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     assertThat(release("a", 0)).isTrue();
     // A store may keep the released lease's record (LOST) or delete it (INVALIDATED).
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS))
@@ -973,16 +973,16 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_secondGrant_letsTheFirstLoadFill() {
-    AcquireReply first = acquireGranted("a", SHORT_MILLIS, GRACE_MILLIS);
+    AcquireReply first = acquireLease("a", SHORT_MILLIS, GRACE_MILLIS);
     harness.passTime(PAST_SHORT_EXPIRY);
-    acquireGranted("b");
+    acquireLease("b");
     assertThat(release("b", 0)).isTrue();
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
   }
 
   @Test
   public final void release_besideADegradedLoad_letsThatLoadFill() {
-    acquireGranted("a");
+    acquireLease("a");
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(release("a", 0)).isTrue();
     assertThat(fill("b", entry(degraded, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
@@ -990,24 +990,24 @@ public abstract class FillStoreTck {
 
   @Test
   public final void releaseEarly_leaseOfAnother_isLeftAlone() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(await(store.releaseEarly(key, ownerId("b"), GRACE_MILLIS))).isFalse();
     assertThat(leaseOwner()).isEqualTo(ownerId("a"));
   }
 
   @Test
   public final void release_again_isNotTheOwnersAnyMore() {
-    acquireGranted("a");
+    acquireLease("a");
     release("a", 0);
     assertThat(release("a", 0)).isFalse();
-    acquireGranted("b");
+    acquireLease("b");
     assertThat(release("a", 0)).isFalse();
     assertThat(leaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void release_leaseOfAnother_isLeftAlone() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(release("b", LONG_MILLIS)).isFalse();
     assertThat(leaseOwner()).isEqualTo(ownerId("a"));
     assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
@@ -1021,7 +1021,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_withCoolDown_holdsBackTheNextOne() {
-    acquireGranted("a");
+    acquireLease("a");
     assertThat(release("a", LONG_MILLIS)).isTrue();
     AcquireReply reply = acquire(requestBy("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
@@ -1042,7 +1042,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_coolDownThatIsOver_grantsInTheSameEpochWithTheNextSeq() {
-    AcquireReply first = acquireGranted("a");
+    AcquireReply first = acquireLease("a");
     release("a", SHORT_MILLIS);
     harness.passTime(PAST_SHORT_EXPIRY);
     AcquireReply second = acquire(requestBy("b").epoch(99));
@@ -1053,14 +1053,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void release_coolDownLongerThanTheGrace_keepsTheRecordAsLong() {
-    acquireGranted("a", SHORT_MILLIS, LONG_MILLIS);
+    acquireLease("a", SHORT_MILLIS, LONG_MILLIS);
     assertThat(await(store.release(key, ownerId("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
     assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
 
   @Test
   public final void outOfMemory_fill_isRefusedAndTheLeaseCanBeReleased() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     setOutOfMemory(true);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.REFUSED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -1084,7 +1084,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void outOfMemory_knownStates_areStillTold() {
-    acquireGranted("a");
+    acquireLease("a");
     StoreKey other = StoreKey.of("tck:cache:other");
     await(store.put(other, freshEntry(), LONG_MILLIS, LONG_MILLIS));
     setOutOfMemory(true);
@@ -1422,7 +1422,7 @@ public abstract class FillStoreTck {
       AtomicInteger hints = new AtomicInteger();
       HintSubscription subscription = other.subscribe(key, entry -> hints.incrementAndGet());
       assertThat(await(subscription.ready())).isTrue();
-      AcquireReply lease = acquireGranted("a");
+      AcquireReply lease = acquireLease("a");
       assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.WAIT);
       endings.get(i).accept(lease);
       harness.awaitUntil("the hint of ending " + i, () -> hints.get() > 0);
@@ -1447,13 +1447,13 @@ public abstract class FillStoreTck {
               }
             });
     assertThat(await(subscription.ready())).isTrue();
-    StoredEntry shortOne = entry(acquireGranted("a"), randomBytes(9));
+    StoredEntry shortOne = entry(acquireLease("a"), randomBytes(9));
     acquire(requestBy("waiter"));
     fill("a", shortOne);
     harness.awaitUntil("the entry", () -> !received.isEmpty());
     assertEqualEntries(received.get(0), shortOne);
     await(store.invalidate(key, 0));
-    StoredEntry longOne = entry(acquireGranted("a"), randomBytes(4097));
+    StoredEntry longOne = entry(acquireLease("a"), randomBytes(4097));
     acquire(requestBy("waiter"));
     fill("a", longOne);
     harness.awaitUntil("the hint without it", () -> empty.get() > 0);
@@ -1480,7 +1480,7 @@ public abstract class FillStoreTck {
     assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
     assertThat(await(store.subscribe(sentinel, entry -> sentinels.incrementAndGet()).ready()))
         .isTrue();
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     fill("a", entry(lease, randomBytes(9)));
     put(freshEntry());
     await(store.expire(key, 0));
@@ -1509,7 +1509,7 @@ public abstract class FillStoreTck {
 
   @Test
   public final void hints_withoutTheRightToTheChannel_areMissedAndEverythingElseWorks() {
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     acquire(requestBy("b"));
     harness.console().command("ACL", "SETUSER", "default", "resetchannels");
     try {
@@ -1699,7 +1699,7 @@ public abstract class FillStoreTck {
   public final void scriptFlush_beforeEachOperation_goesUnnoticed() {
     Runnable flush = () -> harness.console().command("SCRIPT", "FLUSH");
     flush.run();
-    AcquireReply lease = acquireGranted("a");
+    AcquireReply lease = acquireLease("a");
     flush.run();
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
     flush.run();
@@ -1712,7 +1712,7 @@ public abstract class FillStoreTck {
     flush.run();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    AcquireReply second = acquireGranted("b");
+    AcquireReply second = acquireLease("b");
     flush.run();
     assertThat(release("b", 0)).isTrue();
     assertThat(second.granted()).isTrue();
@@ -1835,11 +1835,11 @@ public abstract class FillStoreTck {
     return await(store.acquire(request.build()));
   }
 
-  private AcquireReply acquireGranted(String ownerName) {
-    return acquireGranted(ownerName, LONG_MILLIS, GRACE_MILLIS);
+  private AcquireReply acquireLease(String ownerName) {
+    return acquireLease(ownerName, LONG_MILLIS, GRACE_MILLIS);
   }
 
-  private AcquireReply acquireGranted(String ownerName, long leaseMillis, long graceMillis) {
+  private AcquireReply acquireLease(String ownerName, long leaseMillis, long graceMillis) {
     AcquireReply reply = acquire(requestBy(ownerName).lease(leaseMillis, graceMillis));
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;

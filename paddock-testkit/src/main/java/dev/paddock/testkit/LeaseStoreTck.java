@@ -98,7 +98,7 @@ public abstract class LeaseStoreTck {
         by.acquire(new LeaseRequest(lease, owner, millis, longLeaseMillis, Waiting.NOBODY)));
   }
 
-  private LeaseReply assertGranted(LeaseStore by, String owner) {
+  private LeaseReply acquireOrFail(LeaseStore by, String owner) {
     LeaseReply reply = acquire(by, lockName, owner, longLeaseMillis);
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
@@ -120,7 +120,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void acquire_heldByAnother_isRefusedAndHolderKeepsIt() {
     String holder = newOwner();
-    LeaseReply first = assertGranted(store, holder);
+    LeaseReply first = acquireOrFail(store, holder);
 
     LeaseReply second = acquire(open(), lockName, newOwner(), longLeaseMillis);
 
@@ -135,8 +135,8 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void acquire_heldBySameProcess_isHeld() {
-    assertGranted(store, newOwner());
+  final void acquire_heldBySameProcess_isRefused() {
+    acquireOrFail(store, newOwner());
 
     assertThat(acquire(store, lockName, newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.HELD);
@@ -145,13 +145,13 @@ public abstract class LeaseStoreTck {
   @Test
   final void acquire_replayOfTheSameRequest_isTheSameLeaseAndToken() {
     String owner = newOwner();
-    LeaseReply first = assertGranted(store, owner);
+    LeaseReply first = acquireOrFail(store, owner);
 
-    assertThat(assertGranted(store, owner).token()).isEqualTo(first.token());
+    assertThat(acquireOrFail(store, owner).token()).isEqualTo(first.token());
   }
 
   @Test
-  final void acquire_manyAtOnce_oneIsGrantedAtMost() {
+  final void acquire_concurrently_grantsAtMostOne() {
     for (int round = 0; round < ACQUIRE_ROUNDS; round++) {
       List<String> owners = new ArrayList<>();
       List<CompletionStage<LeaseReply>> replies = new ArrayList<>();
@@ -174,7 +174,7 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void acquire_otherName_isIndependent() {
-    assertGranted(store, newOwner());
+    acquireOrFail(store, newOwner());
 
     assertThat(acquire(store, lockName + "-2", newOwner(), longLeaseMillis).status())
         .isEqualTo(Status.GRANTED);
@@ -183,7 +183,7 @@ public abstract class LeaseStoreTck {
   @ParameterizedTest
   @ValueSource(
       strings = {"a", "{a}", "}a", "a}b{c", "/a/b//c", "..", "a b", "ä€𝄞", "%2F", "*?[x]"})
-  final void acquire_anyName_isGrantedHeldAndReleased(String odd) {
+  final void acquire_nameWithSpecialCharacters_locksAndReleases(String odd) {
     String owner = newOwner();
     assertThat(acquire(store, odd, owner, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
     assertThat(acquire(store, odd, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
@@ -202,13 +202,13 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void token_fromHolderToHolder_grows() {
+  final void token_withEachNewHolder_grows() {
     LeaseStore another = open();
     long last = 0;
     for (int round = 0; round < ACQUIRE_ROUNDS; round++) {
       LeaseStore by = round % 2 == 0 ? store : another;
       String owner = newOwner();
-      long token = assertGranted(by, owner).token();
+      long token = acquireOrFail(by, owner).token();
       assertThat(token).isGreaterThan(last);
       last = token;
       assertThat(release(by, owner)).isTrue();
@@ -243,7 +243,7 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void expiry_notExtended_isGrantedAgainOnlyAfterItsValidity() {
+  final void expiry_notExtended_freesLockOnlyAfterLeaseTime() {
     long millis = harness.shortLease().toMillis();
     long before = System.nanoTime();
     LeaseReply first = acquire(store, lockName, newOwner(), millis);
@@ -258,7 +258,7 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void expiry_holdersOperations_areRefusedWithoutEffect() {
+  final void expiry_formerHolder_cannotExtendOrRelease() {
     String old = newOwner();
     LeaseReply first = acquire(store, lockName, old, harness.shortLease().toMillis());
     LeaseStore another = open();
@@ -329,9 +329,9 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void extend_byAShorterTime_doesNotShorten() {
+  final void extend_withShorterLeaseTime_doesNotShortenLease() {
     String owner = newOwner();
-    LeaseReply first = assertGranted(store, owner);
+    LeaseReply first = acquireOrFail(store, owner);
 
     harness.await(store.extend(lockName, owner, first.token(), store.leaseTimeMin().toMillis()));
 
@@ -341,9 +341,9 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void extend_byLessThanIsLeft_doesNotRestartTheLease() {
+  final void extend_byLessThanTimeLeft_keepsExpiry() {
     String owner = newOwner();
-    LeaseReply first = assertGranted(store, owner);
+    LeaseReply first = acquireOrFail(store, owner);
     Duration brief = harness.shortLease();
     harness.passTime(brief.multipliedBy(3));
     Duration before = inspectHolder().remaining();
@@ -359,7 +359,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void extend_byAnotherOwner_isLostAndChangesNothing() {
     String owner = newOwner();
-    LeaseReply first = assertGranted(store, owner);
+    LeaseReply first = acquireOrFail(store, owner);
 
     assertThat(harness.await(open().extend(lockName, newOwner(), first.token(), longLeaseMillis)))
         .isEqualTo(LeaseExtension.LOST);
@@ -374,18 +374,18 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void release_byItsOwner_freesItOnce() {
+  final void release_twiceByOwner_onlyFirstSucceeds() {
     String owner = newOwner();
-    assertGranted(store, owner);
+    acquireOrFail(store, owner);
 
     assertThat(release(store, owner)).isTrue();
     assertThat(release(store, owner)).isFalse();
-    assertGranted(open(), newOwner());
+    acquireOrFail(open(), newOwner());
   }
 
   @Test
-  final void release_byAnother_leavesIt() {
-    assertGranted(store, newOwner());
+  final void release_byAnotherOwner_leavesLockHeld() {
+    acquireOrFail(store, newOwner());
 
     assertThat(release(open(), newOwner())).isFalse();
     assertThat(acquire(store, lockName, newOwner(), longLeaseMillis).status())
@@ -437,7 +437,7 @@ public abstract class LeaseStoreTck {
    * expiry can be late, for example after a failover.
    */
   @Test
-  final void minimumHold_elapsed_holderReleasesAndWakesTheWaiter() {
+  final void holdAtLeast_elapsed_holderReleasesAndWakesTheWaiter() {
     Duration hold = Duration.ofMillis(longLeaseMillis);
     VirtualTimeClient holder = new VirtualTimeClient();
     VirtualTimeClient waiter = new VirtualTimeClient();
@@ -453,7 +453,7 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void minimumHold_holderExited_expiresButNotEarly() {
+  final void holdAtLeast_holderExited_lockExpiresAfterHoldTime() {
     Duration hold = harness.shortLease().multipliedBy(3);
     if (!(store instanceof LeaseExpiry)) {
       // This store cannot shorten a lease to holdAtLeast on release, so request a short lease.
@@ -472,9 +472,9 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
-  final void minimumHold_ofAnotherOwner_changesNothing() {
+  final void expireAfter_byAnotherOwner_changesNothing() {
     String owner = newOwner();
-    assertGranted(store, owner);
+    acquireOrFail(store, owner);
 
     if (store instanceof LeaseExpiry expiry) {
       assertThat(harness.await(expiry.expireAfter(lockName, newOwner(), 1))).isFalse();
@@ -486,7 +486,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void release_withWaiter_notifiesTheWaiter() {
     String owner = newOwner();
-    assertGranted(store, owner);
+    acquireOrFail(store, owner);
     LeaseStore waiter = open();
     AtomicInteger hints = new AtomicInteger();
     HintSubscription subscription = waiter.subscribe(lockName, hints::incrementAndGet);
@@ -516,7 +516,7 @@ public abstract class LeaseStoreTck {
   final void inspect_freeThenHeldThenFree_reportsEachState() {
     assertThat(harness.await(store.inspect(lockName)).verdict()).isEqualTo(Verdict.FREE);
     String owner = newOwner();
-    LeaseReply reply = assertGranted(store, owner);
+    LeaseReply reply = acquireOrFail(store, owner);
 
     LeaseInspection held = harness.await(open().inspect(lockName));
     assertThat(held.name()).isEqualTo(lockName);

@@ -68,8 +68,8 @@ final class LuaInterpreter {
       new ThreadLocal<>();
 
   private static final LuaTable BASE_GLOBALS = createBaseGlobals();
-  private static final LuaTable REDIS_TABLE = redisTable();
-  private static final LuaTable GLOBALS_METATABLE = globalsMetatable();
+  private static final LuaTable REDIS_TABLE = createRedisTable();
+  private static final LuaTable GLOBALS_METATABLE = createGlobalsMetatable();
 
   private LuaInterpreter() {}
 
@@ -152,7 +152,7 @@ final class LuaInterpreter {
     }
   }
 
-  private static LuaTable globalsMetatable() {
+  private static LuaTable createGlobalsMetatable() {
     LuaTable guard = new LuaTable();
     guard.set(
         LuaValue.INDEX,
@@ -194,7 +194,7 @@ final class LuaInterpreter {
     }
   }
 
-  private static LuaTable redisTable() {
+  private static LuaTable createRedisTable() {
     ReadOnlyTable library = new ReadOnlyTable();
     library.set(
         "call",

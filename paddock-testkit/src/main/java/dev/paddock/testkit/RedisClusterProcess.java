@@ -104,14 +104,14 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static int freePort(SplittableRandom random) {
     for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
-      if (isFree(port) && isFree(port + BUS_PORT_OFFSET)) {
+      if (isPortFree(port) && isPortFree(port + BUS_PORT_OFFSET)) {
         return port;
       }
     }
     throw new IllegalStateException("no free ports for the nodes of a cluster");
   }
 
-  private static boolean isFree(int port) {
+  private static boolean isPortFree(int port) {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return probe.isBound();
     } catch (IOException e) {

@@ -114,7 +114,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   }
 
   /** Blocks without a timeout until the server pushes a message, such as a line of MONITOR. */
-  @Nullable Object readPushed() throws IOException {
+  @Nullable Object readPushMessage() throws IOException {
     socket.setSoTimeout(0);
     return readRespValue();
   }

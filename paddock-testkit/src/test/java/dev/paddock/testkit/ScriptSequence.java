@@ -1029,7 +1029,7 @@ final class ScriptSequence implements AutoCloseable {
     try {
       listener.send("PING", "now");
       while (true) {
-        List<?> pushed = (List<?>) requireNonNull(listener.readPushed());
+        List<?> pushed = (List<?>) requireNonNull(listener.readPushMessage());
         String kind = latin(pushed.get(0));
         if (kind.equals("pong")) {
           return all;

@@ -154,7 +154,7 @@ final class SocketRedisTransport implements RedisTransport {
   private void readHints() {
     try {
       while (true) {
-        dispatch(hints.readPushed());
+        dispatch(hints.readPushMessage());
       }
     } catch (IOException e) {
       complete(null, false);

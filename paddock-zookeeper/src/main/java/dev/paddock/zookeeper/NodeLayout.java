@@ -35,11 +35,11 @@ final class NodeLayout {
   }
 
   String absolutePath(String name) throws Exception {
-    return createRequest(name, new byte[0]).getPath();
+    return newCreateRequest(name, new byte[0]).getPath();
   }
 
   /** Builds a create request with the client's namespace and ACLs. */
-  CreateRequest createRequest(String name, byte[] data) throws Exception {
+  CreateRequest newCreateRequest(String name, byte[] data) throws Exception {
     CreateRequest request =
         (CreateRequest)
             client

@@ -58,7 +58,7 @@ final class SessionTracker {
         return null;
       }
       if (current == null || !current.usesHandle(handle)) {
-        current = new Session(handle, environment, commandTimeout, leaderContactNanos(handle));
+        current = new Session(handle, environment, commandTimeout, minLeaderContactNanos(handle));
       }
       return current;
     } finally {
@@ -72,7 +72,7 @@ final class SessionTracker {
    * the contact is assumed to be 7/12 of the session timeout old. An idle client pings after 1/3 of
    * the timeout, and a follower takes up to 1/4 to report the ping.
    */
-  private long leaderContactNanos(ZooKeeper handle) {
+  private long minLeaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
     return minSessionStartNanos == null
         ? environment.nanoTime() - timeoutNanos / 12 * 7

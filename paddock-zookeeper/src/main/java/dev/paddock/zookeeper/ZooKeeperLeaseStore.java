@@ -190,7 +190,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     CreateRequest create;
     try {
       create =
-          nodes.createRequest(
+          nodes.newCreateRequest(
               name,
               NodeLayout.encodeData(request.owner(), request.leaseMillis(), request.holder()));
     } catch (Exception e) {

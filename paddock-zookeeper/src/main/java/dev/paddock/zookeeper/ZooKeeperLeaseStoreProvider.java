@@ -19,7 +19,7 @@ public final class ZooKeeperLeaseStoreProvider implements LeaseStoreProvider {
 
   @Override
   public boolean accepts(String uri) {
-    return ZooKeeperUris.hasOurScheme(uri);
+    return ZooKeeperUris.hasZooKeeperScheme(uri);
   }
 
   @Override

@@ -42,13 +42,13 @@ final class ZooKeeperUris {
     }
   }
 
-  static boolean hasOurScheme(String uri) {
+  static boolean hasZooKeeperScheme(String uri) {
     return uri.regionMatches(true, 0, SCHEME, 0, SCHEME.length());
   }
 
   static Parsed parse(String uri) {
     requireNonNull(uri, "uri");
-    if (!hasOurScheme(uri)) {
+    if (!hasZooKeeperScheme(uri)) {
       throw malformedUriException("it does not begin with zookeeper://");
     }
     String rest = uri.substring(SCHEME.length());

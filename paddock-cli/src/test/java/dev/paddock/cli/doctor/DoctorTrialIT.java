@@ -205,7 +205,7 @@ final class DoctorTrialIT {
   void integerTimeAndAnOldVersionNumber_areAccepted() throws IOException {
     try (CloudRedisProxy endpoint = new CloudRedisProxy(SERVER.port())) {
       endpoint.reportTimeAsIntegers();
-      endpoint.reportVersion("6.0");
+      endpoint.fakeRedisVersion("6.0");
 
       assertThat(doctor("127.0.0.1:" + endpoint.port()).out())
           .contains("Redis 6.0", "OK       clock", "OK       lease", "All is well.");

@@ -54,7 +54,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final CallOptions<K, V> options;
   private final BooleanSupplier enabled;
   private final @Nullable AdoptedRefresher refresher;
-  private final AtomicReference<@Nullable DefaultWriteSequencer> writes = new AtomicReference<>();
+  private final AtomicReference<@Nullable DefaultWriteSequencer> writeSequencer =
+      new AtomicReference<>();
   private final Set<ClaimCall<K, V>> pendingClaims = ConcurrentHashMap.newKeySet();
   private final ObserveModeStats observeModeStats;
   private final UnreadableKeys unreadableKeys;
@@ -140,7 +141,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, GrantObserver.NONE);
-    call.nextAttempt.makeLocalOnly(() -> outage && !readsAreFailing && writes().isIdle());
+    call.nextAttempt.makeLocalOnly(() -> outage && !readsAreFailing && writeSequencer().isIdle());
     if (outage) {
       readsAreFailing = true;
     }
@@ -177,7 +178,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     }
     double uniform = (double) (RefreshTable.hash(key) >>> 11) * 0x1.0p-53;
     long millis = RawValues.ttlMillis(RawValues.payload(new byte[0], timeToLive));
-    return Duration.ofMillis(EntryFactory.jittered(millis, jitter, uniform));
+    return Duration.ofMillis(EntryFactory.applyJitter(millis, jitter, uniform));
   }
 
   @Override
@@ -224,7 +225,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public ObserveModeStats observation() {
+  public ObserveModeStats observeModeStats() {
     return observeModeStats;
   }
 
@@ -338,17 +339,17 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public ReadCircuitBreaker circuit(byte[] key, int shard) {
+  public ReadCircuitBreaker circuitBreakerFor(byte[] key, int shard) {
     return new AppReadBreaker(cache.engine(), cache.config().name(), () -> storeKey(key), shard);
   }
 
   @Override
-  public WriteSequencer writes() {
-    DefaultWriteSequencer known = writes.get();
+  public WriteSequencer writeSequencer() {
+    DefaultWriteSequencer known = writeSequencer.get();
     if (known == null) {
-      writes.compareAndSet(null, new DefaultWriteSequencer(cache, flights, executor()));
+      writeSequencer.compareAndSet(null, new DefaultWriteSequencer(cache, flights, executor()));
     }
-    return requireNonNull(writes.get());
+    return requireNonNull(writeSequencer.get());
   }
 
   @Override
@@ -361,18 +362,18 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   public int queuedReplayCount() {
-    DefaultWriteSequencer known = writes.get();
+    DefaultWriteSequencer known = writeSequencer.get();
     return known == null ? 0 : known.queuedReplayCount();
   }
 
   /** Replays the failed writes. The future completes when replays and running writes have ended. */
   public CompletableFuture<?> drainWrites() {
-    DefaultWriteSequencer known = writes.get();
+    DefaultWriteSequencer known = writeSequencer.get();
     return known == null ? completedFuture(true) : known.drain();
   }
 
   public void close() {
-    DefaultWriteSequencer known = writes.get();
+    DefaultWriteSequencer known = writeSequencer.get();
     if (known != null) {
       known.close();
     }

@@ -69,7 +69,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
         timeToLive != null
             && timeToLive.compareTo(Duration.ZERO) > 0
             && timeToLive.compareTo(maxTimeUntilFill) < 0;
-    return shortLived || !own.isEmpty() || deleter.hasSignalledLoads();
+    return shortLived || !own.isEmpty() || deleter.usesSignalKeys();
   }
 
   @Override
@@ -100,8 +100,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
       }
     } catch (Throwable e) {
       if (e instanceof UnsupportedOperationException || !sender.allowsReplay()) {
-        write.failedWithoutReplay();
-      } else if (write.failed(e) && quiet) {
+        write.endWithoutReplay();
+      } else if (write.recordFailure(e) && quiet) {
         return null;
       }
       throw e;
@@ -160,7 +160,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
 
     @Override
-    public boolean failed(Throwable failure) {
+    public boolean recordFailure(Throwable failure) {
       return recordOutcome(write, change.value(), failure);
     }
   }
@@ -204,13 +204,13 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
 
     @Override
-    public void failedWithoutReplay() {
+    public void endWithoutReplay() {
       unconfirmedWrites.forget(clear);
       clear.attemptSucceeded.complete(false);
     }
 
     @Override
-    public boolean failed(Throwable failure) {
+    public boolean recordFailure(Throwable failure) {
       return recordOutcome(clear, failure);
     }
   }
@@ -458,7 +458,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return attempt.thenCompose(
         ignored ->
             (range.isPattern()
-                        ? unconfirmedWrites.queuedClear(range)
+                        ? unconfirmedWrites.findQueuedClear(range)
                         : unconfirmedWrites.latestWrite(range))
                     == null
                 ? COMPLETED_FUTURE
@@ -466,7 +466,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   private CompletableFuture<?> replayClear(KeyRange range) {
-    PendingClear clear = unconfirmedWrites.queuedClear(range);
+    PendingClear clear = unconfirmedWrites.findQueuedClear(range);
     if (clear == null) {
       return COMPLETED_FUTURE;
     }
@@ -509,7 +509,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   /** Replays failed writes now, and again after the running writes end, in case those fail too. */
   CompletableFuture<?> drain() {
     return CompletableFuture.allOf(
-            unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenAttemptsEnd())
+            unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenWriteAttemptsEnd())
         .thenCompose(ended -> unconfirmedWrites.replayQueue.flush());
   }
 

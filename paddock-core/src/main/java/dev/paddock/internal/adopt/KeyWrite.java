@@ -24,7 +24,7 @@ final class KeyWrite {
   final KeyRange key;
   final Deleter deleter;
   final boolean isPut;
-  final long sequence;
+  final long sequenceNumber;
 
   /** Whether a reader started this eviction, to remove a value that a pending clear covers. */
   boolean startedByReader;
@@ -46,11 +46,11 @@ final class KeyWrite {
 
   long attemptStartNanos;
 
-  KeyWrite(KeyRange key, Deleter deleter, boolean isPut, long sequence, long startNanos) {
+  KeyWrite(KeyRange key, Deleter deleter, boolean isPut, long sequenceNumber, long startNanos) {
     this.key = key;
     this.deleter = deleter;
     this.isPut = isPut;
-    this.sequence = sequence;
+    this.sequenceNumber = sequenceNumber;
     this.attemptStartNanos = startNanos;
   }
 

@@ -35,7 +35,7 @@ final class PendingClear {
   final KeyRange range;
   final Deleter deleter;
   private final Predicate<KeyRange> matcher;
-  long sequence;
+  long sequenceNumber;
   State state;
 
   /**
@@ -55,12 +55,12 @@ final class PendingClear {
   /** Tests whether a key is in the batch that the clear is deleting right now. */
   Predicate<KeyRange> inCurrentBatch = key -> false;
 
-  CompletableFuture<Boolean> batchEnded = completedFuture(true);
+  CompletableFuture<Boolean> whenBatchEnds = completedFuture(true);
 
-  PendingClear(KeyRange range, Deleter deleter, long sequence, State state) {
+  PendingClear(KeyRange range, Deleter deleter, long sequenceNumber, State state) {
     this.range = range;
     this.deleter = deleter;
-    this.sequence = sequence;
+    this.sequenceNumber = sequenceNumber;
     this.state = state;
     this.matcher = range.matcher();
   }
@@ -88,7 +88,7 @@ final class PendingClear {
    * clear, this clear covers its whole {@link #range} from now on.
    */
   void coverDroppedWrite(KeyRange dropped, long asOf) {
-    sequence = asOf;
+    sequenceNumber = asOf;
     if (dropped.isPattern()) {
       coveredKeysBloomFilter = null;
       exemptKeys.clear();

@@ -28,7 +28,7 @@ final class RefreshSchedule {
   private static final long MIN_REFRESH_WINDOW_NANOS = SECOND_NANOS / 10;
   private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
   private static final long TTL_ROUNDING_MARGIN_MILLIS = 2;
-  private static final int LOAD_TIME_MULTIPLIER = 3;
+  private static final int WINDOW_TO_LOAD_TIME_RATIO = 3;
   private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
   /** The cap on TTLs, so that nanosecond arithmetic cannot overflow. */
@@ -43,7 +43,7 @@ final class RefreshSchedule {
   private final LoadTimeStats loadTimes = new LoadTimeStats();
 
   /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
-  private volatile long lastTtlNanos;
+  private volatile long lastSeenTtlNanos;
 
   RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
     this.env = env;
@@ -62,7 +62,7 @@ final class RefreshSchedule {
   }
 
   private long firstCheckDelayNanos() {
-    return (long) ((double) lastTtlNanos * refreshAtTtlFraction);
+    return (long) ((double) lastSeenTtlNanos * refreshAtTtlFraction);
   }
 
   /**
@@ -74,8 +74,8 @@ final class RefreshSchedule {
     long now = env.nanoTime();
     if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
       if (earlyRefreshFactor > 0
-          && lastTtlNanos > 0
-          && now - key.hitCountStartNanos > lastTtlNanos) {
+          && lastSeenTtlNanos > 0
+          && now - key.hitCountStartNanos > lastSeenTtlNanos) {
         resetKey(key);
       }
       key.hits++;
@@ -105,14 +105,15 @@ final class RefreshSchedule {
     }
     long load = Math.max(key.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
     long window =
-        Math.max(MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : LOAD_TIME_MULTIPLIER * load);
+        Math.max(
+            MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_TO_LOAD_TIME_RATIO * load);
     return Math.min(ttlNanos / 2, (long) (earlyRefreshFactor * (double) window));
   }
 
   /** Records a value's remaining TTL (0 if it never expires), and schedules the next check. */
   void recordRemainingTtl(KeyState key, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
-      lastTtlNanos = ttlNanos;
+      lastSeenTtlNanos = ttlNanos;
     }
     key.consecutiveFailedRefreshes = 0;
     key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);

@@ -100,7 +100,7 @@ final class UnconfirmedWrites {
     return latestWrites.isEmpty() && pendingClears.isEmpty();
   }
 
-  CompletableFuture<?> whenAttemptsEnd() {
+  CompletableFuture<?> whenWriteAttemptsEnd() {
     return withLock(
         () ->
             CompletableFuture.allOf(
@@ -194,7 +194,7 @@ final class UnconfirmedWrites {
           for (PendingClear clear : pendingClears) {
             if (clear.hidesValuesFromReaders()
                 && clear.covers(key)
-                && (current == null || current.sequence < clear.sequence)) {
+                && (current == null || current.sequenceNumber < clear.sequenceNumber)) {
               KeyWrite write = registerLatestWrite(key, clear.deleter, false);
               write.startedByReader = true;
               write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
@@ -273,7 +273,7 @@ final class UnconfirmedWrites {
           CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
           for (PendingClear clear : pendingClears) {
             if (clear.inCurrentBatch.test(key)) {
-              busy = CompletableFuture.allOf(busy, clear.batchEnded);
+              busy = CompletableFuture.allOf(busy, clear.whenBatchEnds);
             }
           }
           return busy;
@@ -286,7 +286,7 @@ final class UnconfirmedWrites {
           if (latestWrites.remove(write.key, write)) {
             if (write.startedByReader) {
               pendingClears.stream()
-                  .filter(clear -> clear.sequence < write.sequence)
+                  .filter(clear -> clear.sequenceNumber < write.sequenceNumber)
                   .forEach(clear -> exemptKey(clear, write.key, true));
             }
             dequeueReplay(write.key, true);
@@ -365,7 +365,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  @Nullable PendingClear queuedClear(KeyRange range) {
+  @Nullable PendingClear findQueuedClear(KeyRange range) {
     return withLock(() -> latestClear(range, State.QUEUED_FOR_REPLAY));
   }
 
@@ -396,7 +396,7 @@ final class UnconfirmedWrites {
           List<KeyRange> due =
               found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
           clear.inCurrentBatch = new HashSet<>(due)::contains;
-          clear.batchEnded = new CompletableFuture<>();
+          clear.whenBatchEnds = new CompletableFuture<>();
           return due;
         });
   }
@@ -413,7 +413,7 @@ final class UnconfirmedWrites {
             return false;
           }
           clear.inCurrentBatch = clear::matchesPattern;
-          clear.batchEnded = new CompletableFuture<>();
+          clear.whenBatchEnds = new CompletableFuture<>();
           return true;
         });
   }
@@ -422,7 +422,7 @@ final class UnconfirmedWrites {
     withLock(
             () -> {
               clear.inCurrentBatch = key -> false;
-              return clear.batchEnded;
+              return clear.whenBatchEnds;
             })
         .complete(true);
   }
@@ -456,7 +456,7 @@ final class UnconfirmedWrites {
     pendingClears.removeIf(
         other ->
             other.range.equals(clear.range)
-                && other.sequence < clear.sequence
+                && other.sequenceNumber < clear.sequenceNumber
                 && !other.isRunning());
   }
 
@@ -468,7 +468,7 @@ final class UnconfirmedWrites {
             return true;
           }
           PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
-          if (other != null && other.sequence > clear.sequence) {
+          if (other != null && other.sequenceNumber > clear.sequenceNumber) {
             pendingClears.remove(clear);
             return true;
           }
@@ -527,7 +527,7 @@ final class UnconfirmedWrites {
     return withLock(
         () -> {
           boolean cleared =
-              scope != null && scope.exclusive() && queueClear(scope.range(), deleter);
+              scope != null && scope.exclusive() && tryQueueClear(scope.range(), deleter);
           if (!cleared) {
             trackAsDropped(
                 range,
@@ -542,7 +542,7 @@ final class UnconfirmedWrites {
         });
   }
 
-  private boolean queueClear(KeyRange range, Deleter deleter) {
+  private boolean tryQueueClear(KeyRange range, Deleter deleter) {
     PendingClear clear = add(range, deleter, State.QUEUED_FOR_REPLAY);
     clear.attemptSucceeded.complete(false);
     if (pendingClears.contains(clear) && replayQueue.add(range, () -> replayAction.apply(range))) {

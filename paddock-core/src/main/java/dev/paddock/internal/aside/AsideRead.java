@@ -81,7 +81,7 @@ final class AsideRead<V, E extends Exception> {
   private boolean mayTakeLease() {
     WriteTiming timing = key.writeTiming();
     return timing == WriteTiming.IMMEDIATE
-        || (timing == WriteTiming.AT_COMMIT && !key.isDeferredFillLimitHit());
+        || (timing == WriteTiming.AT_COMMIT && !key.isAtDeferredFillLimit());
   }
 
   private boolean isLoadingOnThisThread() {
@@ -121,7 +121,7 @@ final class AsideRead<V, E extends Exception> {
 
   /** Waits for this process's pending writes of the key, so that the old value is not read. */
   private void awaitPendingWrites() {
-    WriteSequencer writes = coordinator.writes();
+    WriteSequencer writes = coordinator.writeSequencer();
     if (writes.isIdle()) {
       return;
     }
@@ -156,7 +156,7 @@ final class AsideRead<V, E extends Exception> {
 
   private @Nullable V loadAndStore(ActiveLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
-    load.markReturned();
+    load.markMethodFinished();
     AsideValue<V> result = key.toStorable(value);
     if (result == null) {
       return value;
@@ -205,7 +205,7 @@ final class AsideRead<V, E extends Exception> {
       // The load got no lease, perhaps because of an ACL, so write with the application's client.
       result.writeIfAbsent();
     } else if (firstReadMissed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
-      key.runIgnoringOutage(key::checkRedisType);
+      key.runIgnoringOutage(key::throwIfWrongType);
     }
   }
 }

@@ -53,7 +53,7 @@ final class BatchDelete<V> {
             .forEach(key -> writes.add(registerDelete(key, writer.deleter())));
         boolean queued = true;
         for (Write write : writes) {
-          queued &= write.failed(e);
+          queued &= write.recordFailure(e);
         }
         if (queued && firstKey.engine().configuration().returnWhenQueued()) {
           return;
@@ -91,7 +91,7 @@ final class BatchDelete<V> {
 
   private Write registerDelete(AsideKey<V> key, Deleter deleter) {
     return Coordinator.of(firstKey.engine())
-        .writes()
+        .writeSequencer()
         .begin(new Change(toKeyRange(key), null, deleter, ActiveLoad.grantsOfCurrentThread()));
   }
 

@@ -116,7 +116,7 @@ final class BulkRead<K, V> {
             loader,
             blocking && !cache.loadsOnExecutor() ? CallerContext.NONE : context,
             cache.loadsOnExecutor() ? onExecutor : this::tryScheduleStep,
-            this::onKeysCollected,
+            this::onChunkKeysCollected,
             () -> serialExecutor.execute(this::startNextChunk));
     this.backgroundRefresh =
         new BulkLoad<>(
@@ -161,7 +161,7 @@ final class BulkRead<K, V> {
   }
 
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
-  private void onKeysCollected() {
+  private void onChunkKeysCollected() {
     backgroundRefresh.resume();
   }
 

@@ -68,7 +68,7 @@ final class GenerationCache {
         || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
       return refresh(id, read);
     }
-    return shareOrReread(shard, latest, read);
+    return joinReadOrRetry(shard, latest, read);
   }
 
   /** Reads the current generation of all shards. Concurrent callers may share one read. */
@@ -77,10 +77,10 @@ final class GenerationCache {
     GenerationRead latest = all.latestRead;
     return latest == null || all.needsReadPerKey || latest.reply.isDone()
         ? refresh(ALL_SHARDS, read)
-        : shareOrReread(all, latest, read);
+        : joinReadOrRetry(all, latest, read);
   }
 
-  private static CompletableFuture<Generation> shareOrReread(
+  private static CompletableFuture<Generation> joinReadOrRetry(
       Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
     // If another caller's read fails, try this caller's key. An ACL may deny only the other key.
     return latest

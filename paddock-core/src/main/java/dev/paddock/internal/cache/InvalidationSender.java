@@ -71,7 +71,7 @@ final class InvalidationSender {
   private final long holdOffMillis;
   private final PendingInvalidations pendingInvalidations;
   private final ReplayQueue<Target> replayQueue;
-  private final AtomicReference<Environment.Timer> secondClearTimer =
+  private final AtomicReference<Environment.Timer> holdOffClearTimer =
       new AtomicReference<>(() -> {});
   private volatile boolean closed;
 
@@ -242,7 +242,9 @@ final class InvalidationSender {
         () ->
             invalidateTag(
                 requireNonNull(cache.barriers()), BarrierCache.CACHE_LABEL, null, failure -> {});
-    secondClearTimer.getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L)).cancel();
+    holdOffClearTimer
+        .getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L))
+        .cancel();
   }
 
   private CompletionStage<?> replayKey(StoreKey key, boolean hard) {
@@ -254,7 +256,7 @@ final class InvalidationSender {
           if (error == null) {
             cache.events().invalidated(key, hard);
           }
-          onReplayed(key, error, done);
+          onReplayEnded(key, error, done);
         });
     return done;
   }
@@ -262,11 +264,11 @@ final class InvalidationSender {
   private CompletionStage<?> replayTag(BarrierCache barriers, String label, @Nullable String tag) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     sendTagInvalidation(
-        barriers, label, tag, error -> onReplayed(barriers.keyOf(label), error, done));
+        barriers, label, tag, error -> onReplayEnded(barriers.keyOf(label), error, done));
     return done;
   }
 
-  private void onReplayed(
+  private void onReplayEnded(
       StoreKey key, @Nullable StoreException error, CompletableFuture<@Nullable Void> done) {
     if (error == null) {
       cache.events().invalidationReplayed(key);
@@ -286,7 +288,7 @@ final class InvalidationSender {
 
   void close() {
     closed = true;
-    secondClearTimer.getAndSet(() -> {}).cancel();
+    holdOffClearTimer.getAndSet(() -> {}).cancel();
     replayQueue.close();
     logUnconfirmed();
   }

@@ -149,7 +149,8 @@ final class KeyWriteQueues {
     }
   }
 
-  private static @Nullable Write pollCoalesced(ArrayDeque<Write> queue, List<Write> replaced) {
+  private static @Nullable Write pollSkippingReplaced(
+      ArrayDeque<Write> queue, List<Write> replaced) {
     Write write = queue.poll();
     while (write != null && write.isReplacedBy(queue.peek())) {
       replaced.add(write);
@@ -165,7 +166,7 @@ final class KeyWriteQueues {
     lock.lock();
     try {
       queue = requireNonNull(queues.get(key));
-      next = answered ? pollCoalesced(queue, replaced) : null;
+      next = answered ? pollSkippingReplaced(queue, replaced) : null;
       if (next == null) {
         queues.remove(key);
       }

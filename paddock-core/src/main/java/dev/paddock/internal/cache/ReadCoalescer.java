@@ -35,20 +35,20 @@ final class ReadCoalescer<K, V> {
 
   private final String cacheName;
   private final StoreGateway gateway;
-  private final ReplyHandler<K, V> onRead;
-  private final MissHandler<K, V> onMissing;
+  private final ReplyHandler<K, V> replyHandler;
+  private final MissHandler<K, V> missHandler;
   private final ConcurrentHashMap<StoreKey, WaitingCalls<K, V>> waitingByKey =
       new ConcurrentHashMap<>();
 
   ReadCoalescer(
       String cacheName,
       StoreGateway gateway,
-      ReplyHandler<K, V> onRead,
-      MissHandler<K, V> onMissing) {
+      ReplyHandler<K, V> replyHandler,
+      MissHandler<K, V> missHandler) {
     this.cacheName = cacheName;
     this.gateway = gateway;
-    this.onRead = onRead;
-    this.onMissing = onMissing;
+    this.replyHandler = replyHandler;
+    this.missHandler = missHandler;
   }
 
   /**
@@ -147,7 +147,7 @@ final class ReadCoalescer<K, V> {
             List<Call<K, V>> calls = unlinkIntoList(first);
             shareMissWithQueuedCalls(calls, slot);
             sendNextGet(slot, key);
-            onMissing.accept(calls);
+            missHandler.accept(calls);
             return;
           }
           // After a timeout, fail the queued calls too, to spare them a second timeout.
@@ -169,7 +169,7 @@ final class ReadCoalescer<K, V> {
       // Unlink the call before it can join another list.
       next = call.nextInBatch;
       call.nextInBatch = null;
-      call.execute(() -> onRead.accept(call, reply, error));
+      call.execute(() -> replyHandler.accept(call, reply, error));
     }
   }
 

@@ -53,7 +53,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     this.policy = cache.policy();
     this.nearCache = cache.local().near();
     this.coalescer =
-        new ReadCoalescer<>(cache.config().name(), gateway, this::onRead, this::onMissing);
+        new ReadCoalescer<>(cache.config().name(), gateway, this::onRead, this::onCallsMissed);
     this.flights = new FlightTable<>(cache, gate, this);
   }
 
@@ -180,7 +180,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /** Handles calls that missed. It runs no loader or codec, so any thread may call it. */
-  private void onMissing(List<Call<K, V>> calls) {
+  private void onCallsMissed(List<Call<K, V>> calls) {
     List<Call<K, V>> loading = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
       if (call.hasEnded()) {
@@ -235,7 +235,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   @Override
-  public void serveAcquiredEntry(Call<K, V> call, @Nullable StoredEntry entry) {
+  public void serveFreshEntry(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
       events.valueUnreadable(
           call.storeKey, "the store returned a value that this process can't read");
@@ -245,7 +245,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
 
     int[] tagCounts = tagInvalidationCounts(entry);
-    if (validateSchemaAndTags(call, entry, () -> serveAcquiredEntry(call, entry))) {
+    if (validateSchemaAndTags(call, entry, () -> serveFreshEntry(call, entry))) {
       serveFresh(call, entry, tagCounts);
     }
   }
@@ -259,14 +259,14 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     Function<StoreKey, CompletionStage<ReadReply>> replies =
         gateway.readAll(calls.stream().map(call -> call.storeKey).toList());
     for (Call<K, V> call : calls) {
-      gateway.awaitBatchRead(
+      gateway.receiveBatchReply(
           cache.config().name(),
           call.storeKey,
           calls.size(),
           () -> replies.apply(call.storeKey),
           (@Nullable ReadReply reply, @Nullable StoreException error) -> {
             if (reply instanceof ReadReply.Missing) {
-              onMissing(List.of(call));
+              onCallsMissed(List.of(call));
             } else {
               call.execute(() -> onRead(call, reply, error));
             }

@@ -239,7 +239,7 @@ public final class StoreCacheAside<V> implements Deleter {
     }
 
     @Override
-    public void checkRedisType() {
+    public void throwIfWrongType() {
       var unused = readBytes();
     }
 
@@ -314,7 +314,7 @@ public final class StoreCacheAside<V> implements Deleter {
     @Override
     public void revokeInBackground(List<KeyRange> ranges) {
       Coordinator.of(cache)
-          .writes()
+          .writeSequencer()
           .revokeLeases(ranges, deleter(), ActiveLoad.grantsOfCurrentThread());
     }
   }

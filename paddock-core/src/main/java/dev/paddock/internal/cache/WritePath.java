@@ -159,7 +159,7 @@ final class WritePath {
         () -> queueInvalidationInstead(key, true),
         done -> {
           Consumer<StoreCallback<StoredEntry>> entry =
-              cache.entryFactory().forPut(key, payload, ttl, tags);
+              cache.entryFactory().preparePut(key, payload, ttl, tags);
           flights.detachLoads(key);
           writeQueues.submit(
               key,
@@ -176,8 +176,8 @@ final class WritePath {
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      replayInvalidationThen(
-                          key, then, () -> entry.accept(putSender(key, ttl, then)));
+                      replayBeforePut(
+                          key, then, () -> entry.accept(sendPutCallback(key, ttl, then)));
                     }
                   }));
         });
@@ -206,7 +206,7 @@ final class WritePath {
   }
 
   /** Replays the key's queued invalidation first, as a later replay would undo the put. */
-  private void replayInvalidationThen(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
+  private void replayBeforePut(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
     var queued = cache.policy().pending();
     queued.replayKey(
         key,
@@ -219,7 +219,7 @@ final class WritePath {
         });
   }
 
-  private StoreCallback<StoredEntry> putSender(
+  private StoreCallback<StoredEntry> sendPutCallback(
       StoreKey key, EntryFactory.Ttl ttl, StoreCallback<PutOutcome> then) {
     return (entry, error) -> {
       if (entry == null) {
@@ -320,7 +320,7 @@ final class WritePath {
         blocking,
         () -> queueInvalidationInstead(key, hard),
         done ->
-            writeQueues.submit(key, blocking, invalidationWrite(key, hard, acceptQueued, done)));
+            writeQueues.submit(key, blocking, prepareInvalidation(key, hard, acceptQueued, done)));
   }
 
   CompletableFuture<@Nullable Void> invalidateAll(List<StoreKey> keys) {
@@ -343,13 +343,13 @@ final class WritePath {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();
             results.put(key, one);
-            writeQueues.defer(key, invalidationWrite(key, true, returnWhenQueued, one));
+            writeQueues.defer(key, prepareInvalidation(key, true, returnWhenQueued, one));
           }
           var unused = bulk.start().whenComplete((nothing, error) -> complete(done, error));
         });
   }
 
-  private KeyWriteQueues.Write invalidationWrite(
+  private KeyWriteQueues.Write prepareInvalidation(
       StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detachLoads(key);
     // Use a separate future for the store's result. KeyWriteQueues shares that result among merged

@@ -44,7 +44,7 @@ public interface Deleter {
    * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL_PREFIX signal keys}. A
    * put does not touch the signal key, so it has to revoke those leases explicitly.
    */
-  default boolean hasSignalledLoads() {
+  default boolean usesSignalKeys() {
     return !storesUnderEngineKeys();
   }
 

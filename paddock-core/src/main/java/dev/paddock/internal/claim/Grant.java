@@ -58,7 +58,7 @@ public non-sealed interface Grant extends Claim.Answer {
   boolean wasStoredUnderLease();
 
   /** Reads the key, and completes with true if it holds different bytes or the read fails. */
-  CompletableFuture<Boolean> findsDifferentValue(byte[] bytes);
+  CompletableFuture<Boolean> checkValueDiffers(byte[] bytes);
 
   /** Returns a same-thread executor. Loads started by its tasks share this load's permit. */
   Executor permitScope();
@@ -87,7 +87,7 @@ public non-sealed interface Grant extends Claim.Answer {
    * any later load takes precedence, whichever finishes first. Use it only for a {@link
    * Claimant#loadsWithoutWaiting} caller, whose load has no waiters.
    */
-  void releaseEarly();
+  void releaseLeaseEarly();
 
   /**
    * Releases the permit of a load whose value cannot be stored yet, for example until a commit.

@@ -52,12 +52,12 @@ public interface WriteSequencer {
 
     void succeeded();
 
-    default void failedWithoutReplay() {
+    default void endWithoutReplay() {
       succeeded();
     }
 
     /** Records a failure, and returns whether the change will be replayed. */
-    boolean failed(Throwable failure);
+    boolean recordFailure(Throwable failure);
   }
 
   /** Defines how the calling thread sends and awaits the steps of a write. */

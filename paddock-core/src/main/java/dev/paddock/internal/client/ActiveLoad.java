@@ -95,7 +95,8 @@ public final class ActiveLoad {
   }
 
   /** Describes a load that the engine runs itself, on this thread. */
-  public static ActiveLoad runByEngine(Cache<?, ?> engine, Object id, @Nullable ActiveLoad parent) {
+  public static ActiveLoad forEngineLoad(
+      Cache<?, ?> engine, Object id, @Nullable ActiveLoad parent) {
     return new ActiveLoad(
         new UnsharedKey<>(engine, id),
         parent,
@@ -229,7 +230,7 @@ public final class ActiveLoad {
   }
 
   /** Marks the method as finished, so its leftover background work no longer counts as nested. */
-  public void markReturned() {
+  public void markMethodFinished() {
     methodRunning = false;
   }
 

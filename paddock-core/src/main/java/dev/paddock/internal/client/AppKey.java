@@ -95,7 +95,7 @@ public interface AppKey<V> {
   }
 
   /** Returns whether an eviction or put of this key is waiting for the transaction's commit. */
-  default boolean changesAtCommit() {
+  default boolean isWriteDeferred() {
     return false;
   }
 

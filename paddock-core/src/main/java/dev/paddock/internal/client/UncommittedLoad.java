@@ -83,14 +83,14 @@ public final class UncommittedLoad {
       AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
     // Skip tracking in an outage: there is no lease, and each command could cost a timeout.
     if (grant.isDegraded()
-        || key.changesAtCommit()
+        || key.isWriteDeferred()
         || !(evicted || grant.isInDoubt() || grant.isConfirmingLoad())) {
       return null;
     }
     if (evicted && !key.storesAtCommit()) {
       key.send(
           () -> {
-            grant.releaseEarly();
+            grant.releaseLeaseEarly();
             return true;
           },
           sent -> true);
@@ -135,7 +135,7 @@ public final class UncommittedLoad {
             fill -> {
               boolean keptOut = fill == Fill.REFUSED || fill == Fill.SUPERSEDED;
               return keptOut && !evictedByTransaction && mayHaveDeleted
-                  ? grant.findsDifferentValue(bytes)
+                  ? grant.checkValueDiffers(bytes)
                   : completedFuture(keptOut && evictedByTransaction);
             });
     CompletableFuture<Fill> acted =
@@ -158,7 +158,7 @@ public final class UncommittedLoad {
   void awaitFillAndEviction() {
     if (callerBlocks && (evictedByTransaction || grant.isInDoubt()) && pendingEviction.join()) {
       pendingEviction = completedFuture(false);
-      Coordinator.of(key.engine()).writes().awaitPending(key.engineKey());
+      Coordinator.of(key.engine()).writeSequencer().awaitPending(key.engineKey());
     }
   }
 

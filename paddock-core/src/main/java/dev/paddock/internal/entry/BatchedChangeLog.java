@@ -186,7 +186,7 @@ final class BatchedChangeLog {
   private void complete(List<QueuedRequest> batch, List<Long> times, long sentNanos) {
     replyCount.incrementAndGet();
     ClockSample sample = new ClockSample(times.get(0), env.nanoTime());
-    ClockSample best = bestSample(sample, sentNanos);
+    ClockSample best = updateClockSample(sample, sentNanos);
     // If this batch changed the log, remember when its reply arrived. Even a read is a change
     // if it creates the log, because a new log treats every key as changed at that time.
     if (times.lastIndexOf(sample.serverClockMicros) > 0
@@ -209,7 +209,7 @@ final class BatchedChangeLog {
    * Updates and returns the sample for converting server time to local time. The fastest reply so
    * far is kept, unless the new sample shows that the server's clock has jumped.
    */
-  private ClockSample bestSample(ClockSample sample, long sentNanos) {
+  private ClockSample updateClockSample(ClockSample sample, long sentNanos) {
     ClockSample known = bestClockSample;
     if (known != null) {
       long nanos = known.toLatestLocalNanos(sample.serverClockMicros);

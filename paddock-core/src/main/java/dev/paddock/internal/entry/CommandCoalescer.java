@@ -40,7 +40,7 @@ final class CommandCoalescer<T> {
   private void run(String id, Consumer<StoreCallback<T>> command, List<StoreCallback<T>> callers) {
     command.accept(
         (reply, error) -> {
-          List<StoreCallback<T>> next = takeWaiting(id, error == null);
+          List<StoreCallback<T>> next = takeQueuedCallers(id, error == null);
           if (error == null && !next.isEmpty()) {
             run(id, command, next);
           }
@@ -52,7 +52,7 @@ final class CommandCoalescer<T> {
         });
   }
 
-  private List<StoreCallback<T>> takeWaiting(String id, boolean sendAgain) {
+  private List<StoreCallback<T>> takeQueuedCallers(String id, boolean sendAgain) {
     lock.lock();
     try {
       List<StoreCallback<T>> next = requireNonNull(waitersForNextRun.remove(id));

@@ -21,7 +21,7 @@ public final class EarlyRefresh {
   private static final double MAX_LOAD_TTL_FRACTION = 0.1;
 
   private static final int REFRESHES_PER_SAMPLE = 16;
-  private static final double MAX_TTL_FRACTION_LEFT = 0.5;
+  private static final double TOO_EARLY_TTL_FRACTION = 0.5;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
@@ -34,7 +34,7 @@ public final class EarlyRefresh {
   private int sampledRefreshes;
   private double ttlFractionLeftSum;
   private boolean warned;
-  private long warnedNanos;
+  private long lastWarningNanos;
 
   public EarlyRefresh(
       Environment env, EventDispatcher<CacheEvent> events, CacheConfiguration<?, ?> config) {
@@ -97,11 +97,12 @@ public final class EarlyRefresh {
       sampledRefreshes = 0;
       ttlFractionLeftSum = 0;
       long now = env.nanoTime();
-      if (mean <= MAX_TTL_FRACTION_LEFT || (warned && now - warnedNanos < WARNING_INTERVAL_NANOS)) {
+      if (mean <= TOO_EARLY_TTL_FRACTION
+          || (warned && now - lastWarningNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }
       warned = true;
-      warnedNanos = now;
+      lastWarningNanos = now;
     } finally {
       lock.unlock();
     }

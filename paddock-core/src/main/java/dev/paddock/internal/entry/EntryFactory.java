@@ -25,7 +25,7 @@ public final class EntryFactory {
 
   /** When a value was loaded, by the store's clock and by ours, and under which lease. */
   public record LoadMetadata(
-      long startMillis, long startNanos, long loadNanos, long epoch, long seq) {}
+      long startMillis, long startNanos, long durationNanos, long epoch, long seq) {}
 
   /**
    * A TTL that expires immediately. A load removes the stored value by storing a "not found" entry
@@ -56,7 +56,7 @@ public final class EntryFactory {
   public Ttl ttl(@Nullable Duration own, boolean negative, @Nullable Duration staleWindow) {
     Duration base =
         own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
-    long soft = jittered(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
+    long soft = applyJitter(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Checks.millisRoundedUp(window);
     // Without marker versions, nobody notices that an invalidation timestamp has expired. Make the
@@ -70,7 +70,7 @@ public final class EntryFactory {
    * Shortens a TTL by a random fraction of at most {@code jitter}, which ranges from 0 to 0.5.
    * {@code random} must be uniform in [0, 1).
    */
-  public static long jittered(long millis, double jitter, double random) {
+  public static long applyJitter(long millis, double jitter, double random) {
     return Math.max(1, (long) ((double) millis * (1 - jitter * random)));
   }
 
@@ -111,7 +111,7 @@ public final class EntryFactory {
         barriers == null
             ? origin.startMillis
             : barriers.adjustedLoadStart(tags, origin.startMillis, origin.startNanos),
-        origin.loadNanos / 1_000_000L,
+        origin.durationNanos / 1_000_000L,
         origin.epoch,
         origin.seq,
         schemaVersion,
@@ -157,7 +157,7 @@ public final class EntryFactory {
    * @return a step to run just before the put is sent; it adds the {@link MarkerVersions}, which
    *     may take a round trip
    */
-  public Consumer<StoreCallback<StoredEntry>> forPut(
+  public Consumer<StoreCallback<StoredEntry>> preparePut(
       StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {
     long startMillis = engine.gateway().store().earliestMillis(key);
     long callNanos = engine.env().nanoTime();

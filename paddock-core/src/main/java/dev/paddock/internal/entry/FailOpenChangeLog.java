@@ -85,7 +85,7 @@ public final class FailOpenChangeLog implements ChangeLog {
       return unlessRefused.get();
     }
     ReplyWatchdog watch = new ReplyWatchdog(unlessRefused, target);
-    watch.await(unlessRefused.get(), false);
+    watch.watchReply(unlessRefused.get(), false);
     return watch.result;
   }
 
@@ -116,7 +116,7 @@ public final class FailOpenChangeLog implements ChangeLog {
       this.target = target;
     }
 
-    void await(CompletableFuture<Boolean> reply, boolean shardAnswered) {
+    void watchReply(CompletableFuture<Boolean> reply, boolean shardAnswered) {
       long replies = log.replyCount();
       CompletableFuture<Boolean> overdue = new CompletableFuture<>();
       Environment.Timer timer = schedule(() -> overdue.complete(true), REPLY_TIMEOUT_NANOS);
@@ -137,7 +137,7 @@ public final class FailOpenChangeLog implements ChangeLog {
         CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
       if (log.replyCount() != replies && !reply.isDone()) {
         // Keep waiting: the log is responding, and this request is only queued behind others.
-        await(reply, false);
+        watchReply(reply, false);
         return;
       }
       store
@@ -148,7 +148,7 @@ public final class FailOpenChangeLog implements ChangeLog {
                   return;
                 }
                 if (outage == null && !shardAnswered) {
-                  await(reply.isCompletedExceptionally() ? command.get() : reply, true);
+                  watchReply(reply.isCompletedExceptionally() ? command.get() : reply, true);
                 } else if (outage == null && log.replyCount() == replies) {
                   bypass("its shard does not answer.");
                   result.complete(true);

@@ -31,7 +31,7 @@ public final class MarkerSnapshot {
   private final Environment env;
   private final BarrierCache barriers;
   private final long markerTtlMillis;
-  private final long takenNanos;
+  private final long takenAtNanos;
   private final Map<String, Reply> initialMarkers;
   private final Map<String, Reply> knownMarkers;
   private volatile boolean verificationFailed;
@@ -44,7 +44,7 @@ public final class MarkerSnapshot {
     this.env = env;
     this.barriers = barriers;
     this.markerTtlMillis = markerTtlMillis;
-    this.takenNanos = env.nanoTime();
+    this.takenAtNanos = env.nanoTime();
     this.initialMarkers = initialMarkers;
     this.knownMarkers = new ConcurrentHashMap<>(initialMarkers);
   }
@@ -65,7 +65,7 @@ public final class MarkerSnapshot {
         };
     long neededMillis = ttlMillis + TTL_MARGIN_MILLIS;
     List<String> labels = BarrierCache.labelsOf(entry.tags());
-    labels.removeIf(label -> livesAtLeast(label, neededMillis));
+    labels.removeIf(label -> hasTtlOfAtLeast(label, neededMillis));
     barriers.commands.createOrExtend(
         labels,
         Math.max(markerTtlMillis, neededMillis),
@@ -79,7 +79,7 @@ public final class MarkerSnapshot {
         });
   }
 
-  private boolean livesAtLeast(String label, long millis) {
+  private boolean hasTtlOfAtLeast(String label, long millis) {
     Reply reply = initialMarkers.get(label);
     return reply != null
         && reply.marker().ttlMillis() - (env.nanoTime() - reply.sentNanos()) / 1_000_000 >= millis;
@@ -106,15 +106,15 @@ public final class MarkerSnapshot {
             then.accept(
                 log != null
                     && log.version() == cache.version()
-                    && doubtful.stream().noneMatch(label -> isInvalidated(label, log))));
+                    && doubtful.stream().noneMatch(label -> mayBeInvalidated(label, log))));
   }
 
   private boolean predatesLoad(String label, Marker marker) {
     MarkerVersions.SeenMarker seen = barriers.versions.lastSeen(label);
-    return seen.version() == marker.version() && seen.versionFirstSeenNanos() - takenNanos < 0;
+    return seen.version() == marker.version() && seen.versionFirstSeenNanos() - takenAtNanos < 0;
   }
 
-  private boolean isInvalidated(String label, TagLog log) {
+  private boolean mayBeInvalidated(String label, TagLog log) {
     // An incomplete log reports every tag as invalidated. Ignore such a log if the tag still has an
     // invalidation timestamp, because readers check the entry against that timestamp anyway.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);

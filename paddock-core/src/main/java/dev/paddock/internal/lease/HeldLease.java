@@ -63,7 +63,7 @@ final class HeldLease implements Lease {
   private long renewUntilNanos;
   private long validUntilNanos;
   private long wallSentMillis;
-  private long wallValidMillis;
+  private long validForMillis;
   private boolean expired;
   private boolean renewalInProgress;
   private boolean renewalLimitReached;
@@ -96,7 +96,7 @@ final class HeldLease implements Lease {
                 * 1_000_000L;
     this.validUntilNanos = grant.sentNanos() + grant.validMillis() * 1_000_000L;
     this.wallSentMillis = grant.sentWallMillis();
-    this.wallValidMillis = grant.validMillis();
+    this.validForMillis = grant.validMillis();
     Consumer<Lease> onLost = options.onLost();
     if (onLost != null) {
       lossCallbacks.add(() -> onLost.accept(this));
@@ -188,7 +188,7 @@ final class HeldLease implements Lease {
     expired =
         expired
             || validUntilNanos - env.nanoTime() <= 0
-            || env.wallMillis() - wallSentMillis >= wallValidMillis;
+            || env.wallMillis() - wallSentMillis >= validForMillis;
     return expired;
   }
 
@@ -281,7 +281,7 @@ final class HeldLease implements Lease {
         if (until - validUntilNanos > 0) {
           validUntilNanos = until;
           wallSentMillis = sentWallMillis;
-          wallValidMillis = reply.millis();
+          validForMillis = reply.millis();
         }
       }
     } finally {
@@ -382,7 +382,7 @@ final class HeldLease implements Lease {
   private long leftNanos() {
     return Math.min(
         validUntilNanos - env.nanoTime(),
-        (wallSentMillis + wallValidMillis - env.wallMillis()) * 1_000_000L);
+        (wallSentMillis + validForMillis - env.wallMillis()) * 1_000_000L);
   }
 
   @Override
@@ -518,15 +518,15 @@ final class HeldLease implements Lease {
     long now = env.nanoTime();
     long delayNanos =
         Math.max(LeaseDurations.checkDuration(delay, "delay", 0).toNanos(), minHoldLeftNanos(now));
-    return releaseAt(now, delayNanos);
+    return releaseWithDelay(now, delayNanos);
   }
 
   /** Releases a lease under which no work ran, so the minimum hold does not apply. */
   CompletableFuture<LeaseOutcome> releaseUnused() {
-    return releaseAt(env.nanoTime(), 0);
+    return releaseWithDelay(env.nanoTime(), 0);
   }
 
-  private CompletableFuture<LeaseOutcome> releaseAt(long now, long delayNanos) {
+  private CompletableFuture<LeaseOutcome> releaseWithDelay(long now, long delayNanos) {
     CompletableFuture<LeaseOutcome> result = new CompletableFuture<>();
     boolean taken;
     boolean over;

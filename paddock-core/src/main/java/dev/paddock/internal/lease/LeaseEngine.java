@@ -244,7 +244,7 @@ public final class LeaseEngine {
 
   public CompletableFuture<Optional<Lease>> tryAcquireAsync(String name, LeaseOptions options) {
     CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
-    acquireFor(result, name, options, result::complete);
+    acquireForCaller(result, name, options, result::complete);
     return result;
   }
 
@@ -255,7 +255,7 @@ public final class LeaseEngine {
    * @param receiver receives the result on the executor, and returns false to have the lease
    *     released
    */
-  void acquireFor(
+  void acquireForCaller(
       CompletableFuture<?> caller,
       String name,
       LeaseOptions options,

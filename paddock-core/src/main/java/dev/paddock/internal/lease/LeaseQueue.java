@@ -146,7 +146,7 @@ final class LeaseQueue {
   }
 
   /** Keeps the queue and its subscription for callers that come back soon. */
-  private void linger() {
+  private void keepSubscriptionBriefly() {
     if (lingerTimer == null && subscription != null && !waiters.isEmpty()) {
       engine.retainQueue(this);
       lingerTimer =
@@ -193,7 +193,7 @@ final class LeaseQueue {
       HeldLease lease = engine.startHolding(grant, waiter.options);
       if (engine.store().handsOver()) {
         localHolder = lease;
-        linger();
+        keepSubscriptionBriefly();
       }
       if (waiters.contains(waiter)) {
         dequeue(waiter);

@@ -85,7 +85,7 @@ public final class LeaseWorkRunner {
       boolean failWhenHeld) {
     long startNanos = engine.env().nanoTime();
     CompletableFuture<LeaseRun<T>> result = new CompletableFuture<>();
-    engine.acquireFor(
+    engine.acquireForCaller(
         result,
         name,
         options,

@@ -85,7 +85,7 @@ final class PermitLease {
   private @Nullable HintSubscription subscription;
   private boolean subscribed;
   private boolean subscriptionFailed;
-  private long subscribedNanos;
+  private long subscribedAtNanos;
   private Environment.Timer timer = () -> {};
 
   PermitLease(
@@ -393,7 +393,9 @@ final class PermitLease {
    */
   private void subscribe() {
     long now = engine.env().nanoTime();
-    if (subscription != null && subscriptionFailed && now - subscribedNanos >= RESUBSCRIBE_NANOS) {
+    if (subscription != null
+        && subscriptionFailed
+        && now - subscribedAtNanos >= RESUBSCRIBE_NANOS) {
       subscription.close();
       subscription = null;
     }
@@ -401,7 +403,7 @@ final class PermitLease {
       return;
     }
     subscriptionFailed = false;
-    subscribedNanos = now;
+    subscribedAtNanos = now;
     var store = engine.gateway().store();
     HintSubscription opened =
         store.watchPermits(

@@ -30,7 +30,7 @@ final class AcquireStage<K, V> {
   private final CallerResponder<K, V> responder;
   private final Hedging<K, V> hedging;
   private final LeaseRequests<K, V> requests;
-  private final KeyPoller holderWatch;
+  private final KeyPoller poller;
 
   private StoreCondition storeCondition = StoreCondition.HEALTHY;
 
@@ -50,7 +50,7 @@ final class AcquireStage<K, V> {
     this.hedging = parts.hedger();
     this.lastReadMissed = lastReadMissed;
     this.requests = new LeaseRequests<>(parts.table(), key);
-    this.holderWatch =
+    this.poller =
         new KeyPoller(
             cache.engine(),
             cache.events(),
@@ -82,13 +82,13 @@ final class AcquireStage<K, V> {
     return requests.ownerId;
   }
 
-  long holderLeftNanos() {
+  long nanosUntilHolderExpiry() {
     return requests.nanosUntilHolderExpiry();
   }
 
   /** Requests the value or the lease, unless the mode is UNCACHED or the store has failed. */
   void requestValueOrLease() {
-    holderWatch.onPollSent();
+    poller.onPollSent();
     staleEntry = null;
     setSkipStore(storeCondition == StoreCondition.FAILED && mode != FlightMode.UNCACHED);
     Hedging.AcquireArgs terms = hedging.nextAcquireArgs(flight.backgroundLoad());
@@ -126,7 +126,7 @@ final class AcquireStage<K, V> {
       onStoreFailed();
       return;
     }
-    if (requests.shouldResend(reply)) {
+    if (requests.tryPrepareResend(reply)) {
       flight.acquire();
       return;
     }
@@ -139,7 +139,7 @@ final class AcquireStage<K, V> {
       keepStaleFallbacks(reply.entry());
     }
     parts.table().keysInDoubt.recordIfUnseenDelete(key, reply.reason());
-    if (splitOffTransactions() && !reply.granted() && flight.finishIfUnneeded()) {
+    if (redirectTransactionalCallers() && !reply.granted() && flight.finishIfUnneeded()) {
       return;
     }
     if (mode != FlightMode.IN_DOUBT) {
@@ -152,7 +152,7 @@ final class AcquireStage<K, V> {
    * Gives callers in read-write transactions their own loads if the key has come into {@linkplain
    * KeysInDoubt doubt} since they joined. Returns whether there were any.
    */
-  private boolean splitOffTransactions() {
+  private boolean redirectTransactionalCallers() {
     List<Call<K, V>> own = callers.all();
     own.removeIf(
         call -> mode == FlightMode.IN_DOUBT || !parts.table().keysInDoubt.needsOwnLoad(call));
@@ -195,14 +195,14 @@ final class AcquireStage<K, V> {
       }
       case HOLDOFF -> {
         serveStale(entry, false, false);
-        loadUnstored("in the hold-off after an invalidation", reply.leftMillis());
+        loadWithoutCaching("in the hold-off after an invalidation", reply.leftMillis());
       }
       case NO_LEASE -> {
         serveStale(entry, false, false);
         responder.serveOutageValues();
         storeCondition = StoreCondition.OUT_OF_MEMORY;
         cache.local().subscribeWhileStoreIsFull();
-        loadUnstored(Coordinator.STORE_FULL_REASON, storeTimeoutMillis());
+        loadWithoutCaching(Coordinator.STORE_FULL_REASON, storeTimeoutMillis());
       }
       case TOO_LATE -> onStoreFailed();
     }
@@ -220,7 +220,7 @@ final class AcquireStage<K, V> {
   private void keepStaleFallbacks(@Nullable StoredEntry entry) {
     for (Call<K, V> call : callers.earlyArrivals()) {
       call.keepStaleFallback(cache.policy(), entry);
-      parts.timeouts().startSoftTimeout(call);
+      parts.timeouts().tryStartSoftTimeout(call);
     }
   }
 
@@ -256,7 +256,7 @@ final class AcquireStage<K, V> {
   private void waitForHolder(AcquireReply reply) {
     long leftMillis = reply.leftMillis();
     if (mode == FlightMode.DEGRADED) {
-      failDegraded();
+      failDegradedLoad();
       return;
     }
     if (mode.skipsWaiting() && !callers.isEmpty()) {
@@ -285,7 +285,7 @@ final class AcquireStage<K, V> {
     }
     String reason = requests.reasonToStopWaiting(callers);
     if (reason != null) {
-      loadUnstored(reason, leftMillis);
+      loadWithoutCaching(reason, leftMillis);
       return;
     }
     flight.startWaiting();
@@ -294,16 +294,15 @@ final class AcquireStage<K, V> {
     if (untilTakeover <= 0 || hedging.awaitedTooManyLoads()) {
       flight.acquire();
     } else {
-      holderWatch.scheduleNextPoll(leftMillis * 1_000_000L);
-      holderWatch.pollWithin(untilTakeover);
+      poller.scheduleNextPoll(leftMillis * 1_000_000L);
+      poller.pollWithin(untilTakeover);
     }
   }
 
   void addWaiter(Call<K, V> call) {
     callers.reportWaitToLimiter(call);
     hedging.onCallerJoined(call);
-    holderWatch.pollWithin(
-        hedging.mayAwaitAnotherLoad(call) ? hedging.nanosUntilTakeover(call) : 0);
+    poller.pollWithin(hedging.mayAwaitAnotherLoad(call) ? hedging.nanosUntilTakeover(call) : 0);
   }
 
   /**
@@ -358,7 +357,7 @@ final class AcquireStage<K, V> {
   }
 
   /** Loads a value that will not be stored, although the store is reachable. */
-  private void loadUnstored(String reason, long leftMillis) {
+  private void loadWithoutCaching(String reason, long leftMillis) {
     if (!callers.isEmpty()) {
       cache.events().notStored(key, reason);
     }
@@ -369,7 +368,7 @@ final class AcquireStage<K, V> {
     requests.reset();
     LocalCaches.Failure failure = storeCondition.isOutage() ? cache.local().failure(key) : null;
     if (mode == FlightMode.DEGRADED) {
-      failDegraded();
+      failDegradedLoad();
     } else if (callers.isEmpty()) {
       // Skip the background refresh, because its value could not be stored.
       flight.backOff(backoffMillis);
@@ -384,7 +383,7 @@ final class AcquireStage<K, V> {
   /** Gives callers a stale value, a fallback or an exception during a failure backoff. */
   private void onCoolDown(long leftMillis) {
     if (mode == FlightMode.DEGRADED) {
-      failDegraded();
+      failDegradedLoad();
       return;
     }
     List<Call<K, V>> all = callers.all();
@@ -403,7 +402,7 @@ final class AcquireStage<K, V> {
   }
 
   /** Ends a {@link FlightMode#DEGRADED} flight that cannot load, with a stale value or an error. */
-  private void failDegraded() {
+  private void failDegradedLoad() {
     responder.failAll(flight.finish(), Reason.MAX_WAIT, flight.retryAfter(), null);
   }
 
@@ -416,6 +415,6 @@ final class AcquireStage<K, V> {
   }
 
   void stopWatching() {
-    holderWatch.close();
+    poller.close();
   }
 }

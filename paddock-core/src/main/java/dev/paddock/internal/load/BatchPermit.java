@@ -34,7 +34,7 @@ final class BatchPermit<K, V> {
             requireNonNull(cache.limiter()),
             cache.config(),
             demands,
-            outcome -> serial.execute(() -> onPermit(outcome)));
+            outcome -> serial.execute(() -> onPermitOutcome(outcome)));
   }
 
   static <K, V> @Nullable BatchPermit<K, V> of(CacheContext<K, V> cache, List<LoadRun<K, V>> runs) {
@@ -64,7 +64,7 @@ final class BatchPermit<K, V> {
         });
   }
 
-  private void onPermit(Outcome outcome) {
+  private void onPermitOutcome(Outcome outcome) {
     if (done) {
       return;
     }

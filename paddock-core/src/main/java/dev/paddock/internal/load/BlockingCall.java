@@ -165,7 +165,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
   }
 
   private void runOldestFirst(QueuedStep newest) {
-    QueuedStep oldest = reversed(newest);
+    QueuedStep oldest = reverseInPlace(newest);
     try {
       while (oldest != null && outcome == null) {
         Step step = oldest.step;
@@ -177,7 +177,7 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     }
   }
 
-  private static @Nullable QueuedStep reversed(QueuedStep newest) {
+  private static @Nullable QueuedStep reverseInPlace(QueuedStep newest) {
     QueuedStep reversed = null;
     QueuedStep next = newest;
     while (next != null) {

@@ -212,10 +212,10 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     } finally {
       lock.unlock();
     }
-    giveUp(given);
+    cancelLoads(given);
   }
 
-  private void giveUp(List<KeyLoad<K, V>> parts) {
+  private void cancelLoads(List<KeyLoad<K, V>> parts) {
     parts.forEach(part -> part.run.cancel());
   }
 
@@ -275,7 +275,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
           @Override
           public void onDropped() {
             permits.forEach(Permit::release);
-            giveUp(parts);
+            cancelLoads(parts);
             onBatchEnded(number);
           }
         };

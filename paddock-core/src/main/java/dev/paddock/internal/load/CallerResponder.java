@@ -45,7 +45,7 @@ final class CallerResponder<K, V> {
   void serve(List<Call<K, V>> served, @Nullable StoredEntry entry) {
     for (Call<K, V> call : served) {
       callers.endWait(call, WaitEnd.ANSWERED);
-      call.execute(() -> table.readCallbacks.serveAcquiredEntry(call, entry));
+      call.execute(() -> table.readCallbacks.serveFreshEntry(call, entry));
     }
   }
 
@@ -99,7 +99,7 @@ final class CallerResponder<K, V> {
   /** Refuses callers that wait in vain for a permit, because the loads ahead keep timing out. */
   void refuseFutilePermitWaits() {
     for (Call<K, V> call : callers.all()) {
-      if (table.waitPolicy.stopsWaitingForPermit(call) && callers.remove(call)) {
+      if (table.waitPolicy.shouldStopWaitingForPermit(call) && callers.remove(call)) {
         callers.endWait(call, WaitEnd.TIMED_OUT);
         table.fallbacks.refusePermit(
             call, table.waitPolicy.recentUnstored.sharableFailureFor(call));

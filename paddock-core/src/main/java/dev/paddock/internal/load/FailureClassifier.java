@@ -57,7 +57,7 @@ public final class FailureClassifier {
           overloadRule("com.alibaba.druid.pool.GetConnectionTimeoutException"),
           overloadRule(SQL_EXCEPTION, FailureClassifier::isFromCommonsPool),
           overloadRule(
-              "java.sql.SQLTransientConnectionException", FailureClassifier::gotNoConnection),
+              "java.sql.SQLTransientConnectionException", FailureClassifier::isHikariTimeout),
           overloadRule("org.apache.tomcat.jdbc.pool.PoolExhaustedException"),
           overloadRule("org.springframework.jdbc.CannotGetJdbcConnectionException"),
           // Exclude refused logins, which pools and Spring also report with the types above.
@@ -231,18 +231,18 @@ public final class FailureClassifier {
     Throwable cause = failure.getCause();
     return cause != null
         && findClassInHierarchy(cause, SQL_EXCEPTION::equals) != null
-        && isAboutTheConnection(cause);
+        && mayBeConnectionError(cause);
   }
 
   /**
    * Recognizes HikariCP's pool timeout, whose type MariaDB also uses for statement errors such as a
    * SIGNAL. The timeout carries the cause and SQL state of the last failure to connect, if any.
    */
-  private static boolean gotNoConnection(Throwable failure) {
-    return failure.getCause() != null || isAboutTheConnection(failure);
+  private static boolean isHikariTimeout(Throwable failure) {
+    return failure.getCause() != null || mayBeConnectionError(failure);
   }
 
-  private static boolean isAboutTheConnection(Throwable sqlFailure) {
+  private static boolean mayBeConnectionError(Throwable sqlFailure) {
     return !(sqlState(sqlFailure) instanceof String state) || state.startsWith("08");
   }
 

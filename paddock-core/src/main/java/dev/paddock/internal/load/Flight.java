@@ -286,8 +286,8 @@ public final class Flight<K, V> {
   }
 
   private void addLateCaller(Call<K, V> call) {
-    callers.addLate(call);
-    timeouts.startSoftTimeout(call);
+    callers.addLateArrival(call);
+    timeouts.tryStartSoftTimeout(call);
   }
 
   /** Removes a caller at its soft or hard timeout, without cancelling this flight's own load. */
@@ -310,7 +310,7 @@ public final class Flight<K, V> {
     boolean queued = supervisor.isQueued();
     responder.afterMaxWait(call, queued, retryAfter());
     if (queued && !finishIfUnneeded()) {
-      supervisor.leaveBatchOf(call);
+      supervisor.leaveBatchIfLoadedBy(call);
     }
     if (state == FlightState.WAITING && callers.isEmpty()) {
       if (backgroundLoad == null) {
@@ -339,7 +339,7 @@ public final class Flight<K, V> {
   /** Returns the time left on the key's lease, whoever holds it. */
   Duration retryAfter() {
     FillLease held = lease.get();
-    long left = held != null ? held.leftNanos() : acquireStage.holderLeftNanos();
+    long left = held != null ? held.leftNanos() : acquireStage.nanosUntilHolderExpiry();
     return Duration.ofNanos(Math.max(left, 1_000_000L));
   }
 
@@ -484,7 +484,7 @@ public final class Flight<K, V> {
       if (loading && load != null && load.blocksThreadOf(call)) {
         // Keep the caller whose thread is running the loader, so that it still gets the result.
         state = FlightState.ABANDONED;
-        callers.addLate(call);
+        callers.addLateArrival(call);
         callers.markAllArrivedEarly();
       } else if (load != null && served.contains(call)) {
         responder.deliver(load, call);

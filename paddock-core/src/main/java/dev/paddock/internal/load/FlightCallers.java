@@ -61,7 +61,7 @@ final class FlightCallers<K, V> {
     this.onMaxWait = onMaxWait;
   }
 
-  void addLate(Call<K, V> call) {
+  void addLateArrival(Call<K, V> call) {
     lateArrivals.add(call);
   }
 

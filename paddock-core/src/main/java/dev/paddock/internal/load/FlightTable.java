@@ -45,9 +45,10 @@ public final class FlightTable<K, V> {
   final ReceiptPolicy receiptPolicy;
   final Bulkhead.CacheLimit bulkhead;
 
-  private final Bulkhead refreshGate = new Bulkhead(MAX_CONCURRENT_REFRESHES, MAX_QUEUED_REFRESHES);
+  private final Bulkhead refreshBulkhead =
+      new Bulkhead(MAX_CONCURRENT_REFRESHES, MAX_QUEUED_REFRESHES);
   final Bulkhead.CacheLimit refreshLimit =
-      refreshGate.partition(Bulkhead.NO_LIMIT, Bulkhead.NO_LIMIT);
+      refreshBulkhead.partition(Bulkhead.NO_LIMIT, Bulkhead.NO_LIMIT);
   private final Bulkhead.CacheLimit loaderThreadLimit =
       new Bulkhead(MAX_LOADER_THREADS, Bulkhead.NO_LIMIT)
           .partition(Bulkhead.NO_LIMIT, Bulkhead.NO_LIMIT);
@@ -120,7 +121,7 @@ public final class FlightTable<K, V> {
   public void joinOrStart(List<Call<K, V>> calls, boolean missing) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
-      boolean bypasses = waitPolicy.recordArrival(call);
+      boolean bypasses = waitPolicy.recordCallAndCheckBypass(call);
       if (keysInDoubt.needsOwnLoad(call)) {
         loadAlone(call, FlightMode.IN_DOUBT);
       } else if (bypasses) {
@@ -188,7 +189,7 @@ public final class FlightTable<K, V> {
       // permit, which the refreshes ahead of it may be waiting for.
       return cache.engine().execute(step::run);
     }
-    return refreshGate.submit(
+    return refreshBulkhead.submit(
         cache.engine(),
         release -> {
           try {

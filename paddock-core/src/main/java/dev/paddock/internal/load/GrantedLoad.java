@@ -120,7 +120,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public CompletableFuture<Boolean> findsDifferentValue(byte[] bytes) {
+  public CompletableFuture<Boolean> checkValueDiffers(byte[] bytes) {
     return attempt
         .readAgain()
         .thenApply(
@@ -198,7 +198,7 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public void releaseEarly() {
+  public void releaseLeaseEarly() {
     attempt.supervisor.releaseLeaseEarly(attempt);
   }
 

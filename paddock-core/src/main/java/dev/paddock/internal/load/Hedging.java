@@ -111,7 +111,7 @@ final class Hedging<K, V> {
       return AcquireArgs.NONE;
     }
     LeaseHolder overdue = nanosUntilTakeover() <= 0 ? holder : null;
-    hedgeCount = overdue != null ? overdue.status.hedges() + 1 : hedgesWithoutLease();
+    hedgeCount = overdue != null ? overdue.status.hedges() + 1 : localHedgeCount();
     chooseLoadingCall();
     Call<K, V> leader =
         callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
@@ -134,10 +134,10 @@ final class Hedging<K, V> {
     return first;
   }
 
-  private int hedgesWithoutLease() {
+  private int localHedgeCount() {
     int most = 0;
     for (Call<K, V> call : callers.all()) {
-      most = Math.max(most, call.waitHistory().hedgesWithoutLease());
+      most = Math.max(most, call.waitHistory().localHedgeCount());
     }
     return most;
   }
@@ -164,7 +164,7 @@ final class Hedging<K, V> {
       LoadStatus guess = new LoadStatus(usual, 0, Phase.WITH_DB_CONNECTION);
       holder = new LeaseHolder(reply.epoch(), reply.seq(), guess, now);
     }
-    hedgeCount = hedgesWithoutLease();
+    hedgeCount = localHedgeCount();
     waitedForEarlierLoad = true;
     for (Call<K, V> call : callers.all()) {
       call.waitHistory()
@@ -264,7 +264,7 @@ final class Hedging<K, V> {
     }
     if (acquireArgs.takeOverEpoch == StoredEntry.NO_EPOCH
         || reply.epoch() != acquireArgs.takeOverEpoch) {
-      hedgeCount = hedgesWithoutLease();
+      hedgeCount = localHedgeCount();
       return;
     }
     callers.removeEnded();
@@ -332,13 +332,13 @@ final class Hedging<K, V> {
             ? policy.waitersMayHoldDbConnections()
             : waiter.claimant().holdsDbConnection();
     long hedgeDelay =
-        mayBeNested(waiter)
+        mayBeNestedCall(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
             : WaitPolicy.hedgeDelayNanos(running, early);
     return hedgeDelay - (engine.env().nanoTime() - runningSinceNanos);
   }
 
-  private boolean mayBeNested(Call<K, V> waiter) {
+  private boolean mayBeNestedCall(Call<K, V> waiter) {
     return WaitPolicy.mayBeNested(waiter.claimant(), loadingCall().claimant());
   }
 
@@ -359,7 +359,7 @@ final class Hedging<K, V> {
       return;
     }
     List<Call<K, V>> due = waiters().stream().filter(call -> nanosUntilOverdue(call) <= 0).toList();
-    List<Call<K, V>> nested = due.stream().filter(this::mayBeNested).toList();
+    List<Call<K, V>> nested = due.stream().filter(this::mayBeNestedCall).toList();
     if (!nested.isEmpty()) {
       // The running loader may have made these calls on other threads and be waiting for them, so
       // give them a separate load. Do not store its result, which could displace the loader's.
@@ -372,7 +372,7 @@ final class Hedging<K, V> {
     if (due.size() > nested.size()) {
       loadOverdue = true;
       if (ownedLease == null) {
-        waiters().forEach(call -> call.waitHistory().setHedgesWithoutLease(hedgeCount + 1));
+        waiters().forEach(call -> call.waitHistory().setLocalHedgeCount(hedgeCount + 1));
       }
       handOffWaiters(loadingCall());
     } else {

@@ -171,7 +171,7 @@ final class LeaseRequests<K, V> {
    * Returns whether to resend a request that missed its deadline while queued on a healthy
    * connection. It is resent with a longer deadline, at most {@link #MAX_RESENDS} times per flight.
    */
-  boolean shouldResend(AcquireReply reply) {
+  boolean tryPrepareResend(AcquireReply reply) {
     if (reply.status() != AcquireReply.Status.TOO_LATE || !gateway.hasTimeoutElapsed(sentNanos)) {
       return false;
     }

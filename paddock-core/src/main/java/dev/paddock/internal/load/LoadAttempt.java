@@ -346,7 +346,7 @@ final class LoadAttempt<K, V> {
         .mergeTags(currentRun().tags(), call.options.tags(), oldEntry, inherit);
   }
 
-  @Nullable FillRequest fillRequest(FillLease held) {
+  @Nullable FillRequest prepareFill(FillLease held) {
     if (!isCacheable()) {
       boolean obsolete = !currentRun().isCachingSkipped() || !cache.config().shareUncachedResults();
       return oldEntry != null && obsolete

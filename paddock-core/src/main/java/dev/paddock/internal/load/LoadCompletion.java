@@ -75,10 +75,10 @@ final class LoadCompletion<K, V> {
           key, UnstoredOutcome.NOT_CACHEABLE, load.loadNanos(), false, false);
     }
     FillLease held = lease.get();
-    FillRequest request = held == null ? null : load.fillRequest(held);
+    FillRequest request = held == null ? null : load.prepareFill(held);
     if (held != null && request != null) {
       boolean awaited = parts.hedger().hasWaitersBesides(loadingCall);
-      fill(held, table.receiptPolicy.addTo(request, load, awaited));
+      fill(held, table.receiptPolicy.addReceiptIfNeeded(request, load, awaited));
       return true;
     }
     parts.hedger().onLoaded(load, null);

@@ -30,12 +30,12 @@ final class LoadTimeouts<K, V> {
 
   void onLoadStarted(LoadAttempt<K, V> load, Call<K, V> loadingCall) {
     attempt = load;
-    if (!startSoftTimeout(loadingCall)) {
+    if (!tryStartSoftTimeout(loadingCall)) {
       startHardTimeout(loadingCall);
     }
   }
 
-  boolean startSoftTimeout(Call<K, V> call) {
+  boolean tryStartSoftTimeout(Call<K, V> call) {
     Duration soft = table.cache.config().softLoadTimeout();
     if (soft == null || call.staleFallback() == null) {
       return false;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The callbacks through which a flight hands callers back to the read path. */
 public interface ReadCallbacks<K, V> {
   /** Checks and serves an entry that the store considers fresh. Runs as a {@link Call.Step}. */
-  void serveAcquiredEntry(Call<K, V> call, @Nullable StoredEntry entry);
+  void serveFreshEntry(Call<K, V> call, @Nullable StoredEntry entry);
 
   /** Serves a stale entry that the caller accepts. Runs as a {@link Call.Step}. */
   void serveStaleEntry(Call<K, V> call, StoredEntry entry);

@@ -59,7 +59,7 @@ final class ReceiptPolicy {
    * Adds a receipt to the fill if one is needed. {@code awaited} is true if callers in this process
    * wait for the load.
    */
-  FillRequest addTo(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
+  FillRequest addReceiptIfNeeded(FillRequest fill, LoadAttempt<?, ?> load, boolean awaited) {
     if (confirmLoads == ConfirmLoads.NEVER
         || fill.entry().negative()
         || KeyRange.key((byte[]) load.currentRun().key()).hasSignalPrefix()) {

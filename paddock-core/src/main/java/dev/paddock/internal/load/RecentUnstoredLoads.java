@@ -61,7 +61,7 @@ public final class RecentUnstoredLoads {
     int consecutiveTimeouts;
     long firstTimeoutNanos;
     long loadNanos;
-    long idleExpiryNanos;
+    long forgetTimeoutsAtNanos;
     boolean overloaded;
     @Nullable Throwable failure;
     Claimant failedCaller = Claimant.UNKNOWN;
@@ -114,7 +114,7 @@ public final class RecentUnstoredLoads {
 
   private KeyStatus touchAndGetStatus(KeyHistory key) {
     long now = env.nanoTime();
-    key.idleExpiryNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * key.loadNanos);
+    key.forgetTimeoutsAtNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * key.loadNanos);
     if (key.overloaded) {
       return KeyStatus.OVERLOADED;
     }
@@ -164,7 +164,7 @@ public final class RecentUnstoredLoads {
           key.consecutiveTimeouts =
               Math.min(key.consecutiveTimeouts + 1, MIN_TIMEOUTS_FOR_OVERLOAD);
           key.loadNanos = loadNanos;
-          key.idleExpiryNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
+          key.forgetTimeoutsAtNanos = extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
           key.failure = failure;
           key.failedCaller = caller;
           boolean before = key.overloaded;
@@ -222,7 +222,7 @@ public final class RecentUnstoredLoads {
         // Start far in the past, so that the first failure does not count as a repeated one.
         key.bypassUntilNanos = now - WaitPolicy.NEVER_NANOS / 2;
         historyByKey.put(storeKey, key);
-      } else if (key.consecutiveTimeouts > 0 && key.idleExpiryNanos - now < 0) {
+      } else if (key.consecutiveTimeouts > 0 && key.forgetTimeoutsAtNanos - now < 0) {
         key.endOverload();
       }
       return change.apply(key);

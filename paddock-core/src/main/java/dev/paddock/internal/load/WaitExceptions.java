@@ -113,7 +113,7 @@ final class WaitExceptions {
     String own =
         StoreKey.of(Arrays.copyOfRange(bytes, cache.space().prefix().length, bytes.length))
             .toString();
-    if (own.equals(Coordinator.PLACEHOLDER_KEY) || !wording.hasReadableKeys()) {
+    if (own.equals(Coordinator.PLACEHOLDER_KEY) || !wording.hasUnhashedKeys()) {
       return "a value of cache " + config.name();
     }
     if (!(config.keyFormat() instanceof RawValues)) {

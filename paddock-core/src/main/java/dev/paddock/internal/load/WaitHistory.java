@@ -14,7 +14,7 @@ final class WaitHistory {
   private int awaitedLoads;
   private long lastEpoch = StoredEntry.NO_EPOCH;
   private long lastSeq;
-  private int hedgesWithoutLease;
+  private int localHedgeCount;
   private boolean retried;
 
   /** Returns how many loads the call has waited for, including the current one. */
@@ -37,12 +37,12 @@ final class WaitHistory {
   }
 
   /** Returns how often the call's loads were hedged while no lease existed to record the count. */
-  int hedgesWithoutLease() {
-    return hedgesWithoutLease;
+  int localHedgeCount() {
+    return localHedgeCount;
   }
 
-  void setHedgesWithoutLease(int hedges) {
-    hedgesWithoutLease = hedges;
+  void setLocalHedgeCount(int hedges) {
+    localHedgeCount = hedges;
   }
 
   /** Returns whether the call has already waited for a load that stored nothing. */

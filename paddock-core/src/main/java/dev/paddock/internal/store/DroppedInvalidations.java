@@ -61,7 +61,7 @@ public final class DroppedInvalidations {
           new DropHistory(
               new AtomicLongArray(1 << STRIPE_BITS), new LruMap<>(MAX_REQUEUED_KEYS), requeue));
     }
-    current.droppedAtNanos.accumulateAndGet(stripe(key), elapsedNanos(), Math::max);
+    current.droppedAtNanos.accumulateAndGet(stripeOf(key), elapsedNanos(), Math::max);
   }
 
   /**
@@ -70,7 +70,7 @@ public final class DroppedInvalidations {
    */
   public boolean mayBeOutdated(StoreKey key, StoredEntry entry, long sinceNanos) {
     DropHistory current = history.get();
-    long droppedAt = current == null ? 0 : current.droppedAtNanos.get(stripe(key));
+    long droppedAt = current == null ? 0 : current.droppedAtNanos.get(stripeOf(key));
     if (current == null || droppedAt == 0) {
       return false;
     }
@@ -97,7 +97,7 @@ public final class DroppedInvalidations {
     return gateway.nanoTime() - originNanos;
   }
 
-  private static int stripe(StoreKey key) {
+  private static int stripeOf(StoreKey key) {
     return (key.hashCode() * 0x9E3779B9) >>> (Integer.SIZE - STRIPE_BITS);
   }
 }

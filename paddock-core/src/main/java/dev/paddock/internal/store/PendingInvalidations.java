@@ -60,7 +60,7 @@ public final class PendingInvalidations {
             (nothing, error) ->
                 error == null
                     ? send.get()
-                    : CompletableFuture.<T>failedFuture(replayFailure(error, false)))
+                    : CompletableFuture.<T>failedFuture(toStoreException(error, false)))
         .thenCompose(reply -> reply);
   }
 
@@ -104,7 +104,7 @@ public final class PendingInvalidations {
         CompletableFuture.allOf(
             targets.stream().map(queue::replay).toArray(CompletableFuture[]::new));
     all.whenComplete(
-        (nothing, error) -> then.accept(error == null ? null : replayFailure(error, true)));
+        (nothing, error) -> then.accept(error == null ? null : toStoreException(error, true)));
   }
 
   private List<Target> queuedTags(List<String> tags) {
@@ -126,7 +126,7 @@ public final class PendingInvalidations {
    * again. For a write, it copies the invalidation's {@code mayHaveHappened}, because the
    * invalidation may have changed the same key.
    */
-  private static StoreException replayFailure(Throwable wrapped, boolean write) {
+  private static StoreException toStoreException(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
     return new StoreException(
         "an invalidation is still queued: " + cause.getMessage(),

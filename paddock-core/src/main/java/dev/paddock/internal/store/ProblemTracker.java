@@ -46,7 +46,7 @@ public final class ProblemTracker {
 
   private final Environment env;
   private final Map<String, OptionWording> wordings = new ConcurrentHashMap<>();
-  private final Map<Id, Occurrence> active = new ConcurrentHashMap<>();
+  private final Map<Id, Occurrence> activeProblems = new ConcurrentHashMap<>();
   private final Map<Id, Long> lastWarningNanos = new ConcurrentHashMap<>();
   private final Set<Id> loggedProblems = ConcurrentHashMap.newKeySet();
 
@@ -62,7 +62,7 @@ public final class ProblemTracker {
   void report(String cache, Kind kind, Object subject, String cause, @Nullable Throwable error) {
     Id id = new Id(cache, kind);
     long now = env.nanoTime();
-    active.put(id, new Occurrence(subject, cause, now));
+    activeProblems.put(id, new Occurrence(subject, cause, now));
     Long last = lastWarningNanos.putIfAbsent(id, now);
     if (last == null
         || (now - last >= LOG_INTERVAL_NANOS && lastWarningNanos.replace(id, last, now))) {
@@ -77,12 +77,12 @@ public final class ProblemTracker {
       return false;
     }
     Id id = new Id(cache, kind);
-    Occurrence last = active.get(id);
+    Occurrence last = activeProblems.get(id);
     boolean ended =
         last != null
             && (last.subject.equals(subject)
                 || env.nanoTime() - last.reportedAtNanos >= RECOVERY_QUIET_PERIOD_NANOS)
-            && active.remove(id, last);
+            && activeProblems.remove(id, last);
     if (ended && loggedProblems.remove(id)) {
       LOGGER.log(System.Logger.Level.INFO, "Cache " + cache + " has recovered from " + kind);
     }
@@ -90,16 +90,16 @@ public final class ProblemTracker {
   }
 
   public boolean isEmpty() {
-    return active.isEmpty();
+    return activeProblems.isEmpty();
   }
 
   boolean has(String cache, Kind kind) {
-    return active.containsKey(new Id(cache, kind));
+    return activeProblems.containsKey(new Id(cache, kind));
   }
 
   public List<CacheProblem> current() {
     List<CacheProblem> all = new ArrayList<>();
-    active.forEach(
+    activeProblems.forEach(
         (id, last) -> {
           long lasts =
               LONG_LIVED_KINDS.contains(id.kind)

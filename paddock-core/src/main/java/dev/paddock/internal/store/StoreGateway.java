@@ -148,7 +148,7 @@ public final class StoreGateway {
    * Passes the reply for one key of a {@link #readAll} to the callback, with a timeout. Larger
    * batches get more time, because a server sends nothing while it builds a large reply.
    */
-  public void awaitBatchRead(
+  public void receiveBatchReply(
       String cache,
       StoreKey key,
       int batchSize,

@@ -31,7 +31,7 @@ final class StoreHealth {
     }
     boolean read = operation.equals("GET") || operation.equals("MGET");
     Kind kind =
-        timedOut || (read && !isTag(key))
+        timedOut || (read && !isMarkerKey(key))
             ? Kind.STORE_UNAVAILABLE
             : read ? Kind.TAGS_UNAVAILABLE : Kind.WRITES_REJECTED;
     if (kind == Kind.STORE_UNAVAILABLE || !problems.has(cache, Kind.STORE_UNAVAILABLE)) {
@@ -62,12 +62,12 @@ final class StoreHealth {
     if (problems.resolve(cache, Kind.STORE_UNAVAILABLE, shard) || stored) {
       problems.resolve(cache, Kind.WRITES_REJECTED, shard);
     }
-    if (reply instanceof ReadReply && isTag(key)) {
+    if (reply instanceof ReadReply && isMarkerKey(key)) {
       problems.resolve(cache, Kind.TAGS_UNAVAILABLE, shard);
     }
   }
 
-  private static boolean isTag(StoreKey key) {
+  private static boolean isMarkerKey(StoreKey key) {
     return key.space().length == 0;
   }
 }

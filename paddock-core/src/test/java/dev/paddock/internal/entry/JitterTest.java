@@ -17,7 +17,7 @@ final class JitterTest {
     long ttl = 300_000;
     int[] expiries = new int[301];
     for (int i = 0; i < keys; i++) {
-      expiries[(int) (EntryFactory.jittered(ttl, 0.1, random.nextDouble()) / 1_000)]++;
+      expiries[(int) (EntryFactory.applyJitter(ttl, 0.1, random.nextDouble()) / 1_000)]++;
     }
     // A tenth of 300 s: 3,333 a second on average instead of all in one.
     for (int second = 0; second <= 300; second++) {
@@ -31,9 +31,9 @@ final class JitterTest {
 
   @Test
   void ttl_isNeverLonger_norBelowAMillisecond() {
-    assertThat(EntryFactory.jittered(1_000, 0, 0.99)).isEqualTo(1_000);
-    assertThat(EntryFactory.jittered(1_000, 0.5, 0)).isEqualTo(1_000);
-    assertThat(EntryFactory.jittered(1_000, 0.5, 0.999_999)).isEqualTo(500);
-    assertThat(EntryFactory.jittered(1, 0.5, 0.99)).isEqualTo(1);
+    assertThat(EntryFactory.applyJitter(1_000, 0, 0.99)).isEqualTo(1_000);
+    assertThat(EntryFactory.applyJitter(1_000, 0.5, 0)).isEqualTo(1_000);
+    assertThat(EntryFactory.applyJitter(1_000, 0.5, 0.999_999)).isEqualTo(500);
+    assertThat(EntryFactory.applyJitter(1, 0.5, 0.99)).isEqualTo(1);
   }
 }

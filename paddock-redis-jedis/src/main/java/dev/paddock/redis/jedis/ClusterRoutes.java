@@ -95,8 +95,8 @@ final class ClusterRoutes implements Routes {
     for (HostAndPort each : asked) {
       try (Connection connection = connect(each)) {
         readSlots(each, connection);
-        subscriptions.topologyChanged();
-        unshardedSubscriptions.topologyChanged();
+        subscriptions.moveToCurrentPrimaries();
+        unshardedSubscriptions.moveToCurrentPrimaries();
         return;
       } catch (JedisException | StoreException e) {
         log.log(

@@ -42,7 +42,7 @@ final class ClusterSubscriptions {
     return slotSubscriptions.subscribe(channel, onMessage);
   }
 
-  void topologyChanged() {
+  void moveToCurrentPrimaries() {
     subscriptionsByNode.forEach(
         (node, channels) -> {
           if (!routes.ownsSlots(node) && subscriptionsByNode.remove(node, channels)) {

@@ -48,7 +48,7 @@ final class JedisReplies {
   }
 
   /** Reads the reply to TIME, whose parts may be strings or integers. */
-  static long timeMicros(@Nullable Object reply) {
+  static long parseTimeMicros(@Nullable Object reply) {
     List<byte[]> parts = flatten(reply);
     return Long.parseLong(new String(parts.get(0), US_ASCII)) * 1_000_000
         + Long.parseLong(new String(parts.get(1), US_ASCII));

@@ -82,7 +82,8 @@ public final class JedisStore implements StoreFactory {
    * @throws IllegalArgumentException if the limit is less than 1
    */
   public JedisStore connectionsMax(int limit) {
-    return new JedisStore(target, applicationPool, atLeastOne("connectionsMax", limit), threadsMax);
+    return new JedisStore(
+        target, applicationPool, requirePositive("connectionsMax", limit), threadsMax);
   }
 
   /**
@@ -94,10 +95,11 @@ public final class JedisStore implements StoreFactory {
    * @throws IllegalArgumentException if the limit is less than 1
    */
   public JedisStore threadsMax(int limit) {
-    return new JedisStore(target, applicationPool, connectionsMax, atLeastOne("threadsMax", limit));
+    return new JedisStore(
+        target, applicationPool, connectionsMax, requirePositive("threadsMax", limit));
   }
 
-  private static int atLeastOne(String option, int limit) {
+  private static int requirePositive(String option, int limit) {
     if (limit < 1) {
       throw new IllegalArgumentException(option + " must be at least 1, is " + limit);
     }

@@ -149,7 +149,8 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return router.send(
-        key, newRouterCommand(key, Command.TIME, mode -> new byte[0][], JedisReplies::timeMicros));
+        key,
+        newRouterCommand(key, Command.TIME, mode -> new byte[0][], JedisReplies::parseTimeMicros));
   }
 
   private static <T extends @Nullable Object> CommandRouter.Command<Node, T> newRouterCommand(

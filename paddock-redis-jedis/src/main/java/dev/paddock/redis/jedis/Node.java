@@ -58,7 +58,7 @@ final class Node {
   private final AtomicLong failingSinceNanos = new AtomicLong(NOT_FAILING);
   private final AtomicBoolean connectProbeRunning = new AtomicBoolean();
   private final AtomicBoolean growingPool = new AtomicBoolean();
-  private volatile long nextProbeNanos;
+  private volatile long nextConnectProbeNanos;
   private volatile String lastConnectError = "";
   private volatile Object serverIdentity = new Object();
   private volatile boolean mustResubscribe;
@@ -148,7 +148,7 @@ final class Node {
     boolean probe =
         since != NOT_FAILING && !isInGracePeriod() && connections.jedisPool().getNumIdle() == 0;
     if (probe
-        && (environment.nanoTime() - nextProbeNanos < 0
+        && (environment.nanoTime() - nextConnectProbeNanos < 0
             || !connectProbeRunning.compareAndSet(false, true))) {
       throw notSentException(
           "the connection is down; still reconnecting. Last error: " + lastConnectError, null);
@@ -170,7 +170,7 @@ final class Node {
         Thread.currentThread().interrupt();
       }
       long now = environment.nanoTime();
-      nextProbeNanos =
+      nextConnectProbeNanos =
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
       String why = ConnectErrors.describeConnectFailure(e, secrets);
       lastConnectError = why;

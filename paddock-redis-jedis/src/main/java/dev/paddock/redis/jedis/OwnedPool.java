@@ -26,7 +26,7 @@ final class OwnedPool extends NodePool {
   private final Consumer<Connection> newConnectionCheck;
   private final Pool<Connection> pool;
   private final Set<NonReconnectingConnection> openConnections = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger credentialRenewals = new AtomicInteger();
+  private final AtomicInteger credentialRenewalCount = new AtomicInteger();
 
   /** Creates an empty pool. {@code newConnectionCheck} throws to reject a connection. */
   OwnedPool(
@@ -74,7 +74,7 @@ final class OwnedPool extends NodePool {
   /** Authenticates idle connections now, and the others before their next use. Blocks. */
   @Override
   void reauthenticate(RedisCredentials credentials) {
-    credentialRenewals.incrementAndGet();
+    credentialRenewalCount.incrementAndGet();
     openConnections.forEach(connection -> connection.setCredentials(credentials));
     try {
       pool.evict();
@@ -92,11 +92,11 @@ final class OwnedPool extends NodePool {
   private final class Factory extends BasePooledObjectFactory<Connection> {
     @Override
     public Connection create() {
-      int renewalsBefore = credentialRenewals.get();
+      int renewalsBefore = credentialRenewalCount.get();
       NonReconnectingConnection connection =
           new NonReconnectingConnection(address, config, silenceTracker);
       openConnections.add(connection);
-      if (credentialRenewals.get() != renewalsBefore) {
+      if (credentialRenewalCount.get() != renewalsBefore) {
         connection.setCredentials(config.getAuthXManager().get());
       }
       try {

@@ -29,7 +29,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 final class Pipeline {
   private static final int MAX_BATCH_COMMANDS = 256;
-  private static final int BATCH_BYTES_THRESHOLD = 256 * 1024;
+  private static final int FULL_BATCH_BYTES = 256 * 1024;
 
   /** A batch up to this size fits into the socket's buffer, so writing it cannot block. */
   private static final int SOCKET_BUFFER_BYTES = 8 * 1024;
@@ -100,7 +100,7 @@ final class Pipeline {
               && node.isInGracePeriod()
               && workers.trySchedule(environment, this::drainQueue, delay);
       if (!reconnecting) {
-        failOlderThan(0, noConnection);
+        failRequestsOlderThan(0, noConnection);
       }
     } finally {
       if (!reconnecting) {
@@ -142,7 +142,7 @@ final class Pipeline {
 
   private void dequeueAndWriteBatch(Connection connection, List<Request<?>> batch) {
     long bytes = 0;
-    while (batch.size() < MAX_BATCH_COMMANDS && bytes < BATCH_BYTES_THRESHOLD) {
+    while (batch.size() < MAX_BATCH_COMMANDS && bytes < FULL_BATCH_BYTES) {
       Request<?> request = queue.poll();
       if (request == null) {
         break;
@@ -177,19 +177,19 @@ final class Pipeline {
     for (int i = requests.size() - 1; i >= 0; i--) {
       Request<?> request = requests.get(i);
       request.unknownOutcomeFailure = failure;
-      if (timedOut || !(cause instanceof JedisException) || ++request.resends > MAX_RESENDS) {
+      if (timedOut || !(cause instanceof JedisException) || ++request.resendCount > MAX_RESENDS) {
         request.fail(failure);
       } else {
         queue.addFirst(request);
       }
     }
     if (timedOut) {
-      failOlderThan(
+      failRequestsOlderThan(
           commandTimeoutNanos, node.notSentException("the server has stopped answering", null));
     }
   }
 
-  private void failOlderThan(long ageNanos, StoreException failure) {
+  private void failRequestsOlderThan(long ageNanos, StoreException failure) {
     long now = environment.nanoTime();
     for (Request<?> request = queue.peek(); request != null; request = queue.peek()) {
       if (now - request.queuedAtNanos < ageNanos) {
@@ -216,7 +216,7 @@ final class Pipeline {
     final byte[][] args;
     final boolean needsAsking;
     final Function<@Nullable Object, T> decoder;
-    int resends;
+    int resendCount;
     @Nullable StoreException unknownOutcomeFailure;
 
     Request(

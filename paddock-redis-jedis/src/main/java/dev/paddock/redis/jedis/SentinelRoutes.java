@@ -40,11 +40,11 @@ final class SentinelRoutes implements Routes {
   private static final long MAX_SENTINEL_LAG_NANOS = 2_000_000_000L;
 
   /** Splits the connect timeout between asking the Sentinels and checking the primary. */
-  private static final int CONNECT_TIMEOUT_DIVISOR = 2;
+  private static final int STARTUP_STEP_COUNT = 2;
 
   private static final long NO_REPLICA_SEEN = Long.MIN_VALUE;
 
-  private final AtomicLong replicaSeenSinceNanos = new AtomicLong(NO_REPLICA_SEEN);
+  private final AtomicLong replicaFirstSeenNanos = new AtomicLong(NO_REPLICA_SEEN);
   private final StoreContext context;
   private final RedisTarget target;
   private final Subscriptions subscriptions;
@@ -63,7 +63,7 @@ final class SentinelRoutes implements Routes {
     this.target = target;
     this.sentinelWorkers = new JedisExecutor(target.hosts().size() + 1);
     JedisClientConfig config =
-        context.withStartupTimeouts(target.sentinelConfig(), CONNECT_TIMEOUT_DIVISOR);
+        context.withStartupTimeouts(target.sentinelConfig(), STARTUP_STEP_COUNT);
     this.sentinelWatch =
         new SentinelWatch(
             context.environment(),
@@ -87,7 +87,7 @@ final class SentinelRoutes implements Routes {
             () ->
                 new NonReconnectingConnection(
                     primary.address(), context.withTimeouts(target.clientConfig())));
-    sentinelWatch.onPrimaryChange(
+    sentinelWatch.setPrimaryChangeCallback(
         host -> sentinelWorkers.supplyAsync(() -> switchPrimary(address(host))));
   }
 
@@ -103,7 +103,7 @@ final class SentinelRoutes implements Routes {
     }
     try (Connection probe =
         new NonReconnectingConnection(
-            address, context.withStartupTimeouts(target.clientConfig(), CONNECT_TIMEOUT_DIVISOR))) {
+            address, context.withStartupTimeouts(target.clientConfig(), STARTUP_STEP_COUNT))) {
       requirePrimary(probe);
       JedisStore.checkServer(probe, failures);
     }
@@ -123,10 +123,10 @@ final class SentinelRoutes implements Routes {
   private void checkRole(Connection connection) {
     try {
       requirePrimary(connection);
-      replicaSeenSinceNanos.set(NO_REPLICA_SEEN);
+      replicaFirstSeenNanos.set(NO_REPLICA_SEEN);
     } catch (StoreException replica) {
       long now = context.environment().nanoTime();
-      long since = replicaSeenSinceNanos.compareAndExchange(NO_REPLICA_SEEN, now);
+      long since = replicaFirstSeenNanos.compareAndExchange(NO_REPLICA_SEEN, now);
       if (since == NO_REPLICA_SEEN || now - since < MAX_SENTINEL_LAG_NANOS) {
         throw replica;
       }
@@ -153,7 +153,7 @@ final class SentinelRoutes implements Routes {
         new NonReconnectingConnection(address, context.withTimeouts(target.clientConfig()))) {
       requirePrimary(probe);
     }
-    replicaSeenSinceNanos.set(NO_REPLICA_SEEN);
+    replicaFirstSeenNanos.set(NO_REPLICA_SEEN);
     Node next = newNode(address);
     Node former;
     lock.lock();

@@ -85,12 +85,12 @@ final class ChannelTracker {
     return withTimeout(
         CompletableFuture.allOf(
                 attemptsWithoutChannel.values().toArray(new CompletableFuture<?>[0]))
-            .thenCompose(done -> afterQueuedTasks(List.of(reconnectWorkers)))
-            .thenCompose(done -> afterQueuedTasks(eventLoops))
+            .thenCompose(done -> whenQueuedTasksEnd(List.of(reconnectWorkers)))
+            .thenCompose(done -> whenQueuedTasksEnd(eventLoops))
             .thenRun(() -> closeMatching(channel -> true))
-            .thenCompose(done -> afterQueuedTasks(eventLoops))
+            .thenCompose(done -> whenQueuedTasksEnd(eventLoops))
             // Wait again, because closing a channel queues its handlers' work as another task.
-            .thenCompose(done -> afterQueuedTasks(eventLoops)));
+            .thenCompose(done -> whenQueuedTasksEnd(eventLoops)));
   }
 
   private CompletionStage<Void> withTimeout(CompletableFuture<Void> step) {
@@ -104,7 +104,7 @@ final class ChannelTracker {
   }
 
   /** Completes when each thread has finished the tasks that it has now. */
-  private static CompletableFuture<Void> afterQueuedTasks(Collection<EventExecutorGroup> groups) {
+  private static CompletableFuture<Void> whenQueuedTasksEnd(Collection<EventExecutorGroup> groups) {
     List<CompletableFuture<Void>> all = new ArrayList<>();
     for (EventExecutorGroup group : groups) {
       for (EventExecutor thread : group) {

@@ -55,7 +55,7 @@ final class ClusterNode {
   private final ShortLock firstConnectLock = new ShortLock();
   private volatile boolean firstConnectStarted;
   private final AtomicBoolean connecting = new AtomicBoolean();
-  private final AtomicLong connectionFetchedNanos = new AtomicLong();
+  private final AtomicLong lastFetchAtNanos = new AtomicLong();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
 
   /**
@@ -143,7 +143,7 @@ final class ClusterNode {
   }
 
   private void refetchConnectionIfDue() {
-    long last = connectionFetchedNanos.get();
+    long last = lastFetchAtNanos.get();
     if (!gate.isClosed() && environment.nanoTime() - last >= CONNECTION_REFETCH_INTERVAL_NANOS) {
       fetchConnection();
     }
@@ -153,7 +153,7 @@ final class ClusterNode {
     if (!connecting.compareAndSet(false, true)) {
       return;
     }
-    connectionFetchedNanos.set(environment.nanoTime());
+    lastFetchAtNanos.set(environment.nanoTime());
     ConnectionUtils.connectInBackground(environment, connect, this::onConnectResult);
   }
 

@@ -95,7 +95,7 @@ final class ClusterStoreFactory implements StoreFactory {
     }
     PubSubPreloader.preload(environment, true);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
-    Redactor secrets = seeds.isEmpty() ? Redactor.noOp() : RedisUris.secrets(seeds.get(0));
+    Redactor secrets = seeds.isEmpty() ? Redactor.noOp() : RedisUris.redactorFor(seeds.get(0));
     int database = seeds.isEmpty() ? 0 : seeds.get(0).getDatabase();
     ConnectErrors failures =
         new ConnectErrors(

@@ -39,7 +39,7 @@ final class ClusterSubscriptions {
 
   private final Environment environment;
   private final Redactor secrets;
-  private final long confirmTimeoutNanos;
+  private final long subscribeTimeoutNanos;
   private final RedisClusterClient client;
   private final StatefulConnection<?, ?> commandConnection;
   private final ClusterTopology topology;
@@ -53,7 +53,7 @@ final class ClusterSubscriptions {
   ClusterSubscriptions(
       Environment environment,
       Redactor secrets,
-      long confirmTimeoutNanos,
+      long subscribeTimeoutNanos,
       RedisClusterClient client,
       StatefulConnection<?, ?> commandConnection,
       ClusterTopology topology,
@@ -61,12 +61,12 @@ final class ClusterSubscriptions {
     this.slotSubscriptions =
         new SlotSubscriptions<>(
             environment,
-            confirmTimeoutNanos,
+            subscribeTimeoutNanos,
             servers,
             (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
     this.environment = environment;
     this.secrets = secrets;
-    this.confirmTimeoutNanos = confirmTimeoutNanos;
+    this.subscribeTimeoutNanos = subscribeTimeoutNanos;
     this.client = client;
     this.commandConnection = commandConnection;
     this.topology = topology;
@@ -94,7 +94,7 @@ final class ClusterSubscriptions {
   }
 
   /** Moves subscriptions to the current primaries of their slots. */
-  void topologyChanged() {
+  void onTopologyChanged() {
     Set<String> members = topology.nodeAddresses();
     subscriptionsByNode.forEach(
         (name, channels) -> {
@@ -109,7 +109,7 @@ final class ClusterSubscriptions {
     return slotSubscriptions.size() + unshardedSubscriptions.channelCount();
   }
 
-  int nodeCount() {
+  int usedNodeCount() {
     return subscriptionsByNode.size();
   }
 
@@ -127,7 +127,7 @@ final class ClusterSubscriptions {
   private Subscriptions newSubscriptions(String server, PubSubConnection.Connector connector) {
     return new Subscriptions(
         environment,
-        confirmTimeoutNanos,
+        subscribeTimeoutNanos,
         new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
         events -> {
           ConnectionUtils.requireClientRunning(commandConnection);

@@ -345,7 +345,7 @@ final class ClusterTransport
             topology.requestRefresh();
           }
         });
-    subscriptions.topologyChanged();
+    subscriptions.onTopologyChanged();
   }
 
   @Override

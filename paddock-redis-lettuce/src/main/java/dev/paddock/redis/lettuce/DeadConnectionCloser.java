@@ -28,14 +28,14 @@ import java.util.function.Consumer;
 final class DeadConnectionCloser extends ChannelDuplexHandler {
   private final Environment environment;
   private final long silenceLimitNanos;
-  private final Consumer<SocketAddress> onSilent;
+  private final Consumer<SocketAddress> onServerSilent;
 
   private boolean awaitingReply;
   private long awaitingSinceNanos;
 
   DeadConnectionCloser(
-      Environment environment, long silenceLimitNanos, Consumer<SocketAddress> onSilent) {
-    this.onSilent = onSilent;
+      Environment environment, long silenceLimitNanos, Consumer<SocketAddress> onServerSilent) {
+    this.onServerSilent = onServerSilent;
     this.environment = environment;
     this.silenceLimitNanos = silenceLimitNanos;
   }
@@ -48,7 +48,7 @@ final class DeadConnectionCloser extends ChannelDuplexHandler {
       awaitingSinceNanos = environment.nanoTime();
     } else if (environment.nanoTime() - awaitingSinceNanos > silenceLimitNanos
         && context.channel().isActive()) {
-      onSilent.accept(context.channel().remoteAddress());
+      onServerSilent.accept(context.channel().remoteAddress());
       ChannelFuture unused = context.close();
     }
     super.write(context, message, promise);

@@ -106,7 +106,7 @@ public final class LettuceServers implements AutoCloseable {
     StatefulRedisConnection<byte[], byte[]> connection =
         awaitConnection(
             target,
-            openFailuresFor(target)::translate,
+            connectErrorsFor(target)::translate,
             () -> client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture());
     connection.setTimeout(timeout);
     return connection;
@@ -124,7 +124,7 @@ public final class LettuceServers implements AutoCloseable {
     StatefulRedisSentinelConnection<byte[], byte[]> connection =
         awaitConnection(
             target,
-            openFailuresFor(target)::translateSentinelError,
+            connectErrorsFor(target)::translateSentinelError,
             () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
     connection.setTimeout(timeout);
     return connection;
@@ -148,9 +148,9 @@ public final class LettuceServers implements AutoCloseable {
     }
   }
 
-  private ConnectErrors openFailuresFor(RedisURI target) {
-    return RedisUris.openFailuresFor(
-        target, RedisUris.secrets(target), new StoreOptions(timeout, timeout));
+  private ConnectErrors connectErrorsFor(RedisURI target) {
+    return RedisUris.connectErrorsFor(
+        target, RedisUris.redactorFor(target), new StoreOptions(timeout, timeout));
   }
 
   @Override

@@ -103,8 +103,8 @@ final class LettuceStoreFactory implements StoreFactory {
     // With Sentinels, half of the timeout is for asking them and half for reaching the primary.
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
     RedisURI target = RedisUris.copyWithTimeout(uri, step);
-    Redactor secrets = RedisUris.secrets(target);
-    ConnectErrors failures = RedisUris.openFailuresFor(target, secrets, options);
+    Redactor secrets = RedisUris.redactorFor(target);
+    ConnectErrors failures = RedisUris.connectErrorsFor(target, secrets, options);
     OwnedClient owned =
         applicationClient == null ? new OwnedClient(template, environment, step, options) : null;
     RedisClient client = owned == null ? applicationClient : owned.standaloneClient();

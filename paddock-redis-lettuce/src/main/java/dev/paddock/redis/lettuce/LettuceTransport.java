@@ -252,7 +252,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       gate.close();
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  primary.close(), subscriptions.close().toCompletableFuture(), closeReplicas())
+                  primary.close(),
+                  subscriptions.close().toCompletableFuture(),
+                  closeReplicaReader())
               .handle((nothing, failed) -> ownedClient)
               .thenCompose(
                   client ->
@@ -265,7 +267,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  private CompletableFuture<Void> closeReplicas() {
+  private CompletableFuture<Void> closeReplicaReader() {
     ReplicaReader reads = replicaReader;
     return reads == null ? CompletableFuture.completedFuture(null) : reads.close();
   }

@@ -108,7 +108,7 @@ final class RedisUris {
     return uriPerHost(RedisAddress.parse(text));
   }
 
-  static ConnectErrors openFailuresFor(RedisURI uri, Redactor secrets, StoreOptions options) {
+  static ConnectErrors connectErrorsFor(RedisURI uri, Redactor secrets, StoreOptions options) {
     return new ConnectErrors(
         "Redis at " + address(uri),
         uri.getDatabase(),
@@ -119,7 +119,7 @@ final class RedisUris {
   }
 
   /** Collects the passwords to hide in messages. It never waits for a credentials provider. */
-  static Redactor secrets(RedisURI uri) {
+  static Redactor redactorFor(RedisURI uri) {
     List<String> passwords = new ArrayList<>();
     collectPasswords(uri, passwords);
     for (RedisURI sentinel : uri.getSentinels()) {

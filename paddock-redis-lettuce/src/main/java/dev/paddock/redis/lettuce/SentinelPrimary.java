@@ -134,7 +134,7 @@ final class SentinelPrimary implements PrimaryConnection {
           check.onDisconnected();
           check.onConnected();
         });
-    sentinelWatch.onPrimaryChange(
+    sentinelWatch.setPrimaryChangeCallback(
         host ->
             CompletableFuture.completedFuture(host)
                 .thenCompose(this::connectTo)

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes the reply to TIME into microseconds since the epoch. */
 final class ServerTimeOutput extends CommandOutput<byte[], byte[], Long> {
-  private boolean secondsSeen;
+  private boolean hasReadSeconds;
 
   ServerTimeOutput() {
     super(ByteArrayCodec.INSTANCE, 0L);
@@ -33,7 +33,7 @@ final class ServerTimeOutput extends CommandOutput<byte[], byte[], Long> {
 
   @Override
   public void set(long number) {
-    output = secondsSeen ? output + number : number * 1_000_000;
-    secondsSeen = true;
+    output = hasReadSeconds ? output + number : number * 1_000_000;
+    hasReadSeconds = true;
   }
 }

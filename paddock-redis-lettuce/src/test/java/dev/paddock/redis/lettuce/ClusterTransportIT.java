@@ -361,7 +361,7 @@ final class ClusterTransportIT {
     assertThat(get(subscription.ready())).isTrue();
     assertThat(get(second.ready())).isTrue();
     assertThat(shardSubscribers(channel)).isEqualTo(1);
-    assertThat(transport.subscriptions().nodeCount()).isEqualTo(1);
+    assertThat(transport.subscriptions().usedNodeCount()).isEqualTo(1);
     publish(channel);
     waitUntil(() -> hints.get() == 1);
     subscription.close();

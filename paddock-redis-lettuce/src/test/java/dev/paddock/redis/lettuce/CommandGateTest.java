@@ -36,7 +36,7 @@ final class CommandGateTest {
       new CommandGate(
           environment,
           "h:1",
-          RedisUris.secrets(RedisUris.parse("redis://:hunter22@h:1")),
+          RedisUris.redactorFor(RedisUris.parse("redis://:hunter22@h:1")),
           BRIDGE.toNanos(),
           MAX_PENDING,
           call -> wire.accept(call),

@@ -31,7 +31,7 @@ final class PrimaryCheckTest {
       new CommandGate(
           environment,
           "m",
-          RedisUris.secrets(RedisUris.parse("redis://h:1")),
+          RedisUris.redactorFor(RedisUris.parse("redis://h:1")),
           BRIDGE.toNanos(),
           100,
           wired::add,

@@ -244,11 +244,11 @@ final class RedisUrisTest {
     assertThat(credentials(copy.getSentinels().get(0)).getUsername()).isEqualTo("watch");
     assertThat(credentials(copy.getSentinels().get(0)).getPassword())
         .isEqualTo("sesame".toCharArray());
-    assertThat(RedisUris.secrets(copy).redact("it says sesame"))
+    assertThat(RedisUris.redactorFor(copy).redact("it says sesame"))
         .isEqualTo(Redactor.REDACTED_MESSAGE);
-    assertThat(RedisUris.secrets(copy).redact("it says hunter22"))
+    assertThat(RedisUris.redactorFor(copy).redact("it says hunter22"))
         .isEqualTo(Redactor.REDACTED_MESSAGE);
-    assertThat(RedisUris.secrets(copy).redact("it says nothing")).isEqualTo("it says nothing");
+    assertThat(RedisUris.redactorFor(copy).redact("it says nothing")).isEqualTo("it says nothing");
   }
 
   @Test

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class SecretsTest {
   private final Redactor secrets =
-      RedisUris.secrets(RedisUris.parse("redis://user:hun%2Fter22@localhost"));
+      RedisUris.redactorFor(RedisUris.parse("redis://user:hun%2Fter22@localhost"));
 
   @Test
   void cause_withoutPassword_isKept() {
@@ -68,7 +68,7 @@ final class SecretsTest {
   void nothing_isHiddenWithoutAPassword() {
     Exception any = new IllegalStateException("hun/ter22");
 
-    assertThat(RedisUris.secrets(RedisURI.create("localhost", 1)).nullIfContainsPassword(any))
+    assertThat(RedisUris.redactorFor(RedisURI.create("localhost", 1)).nullIfContainsPassword(any))
         .isSameAs(any);
   }
 }

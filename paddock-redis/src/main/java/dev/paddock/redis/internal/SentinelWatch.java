@@ -104,7 +104,7 @@ public final class SentinelWatch {
    * @param move must not block or throw. Its stage fails if the server is a replica or is
    *     unreachable, and the switch is then retried
    */
-  public void onPrimaryChange(Function<HostPort, CompletionStage<?>> move) {
+  public void setPrimaryChangeCallback(Function<HostPort, CompletionStage<?>> move) {
     serial.execute(() -> this.primaryChangeCallback = move);
   }
 

@@ -151,10 +151,12 @@ public final class SlotSubscriptions<N> {
         started.close();
         return;
       }
-      started.ready().whenComplete((ok, never) -> onConfirmed(attempt, Boolean.TRUE.equals(ok)));
+      started
+          .ready()
+          .whenComplete((ok, never) -> onSubscribeResult(attempt, Boolean.TRUE.equals(ok)));
     }
 
-    private void onConfirmed(long attempt, boolean ok) {
+    private void onSubscribeResult(long attempt, boolean ok) {
       if (!ok) {
         return;
       }

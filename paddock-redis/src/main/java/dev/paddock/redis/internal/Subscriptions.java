@@ -286,7 +286,7 @@ public final class Subscriptions {
   private final class ConnectionSession implements PubSubConnection.Listener {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
-    long openedNanos;
+    long openedAtNanos;
     boolean reconnectRequested;
 
     @Override
@@ -298,7 +298,7 @@ public final class Subscriptions {
         replace = reconnectRequested;
         if (current) {
           connection = opened;
-          openedNanos = environment.nanoTime();
+          openedAtNanos = environment.nanoTime();
         }
       }
       if (!current) {
@@ -400,7 +400,7 @@ public final class Subscriptions {
         session = null;
         lost = connection;
         lastConnectFailed = lost == null;
-        if (lost != null && environment.nanoTime() - openedNanos >= STABLE_CONNECTION_NANOS) {
+        if (lost != null && environment.nanoTime() - openedAtNanos >= STABLE_CONNECTION_NANOS) {
           backoffNanos = MIN_BACKOFF_NANOS;
         }
         delay = backoffNanos;

@@ -170,7 +170,8 @@ public final class PaddockAutoConfiguration {
                 String advice = TimeoutAdvice.forFactory(route.factory(), beans, environment);
                 AdoptedStore store =
                     new AdoptedStore(route, properties, modes, builder, hasPool, advice);
-                listeners.whenResolved(all -> GaugeBinder.registerGauges(all, store.paddock()));
+                listeners.whenListenersExist(
+                    all -> GaugeBinder.registerGauges(all, store.paddock()));
                 return store;
               };
             });

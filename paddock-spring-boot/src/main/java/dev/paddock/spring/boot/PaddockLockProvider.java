@@ -100,15 +100,15 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
       return nested;
     }
     LeaseOptions options =
-        LeasedMethod.optionsThatLogLoss()
-            .portableLeaseTime(TimedLease.leaseTimeFor(timeUntil(period.latestEnd())));
+        LeasedMethod.optionsThatLogLeaseLoss()
+            .portableLeaseTime(TimedLease.leaseTimeFor(timeUntil(period.atMostUntil())));
     return leases
         .tryAcquire(name, options)
         .map(lease -> new SharedLease(leases, lease, true))
         .map(
             lease ->
                 new HeldLock(
-                    TimedLease.start(lease, timeUntil(period.latestEnd())),
+                    TimedLease.start(lease, timeUntil(period.atMostUntil())),
                     LeaseStack.enter(lease)::exit,
                     configuration,
                     period));
@@ -119,7 +119,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     return left.isNegative() ? Duration.ZERO : TimedLease.capLeaseTime(left);
   }
 
-  private record LockPeriod(Instant earliestEnd, Instant latestEnd) {
+  private record LockPeriod(Instant atLeastUntil, Instant atMostUntil) {
     static LockPeriod of(LockConfiguration configuration) {
       Duration atLeast = TimedLease.capLeaseTime(configuration.getLockAtLeastFor());
       Duration atMost = TimedLease.capLeaseTime(configuration.getLockAtMostFor());
@@ -139,7 +139,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     }
 
     LockPeriod plus(Duration delay) {
-      return new LockPeriod(earliestEnd.plus(delay), latestEnd.plus(delay));
+      return new LockPeriod(atLeastUntil.plus(delay), atMostUntil.plus(delay));
     }
   }
 
@@ -162,14 +162,14 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     @Override
     protected void doUnlock() {
       exitLeaseScope.run();
-      lease.release(leases, timeUntil(period.earliestEnd()));
+      lease.release(leases, timeUntil(period.atLeastUntil()));
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
       LockPeriod nextPeriod = LockPeriod.of(next);
       return tryExtend(
-          () -> lease.extend(timeUntil(nextPeriod.latestEnd())),
+          () -> lease.extend(timeUntil(nextPeriod.atMostUntil())),
           new HeldLock(lease, exitLeaseScope, next, nextPeriod));
     }
   }

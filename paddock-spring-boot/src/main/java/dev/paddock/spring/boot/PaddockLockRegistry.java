@@ -94,7 +94,7 @@ public final class PaddockLockRegistry
     this.settings =
         new RegistrySettings(
             requireNonNull(leases, "leases"),
-            LeasedMethod.optionsThatLogLoss()
+            LeasedMethod.optionsThatLogLeaseLoss()
                 .portableLeaseTime(TimedLease.capLeaseTime(requireNonNull(leaseTime, "leaseTime"))),
             () -> renewsLocksWithTtl);
   }

@@ -89,7 +89,7 @@ public final class CloudRedisProxy implements AutoCloseable {
   }
 
   /** Makes INFO report the given Redis version, such as {@code 6.0}. */
-  public void reportVersion(String version) {
+  public void fakeRedisVersion(String version) {
     replyRewriter =
         chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);
   }

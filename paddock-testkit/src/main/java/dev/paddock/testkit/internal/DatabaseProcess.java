@@ -46,7 +46,7 @@ public final class DatabaseProcess {
     }
   }
 
-  public static DatabaseProcess mariaDb() throws IOException, InterruptedException {
+  public static DatabaseProcess startMariaDb() throws IOException, InterruptedException {
     String advice = "install mariadb-server";
     String installer = findProgramOrSkipTest("mariadb-install-db", advice);
     String program = findProgramOrSkipTest("mariadbd", advice);
@@ -59,7 +59,7 @@ public final class DatabaseProcess {
     return server;
   }
 
-  public static DatabaseProcess mySql() throws IOException, InterruptedException {
+  public static DatabaseProcess startMySql() throws IOException, InterruptedException {
     String program = System.getenv("PADDOCK_MYSQL");
     if (program == null) {
       String advice = "set PADDOCK_MYSQL to MySQL's mysqld";
@@ -83,7 +83,7 @@ public final class DatabaseProcess {
    * Starts PgBouncer in transaction mode. It exposes the server's {@code postgres} database under
    * two names: {@code postgres}, and {@code single}, which has a pool of one connection.
    */
-  public static DatabaseProcess pgBouncer(int postgresPort)
+  public static DatabaseProcess startPgBouncer(int postgresPort)
       throws IOException, InterruptedException {
     String named = System.getenv("PADDOCK_PGBOUNCER");
     String program =
@@ -162,7 +162,7 @@ public final class DatabaseProcess {
     launch(command);
     if (!process().waitFor(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         || process().exitValue() != 0) {
-      throw startupFailure(command, null);
+      throw stopAndDescribeFailure(command, null);
     }
   }
 
@@ -177,7 +177,7 @@ public final class DatabaseProcess {
         return;
       } catch (SQLException e) {
         if (process().waitFor(100, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {
-          throw startupFailure(command, e);
+          throw stopAndDescribeFailure(command, e);
         }
       }
     }
@@ -187,8 +187,8 @@ public final class DatabaseProcess {
     return requireNonNull(process);
   }
 
-  private IllegalStateException startupFailure(List<String> command, @Nullable Throwable cause)
-      throws IOException, InterruptedException {
+  private IllegalStateException stopAndDescribeFailure(
+      List<String> command, @Nullable Throwable cause) throws IOException, InterruptedException {
     String log = Files.readString(folder.resolve("log"));
     stop();
     return new IllegalStateException(command.get(0) + " failed: " + log, cause);

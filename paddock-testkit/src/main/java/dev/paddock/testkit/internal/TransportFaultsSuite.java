@@ -101,7 +101,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   }
 
   @Test
-  final void requestLost_withItsConnection_isSentAgain() throws Exception {
+  final void connectionLost_beforeRequestArrives_resendsRequest() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleUp(true);
     CompletableFuture<List<byte[]>> reply =
@@ -116,7 +116,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   }
 
   @Test
-  final void replyLost_withItsConnection_isAskedForAgain() throws Exception {
+  final void connectionLost_beforeReplyArrives_resendsRequest() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
     CompletableFuture<List<byte[]>> reply =
@@ -172,7 +172,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
   }
 
   @Test
-  final void largeValues_inBothDirections_arrive() throws Exception {
+  final void largeValue_writtenAndRead_arrivesIntact() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     byte[] large = new byte[8 * 1024 * 1024];
     large[large.length - 1] = 7;

@@ -222,7 +222,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   void version60_isAccepted() {
-    endpoint.reportVersion("6.0");
+    endpoint.fakeRedisVersion("6.0");
 
     assertWorks(endpoint.uri());
   }

@@ -93,7 +93,7 @@ final class SentinelWatchTest {
 
   private String open() {
     HostPort first = environment.await(watch.start(), SECOND);
-    watch.onPrimaryChange(
+    watch.setPrimaryChangeCallback(
         host -> {
           if (refusing) {
             return CompletableFuture.failedFuture(new IOException("it is a replica"));

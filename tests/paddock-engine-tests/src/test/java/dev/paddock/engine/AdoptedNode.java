@@ -68,7 +68,7 @@ final class AdoptedNode {
     cache =
         RawValues.build(settings.apply(node.paddock.cache(name, RawValues.INSTANCE)), confirmLoads);
     coordinator = Coordinator.of(cache);
-    writes = coordinator.writes();
+    writes = coordinator.writeSequencer();
   }
 
   private static Fleet.Node adoptedNode(Fleet fleet, String name) {

@@ -30,7 +30,7 @@ final class AdoptedOutageTest {
   private final Fleet fleet = new Fleet();
   private final AdoptedNode a =
       new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true).maxWait(ofSeconds(30)));
-  private final ReadCircuitBreaker circuit = a.coordinator.circuit(bytes("k"), 0);
+  private final ReadCircuitBreaker circuit = a.coordinator.circuitBreakerFor(bytes("k"), 0);
   private final List<CompletableFuture<Boolean>> probes = new ArrayList<>();
 
   private Claim claimInProcess() {
@@ -171,7 +171,7 @@ final class AdoptedOutageTest {
     timeOut(1);
 
     assertThat(circuit.lastTimeoutIfOpen()).isSameAs(timeout);
-    assertThat(a.coordinator.circuit(bytes("k"), 1).lastTimeoutIfOpen()).isNull();
+    assertThat(a.coordinator.circuitBreakerFor(bytes("k"), 1).lastTimeoutIfOpen()).isNull();
     assertThat(a.node.paddock.problems())
         .extracting(CacheProblem::kind)
         .containsExactly(CacheProblem.Kind.STORE_UNAVAILABLE);

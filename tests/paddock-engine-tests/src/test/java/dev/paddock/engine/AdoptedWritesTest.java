@@ -205,7 +205,7 @@ final class AdoptedWritesTest {
     WriteSequencer.Write eviction = a.writes.begin(eviction(range));
     a.writes.begin(put(K, "new"));
 
-    eviction.failed(new TimeoutException());
+    eviction.recordFailure(new TimeoutException());
 
     assertThat(read(K)).isEqualTo("nil");
   }
@@ -217,7 +217,7 @@ final class AdoptedWritesTest {
     WriteSequencer.Write clear = a.writes.begin(eviction(ALL, load));
     a.await(clear.revoke());
 
-    clear.failed(new TimeoutException());
+    clear.recordFailure(new TimeoutException());
 
     assertThat(read(K)).isEqualTo("nil");
   }
@@ -255,7 +255,8 @@ final class AdoptedWritesTest {
 
     a.node.close();
 
-    assertThat(a.writes.begin(eviction("c::other")).failed(new TimeoutException())).isFalse();
+    assertThat(a.writes.begin(eviction("c::other")).recordFailure(new TimeoutException()))
+        .isFalse();
     fleet.assertAtRest();
   }
 

@@ -155,8 +155,8 @@ final class KeysInDoubtTest {
       fill(own, "new");
       // Those that end after the lease holder are refused, but have no reason to evict.
       assertThat(stored()).isEqualTo("new");
-      assertThat(a.await(own.findsDifferentValue(bytes("new")))).isFalse();
-      assertThat(a.await(own.findsDifferentValue(bytes("newer")))).isTrue();
+      assertThat(a.await(own.checkValueDiffers(bytes("new")))).isFalse();
+      assertThat(a.await(own.checkValueDiffers(bytes("newer")))).isTrue();
     }
   }
 

@@ -81,7 +81,7 @@ final class DatabaseOverloadIT {
 
   @Test
   void mySql_timeoutsAreOverloads_andOtherErrorsAreNot() throws Exception {
-    DatabaseProcess server = DatabaseProcess.mySql();
+    DatabaseProcess server = DatabaseProcess.startMySql();
     try {
       check(server.url(), "SET max_execution_time = 200", SLEEP);
       checkR2dbc(r2dbcUrl(server), "root", "SET max_execution_time = 200", SLEEP);
@@ -92,7 +92,7 @@ final class DatabaseOverloadIT {
 
   @Test
   void mariaDb_timeoutsAreOverloads_withEitherDriver() throws Exception {
-    DatabaseProcess server = DatabaseProcess.mariaDb();
+    DatabaseProcess server = DatabaseProcess.startMariaDb();
     try {
       for (String driver : List.of("mariadb", "mysql")) {
         check(server.url().replace("mariadb", driver), "SET max_statement_time = 0.2", SLEEP);

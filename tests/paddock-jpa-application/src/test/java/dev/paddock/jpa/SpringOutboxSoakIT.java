@@ -63,7 +63,7 @@ final class SpringOutboxSoakIT {
 
   @Test
   void onMySql() throws Exception {
-    DatabaseProcess server = DatabaseProcess.mySql();
+    DatabaseProcess server = DatabaseProcess.startMySql();
     try {
       soak("MySQL", server.url());
     } finally {

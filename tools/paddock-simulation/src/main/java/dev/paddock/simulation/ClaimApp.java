@@ -61,7 +61,7 @@ final class ClaimApp {
     this.pod = pod;
     this.cache = cache;
     this.coordinator = Coordinator.of(cache);
-    this.writes = coordinator.writes();
+    this.writes = coordinator.writeSequencer();
     this.redis = new AppConnection(world, pod);
   }
 
@@ -333,7 +333,7 @@ final class ClaimApp {
               if (failure == null) {
                 write.succeeded();
               } else {
-                write.failed(failure);
+                write.recordFailure(failure);
               }
               recordOutcome(begun, failure);
               return true;

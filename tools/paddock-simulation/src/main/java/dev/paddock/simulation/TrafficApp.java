@@ -65,7 +65,7 @@ final class TrafficApp {
     this.caches = caches;
     this.redis = new TrafficConnection(world, pod);
     // Write through the first cache. Only Incident runs have several caches, and they never write.
-    this.writes = Coordinator.of(caches.get(0)).writes();
+    this.writes = Coordinator.of(caches.get(0)).writeSequencer();
   }
 
   CompletableFuture<?> call(Arrival arrival) {

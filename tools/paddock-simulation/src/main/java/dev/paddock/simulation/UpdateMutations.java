@@ -74,7 +74,7 @@ final class UpdateMutations {
             "no-eviction-after-delete",
             "the old row stays if it keeps a deleting transaction's value out",
             UNCOMMITTED_LOAD_FILE,
-            "grant.findsDifferentValue(bytes)",
+            "grant.checkValueDiffers(bytes)",
             "completedFuture(false)"),
         of(
             "superseded-fill-ignored",

@@ -26,7 +26,7 @@ public final class ListenerBeans<L> {
   private final ObjectProvider<L> provider;
   private final boolean hasListenerBeans;
   private final Queue<Consumer<List<L>>> pendingActions = new ArrayDeque<>();
-  private final AtomicInteger earlyEventCount = new AtomicInteger();
+  private final AtomicInteger startupEventCount = new AtomicInteger();
   private final AtomicBoolean failureLogged = new AtomicBoolean();
   private volatile @Nullable List<L> listeners;
 
@@ -52,8 +52,8 @@ public final class ListenerBeans<L> {
     List<L> known = listeners;
     if (known != null) {
       deliver(event, known);
-    } else if (earlyEventCount.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
-      whenResolved(all -> deliver(event, all));
+    } else if (startupEventCount.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
+      whenListenersExist(all -> deliver(event, all));
     }
   }
 
@@ -72,7 +72,7 @@ public final class ListenerBeans<L> {
   }
 
   /** Runs an action once the listener beans exist, after any events that were buffered earlier. */
-  public void whenResolved(Consumer<List<L>> action) {
+  public void whenListenersExist(Consumer<List<L>> action) {
     List<L> known;
     synchronized (pendingActions) {
       known = listeners;

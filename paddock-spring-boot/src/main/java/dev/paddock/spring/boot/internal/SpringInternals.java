@@ -211,7 +211,7 @@ public final class SpringInternals {
         "a static list of replicas is mistaken for localhost");
   }
 
-  public static @Nullable Object @Nullable [] parameters(SimpleKey key) {
+  public static @Nullable Object @Nullable [] keyParameters(SimpleKey key) {
     return readField(
         key,
         "params",

@@ -332,7 +332,7 @@ final class AdoptedLifecycleIT {
             SpringInternals.lettuceConfiguration(
                 new LettuceConnectionFactory(new RedisStandaloneConfiguration())))
         .isNotNull();
-    assertThat(SpringInternals.parameters(new SimpleKey(1, 2))).containsExactly(1, 2);
+    assertThat(SpringInternals.keyParameters(new SimpleKey(1, 2))).containsExactly(1, 2);
     assertThat(log.getAll()).doesNotContain("cannot read");
   }
 }

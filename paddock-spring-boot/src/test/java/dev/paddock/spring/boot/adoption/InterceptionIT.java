@@ -335,11 +335,13 @@ final class InterceptionIT {
       ProxyFactory swappable = new ProxyFactory();
       swappable.setTargetSource(new HotSwappableTargetSource(new LettuceConnectionFactory()));
       for (Object factory : List.of(context.getBean("factory"), swappable.getProxy())) {
-        assertThat(interception.isPlain(interception.unwrap((RedisConnectionFactory) factory), ""))
+        assertThat(
+                interception.isPlainOrWarn(
+                    interception.unwrap((RedisConnectionFactory) factory), ""))
             .isFalse();
       }
       StringRedisTemplate scoped = context.getBean(StringRedisTemplate.class);
-      assertThat(interception.isPlain(interception.unwrap(scoped), "")).isTrue();
+      assertThat(interception.isPlainOrWarn(interception.unwrap(scoped), "")).isTrue();
       assertThat(later(() -> interception.unwrap(scoped)).join())
           .isNotSameAs(interception.unwrap(scoped));
     }
@@ -361,11 +363,11 @@ final class InterceptionIT {
             return null;
           }
         };
-    assertThat(interception.isPlain(starts, "")).isTrue();
-    assertThat(interception.isPlain(rewrites, "")).isFalse();
-    assertThat(interception.isPlain(interception.unwrap(proxy(starts, new Traces())), ""))
+    assertThat(interception.isPlainOrWarn(starts, "")).isTrue();
+    assertThat(interception.isPlainOrWarn(rewrites, "")).isFalse();
+    assertThat(interception.isPlainOrWarn(interception.unwrap(proxy(starts, new Traces())), ""))
         .isFalse();
     List<String> trusted = List.of(rewrites.getClass().getName());
-    assertThat(new Interception(plain.context, trusted).isPlain(rewrites, "")).isTrue();
+    assertThat(new Interception(plain.context, trusted).isPlainOrWarn(rewrites, "")).isTrue();
   }
 }

@@ -73,7 +73,7 @@ final class PropertiesPageTest {
 
   private static String kindsThatRead(String name) {
     boolean needsValues =
-        AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)
+        AdoptedOptions.NON_INHERITED_PROPERTIES.contains(name)
             || AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(name);
     return switch (name) {
       case "enabled" -> "all";

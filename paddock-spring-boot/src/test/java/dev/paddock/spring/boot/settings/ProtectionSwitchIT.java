@@ -92,7 +92,7 @@ final class ProtectionSwitchIT {
         .orElseThrow()
         .getOrOpenAdopted(cache)
         .coordinator()
-        .observation()
+        .observeModeStats()
         .counts();
   }
 

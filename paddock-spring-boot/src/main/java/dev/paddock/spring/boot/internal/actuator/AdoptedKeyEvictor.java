@@ -31,7 +31,7 @@ import org.springframework.data.redis.cache.RedisCache;
  */
 record AdoptedKeyEvictor(ConfigurableListableBeanFactory beans, String cacheName) {
   WebEndpointResponse<Map<String, Object>> evict(String key) {
-    if (beans.getBean(ProtectionSwitch.class).aliases().isOrHasAlias(cacheName)) {
+    if (beans.getBean(ProtectionSwitch.class).aliases().isPartOfRename(cacheName)) {
       return badRequest("its manager renames this cache, and the endpoint cannot choose a tenant");
     }
     if (!hasAdoptedWriter()) {

@@ -30,16 +30,16 @@ final class ReloadTracker {
   private record ReloadHistory(String cache, long lastLoadEndNanos, List<Reload> reloads) {
     ReloadHistory withLoad(long startNanos, long endNanos, boolean waited) {
       if (startNanos - lastLoadEndNanos > 0) {
-        return withNewest(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
+        return withNewestReload(endNanos, new Reload(endNanos - lastLoadEndNanos, waited), 0);
       }
       // This event began before the last recorded load ended, so treat it as part of that load. If
       // the event is a wait, mark that load as having had waiters.
       return waited && !reloads.isEmpty() && !reloads.get(0).hadWaiters
-          ? withNewest(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
+          ? withNewestReload(lastLoadEndNanos, new Reload(reloads.get(0).intervalNanos, true), 1)
           : this;
     }
 
-    private ReloadHistory withNewest(long nanos, Reload newest, int replaced) {
+    private ReloadHistory withNewestReload(long nanos, Reload newest, int replaced) {
       return new ReloadHistory(
           cache,
           nanos,

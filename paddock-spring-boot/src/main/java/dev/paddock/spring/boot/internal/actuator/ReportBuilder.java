@@ -33,7 +33,7 @@ import org.springframework.cache.CacheManager;
 /** Gathers the report of all caches that are in use. Creates no bean and sends no command. */
 final class ReportBuilder {
   private final ConfigurableListableBeanFactory beans;
-  private final StatsCollector counts;
+  private final StatsCollector statsCollector;
   private final List<CacheManager> managers;
   private final ProtectionSwitch protectionSwitch;
 
@@ -41,7 +41,7 @@ final class ReportBuilder {
 
   private ReportBuilder(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
-    this.counts =
+    this.statsCollector =
         Beans.existingSingletons(beans, StatsCollector.class).stream()
             .findAny()
             .orElseGet(StatsCollector::new);
@@ -101,7 +101,7 @@ final class ReportBuilder {
   private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<CacheInstance> parts = List.of(new CacheInstance(paddock, cache));
-    ReportStats stats = counts.statsOf(cache.name());
+    ReportStats stats = statsCollector.statsOf(cache.name());
     TuningAdvice advice =
         name == null
             ? null
@@ -120,12 +120,12 @@ final class ReportBuilder {
         parts.stream()
             .map(part -> part.engine().name())
             .distinct()
-            .map(counts::statsOf)
+            .map(statsCollector::statsOf)
             .reduce(ReportStats::plus)
             .orElseThrow();
     ReportStats stats =
         same.stream()
-            .map(each -> ReportStats.of(each.cache.coordinator().observation().counts()))
+            .map(each -> ReportStats.of(each.cache.coordinator().observeModeStats().counts()))
             .reduce(whileOn, ReportStats::plus);
     AdoptedCache cache = same.get(0).cache;
     Map<String, Object> settings = effectiveSettings(same.get(0));
@@ -146,7 +146,7 @@ final class ReportBuilder {
             parts,
             mode,
             changeable,
-            expiry != null && expiry.mayRefresh());
+            expiry != null && expiry.supportsEarlyRefresh());
     return new CacheReport(parts, true, mode, settings, stats, TuningAdvice.of(profile, basis));
   }
 
@@ -179,7 +179,7 @@ final class ReportBuilder {
         mayRefresh
             && timeToLive != null
             && parts.stream().anyMatch(part -> hasWaitsAtExpiry(part.engine(), timeToLive)),
-        parts.stream().anyMatch(part -> counts.wasSourceOverloaded(part.engine().name())),
+        parts.stream().anyMatch(part -> statsCollector.wasSourceOverloaded(part.engine().name())),
         parts.get(0).engine().configuration().loadLimit() != null);
   }
 
@@ -188,6 +188,6 @@ final class ReportBuilder {
     Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
     return config.earlyRefresh() == 0
         && config.earlyRefreshAt() >= 1
-        && counts.reloadTracker.hasWaitsAtExpiry(engine.name(), shortest);
+        && statsCollector.reloadTracker.hasWaitsAtExpiry(engine.name(), shortest);
   }
 }

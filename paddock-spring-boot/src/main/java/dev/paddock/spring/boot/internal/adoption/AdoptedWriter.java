@@ -26,8 +26,8 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  */
 public final class AdoptedWriter implements MethodInterceptor {
   private final RedisCacheWriter target;
-  private volatile Supplier<@Nullable WriterDispatcher> writerCallsFactory = () -> null;
-  private volatile @Nullable WriterDispatcher writerCalls;
+  private volatile Supplier<@Nullable WriterDispatcher> dispatcherFactory = () -> null;
+  private volatile @Nullable WriterDispatcher dispatcher;
 
   private AdoptedWriter(RedisCacheWriter target) {
     this.target = target;
@@ -64,7 +64,7 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   public static boolean isAdopted(@Nullable Object writer) {
     AdoptedWriter own = interceptorOf(writer);
-    return own != null && own.writerCalls != null;
+    return own != null && own.dispatcher != null;
   }
 
   /**
@@ -73,21 +73,21 @@ public final class AdoptedWriter implements MethodInterceptor {
    */
   public static boolean handlesCache(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.dispatcher;
     return known != null && known.cache(cache) != null;
   }
 
   /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
   public static boolean bypassesProtection(@Nullable Object writer, String cache) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.dispatcher;
     AdoptedCache adopted = known == null ? null : known.cache(cache);
     return adopted != null && adopted.bypass() != null;
   }
 
   public static boolean hasOutbox(RedisCacheWriter writer) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.dispatcher;
     return known != null && known.hasOutbox();
   }
 
@@ -97,7 +97,7 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   static boolean allowsDirectAccess(RedisCacheWriter writer) {
     AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.writerCalls;
+    WriterDispatcher known = own == null ? null : own.dispatcher;
     return known != null && known.writer().allowsDirectAccess();
   }
 
@@ -107,18 +107,18 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
   void attach(WriterDispatcher first, Supplier<@Nullable WriterDispatcher> again) {
-    writerCallsFactory = again;
-    writerCalls = first;
+    dispatcherFactory = again;
+    dispatcher = first;
   }
 
-  private @Nullable WriterDispatcher currentWriterCalls() {
-    WriterDispatcher known = writerCalls;
+  private @Nullable WriterDispatcher getOrRenewDispatcher() {
+    WriterDispatcher known = dispatcher;
     WriterDispatcher renewed =
-        known != null && known.writer().store().isClosed() ? writerCallsFactory.get() : null;
+        known != null && known.writer().store().isClosed() ? dispatcherFactory.get() : null;
     if (renewed != null) {
-      writerCalls = renewed;
+      dispatcher = renewed;
     }
-    return writerCalls;
+    return dispatcher;
   }
 
   @Override
@@ -129,7 +129,7 @@ public final class AdoptedWriter implements MethodInterceptor {
           ? proxyFor((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
-    WriterDispatcher calls = currentWriterCalls();
+    WriterDispatcher calls = getOrRenewDispatcher();
     return calls == null ? WriterDispatcher.passThrough(call) : calls.serve(call, name, key);
   }
 }

@@ -141,7 +141,7 @@ public final class Adoption implements AutoCloseable {
           wrapped ? found.writer() : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::proxyFor);
       if (!AdoptedWriter.isAdopted(proxy)) {
         requireNonNull(AdoptedWriter.interceptorOf(proxy))
-            .attach(newWriterCalls(writer, owner, store), () -> recreateWriterCalls(writer, owner));
+            .attach(newDispatcher(writer, owner, store), () -> recreateDispatcher(writer, owner));
       }
       if (!wrapped) {
         found.field().set(proxy);
@@ -177,7 +177,7 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
-  private WriterDispatcher newWriterCalls(
+  private WriterDispatcher newDispatcher(
       RedisCacheWriter writer, Object owner, AdoptedStore store) {
     return new WriterDispatcher(writer, store, name -> keyPrefix(owner, name));
   }
@@ -203,15 +203,15 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Returns a new dispatcher for a writer whose store has closed, or null if no store opens. */
-  private @Nullable WriterDispatcher recreateWriterCalls(RedisCacheWriter writer, Object owner) {
+  private @Nullable WriterDispatcher recreateDispatcher(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
-    AdoptedStore known = existingStore(factory);
+    AdoptedStore known = getOrRetireStore(factory);
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
       return null;
     }
     try {
       AdoptedStore store = storeForWriter(writer);
-      return store == null ? null : newWriterCalls(writer, owner, store);
+      return store == null ? null : newDispatcher(writer, owner, store);
     } catch (RuntimeException e) {
       log.debug("Cannot adopt a restarted connection factory", e);
       return null;
@@ -244,7 +244,7 @@ public final class Adoption implements AutoCloseable {
    * database. An application may switch databases on every request, so at most one store per minute
    * is replaced. For the rest of that minute, this returns the closed store.
    */
-  private @Nullable AdoptedStore existingStore(RedisConnectionFactory factory) {
+  private @Nullable AdoptedStore getOrRetireStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);
     if (store == null || !store.route().isRetired()) {
       return store;
@@ -266,7 +266,7 @@ public final class Adoption implements AutoCloseable {
   private @Nullable AdoptedStore getOrOpenStore(
       RedisConnectionFactory factory, boolean background) {
     while (!closed) {
-      AdoptedStore store = existingStore(factory);
+      AdoptedStore store = getOrRetireStore(factory);
       if (store != null) {
         if (background) {
           store.route().preferReactiveConnection();
@@ -293,7 +293,7 @@ public final class Adoption implements AutoCloseable {
     var observer = storeListener;
     Consumer<AdoptedStore> opened = observer.apply(factory);
     Function<FactoryRoute, AdoptedStore> open = storeOpener.get();
-    boolean plain = interception.isPlain(factory, INTERCEPTION_WARNING);
+    boolean plain = interception.isPlainOrWarn(factory, INTERCEPTION_WARNING);
     lock.lock();
     try {
       if (closed || stores.containsKey(factory) || !observer.equals(storeListener)) {
@@ -320,7 +320,7 @@ public final class Adoption implements AutoCloseable {
   /** Gets or opens the store for a cache-aside or coordinated cache. Returns null if it cannot. */
   public @Nullable AdoptedStore findOrOpenStore(RedisConnectionFactory given) {
     RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
-    AdoptedStore known = existingStore(factory);
+    AdoptedStore known = getOrRetireStore(factory);
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;
     }

@@ -122,9 +122,9 @@ public final class CacheExpiry {
    * The expiry that the application has configured for a cache.
    *
    * @param timeToLive zero if values never expire; null if a function decides, or managers disagree
-   * @param mayRefresh whether early refresh would work, given a TTL
+   * @param supportsEarlyRefresh whether early refresh would work, given a TTL
    */
-  public record ConfiguredExpiry(@Nullable Duration timeToLive, boolean mayRefresh) {}
+  public record ConfiguredExpiry(@Nullable Duration timeToLive, boolean supportsEarlyRefresh) {}
 
   /** Returns the configured expiry of each existing Redis cache, by its name in the report. */
   public static Map<String, ConfiguredExpiry> configuredExpiries(

@@ -28,7 +28,11 @@ import org.springframework.core.Ordered;
 import org.springframework.core.type.AnnotationMetadata;
 
 /** Registers the advice for {@link Leased} methods. */
-@Import({LeasedConfiguration.ProxyCreator.class, LeasedProxyCheck.class, LeasedShutdown.class})
+@Import({
+  LeasedConfiguration.AutoProxyRegistrar.class,
+  LeasedProxyCheck.class,
+  LeasedShutdown.class
+})
 public final class LeasedConfiguration {
   LeasedConfiguration() {}
 
@@ -59,8 +63,8 @@ public final class LeasedConfiguration {
     return ((LeasedInterceptor) advisor.getAdvice())::finishStartup;
   }
 
-  static final class ProxyCreator implements ImportBeanDefinitionRegistrar {
-    ProxyCreator() {}
+  static final class AutoProxyRegistrar implements ImportBeanDefinitionRegistrar {
+    AutoProxyRegistrar() {}
 
     @Override
     public void registerBeanDefinitions(

@@ -32,7 +32,7 @@ public final class FactoryStores {
   static final String REDISSON_FACTORY_CLASS =
       "org.redisson.spring.data.connection.RedissonConnectionFactory";
 
-  private static final String ONE_DATABASE_WARNING =
+  private static final String ROUTING_IGNORED_WARNING =
       "the Paddock bean and locks bypass it, and use one database for all callers";
 
   static final String NO_CACHING_WARNING =
@@ -107,7 +107,7 @@ public final class FactoryStores {
       Logs.of(FactoryStores.class)
           .warn(
               Interception.warningMessage(
-                  unwrapped, obstacle, forManager ? NO_CACHING_WARNING : ONE_DATABASE_WARNING));
+                  unwrapped, obstacle, forManager ? NO_CACHING_WARNING : ROUTING_IGNORED_WARNING));
     }
     return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
   }

@@ -63,7 +63,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private volatile boolean timeScriptDenied;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
-    this(FactoryRoute.followingAddressChanges(factory, true), true);
+    this(FactoryRoute.newAddressFollowingRoute(factory, true), true);
     route.enableSubscriptions(environment);
   }
 

@@ -195,7 +195,7 @@ public final class Interception {
    * Returns whether an unwrapped factory or template is {@linkplain Interception plain}. If it has
    * untrusted AOP advice, logs one warning with the given consequence.
    */
-  public boolean isPlain(Object object, String consequence) {
+  public boolean isPlainOrWarn(Object object, String consequence) {
     String obstacle = interceptingClassName(object);
     if (obstacle != null
         && object instanceof Advised proxy

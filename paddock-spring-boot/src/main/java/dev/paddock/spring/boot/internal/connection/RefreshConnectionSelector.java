@@ -52,7 +52,7 @@ final class RefreshConnectionSelector {
     }
   }
 
-  ConnectionKind kindForScript(byte[][] args) {
+  ConnectionKind selectForScript(byte[][] args) {
     if (!anyRefreshStarted || args.length == 0 || args[0].length < OWNER_ID_BYTES) {
       return ConnectionKind.DEFAULT;
     }

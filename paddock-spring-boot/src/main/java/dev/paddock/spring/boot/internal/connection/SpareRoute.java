@@ -21,7 +21,7 @@ public final class SpareRoute implements AutoCloseable {
 
   private SpareRoute(SpareConnection connection) {
     this.connection = connection;
-    this.route = FactoryRoute.followingAddressChanges(connection, false);
+    this.route = FactoryRoute.newAddressFollowingRoute(connection, false);
   }
 
   /** Returns a route that connects lazily, or null if the factory does not support one. */

@@ -29,6 +29,6 @@ public record AdoptedCache(
   }
 
   public WriteSequencer writes() {
-    return coordinator().writes();
+    return coordinator().writeSequencer();
   }
 }

@@ -44,7 +44,7 @@ public final class AdoptedOptions {
           "max-queued-invalidations",
           "return-when-queued");
 
-  public static final Set<String> PER_CACHE_PROPERTIES =
+  public static final Set<String> NON_INHERITED_PROPERTIES =
       Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
 
   public static final Set<String> IGNORED_WHEN_COORDINATED =
@@ -131,7 +131,8 @@ public final class AdoptedOptions {
     settings
         .keySet()
         .removeIf(
-            each -> !INHERITED_PROPERTIES.contains(each) && !PER_CACHE_PROPERTIES.contains(each));
+            each ->
+                !INHERITED_PROPERTIES.contains(each) && !NON_INHERITED_PROPERTIES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (!hasMaxWait) {
       // Report "fail" as "run-method": without max-wait, a timed-out waiter runs its method.
@@ -164,7 +165,7 @@ public final class AdoptedOptions {
       lease.applyTo(builder);
     }
     CacheOptions.applyToBuilder(name, properties, builder, common);
-    Set<String> own = new HashSet<>(PER_CACHE_PROPERTIES);
+    Set<String> own = new HashSet<>(NON_INHERITED_PROPERTIES);
     if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
       own.remove("early-refresh");
     }

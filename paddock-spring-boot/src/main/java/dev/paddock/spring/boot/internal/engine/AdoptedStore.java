@@ -150,10 +150,10 @@ public final class AdoptedStore {
   }
 
   public Set<CacheUsage> usagesOf(AdoptedCache cache) {
-    return usagesByName(cache.name());
+    return usagesForName(cache.name());
   }
 
-  private Set<CacheUsage> usagesByName(String name) {
+  private Set<CacheUsage> usagesForName(String name) {
     return usagesByCache.computeIfAbsent(name, absent -> ConcurrentHashMap.newKeySet());
   }
 
@@ -217,7 +217,7 @@ public final class AdoptedStore {
     if (!(usage == CacheUsage.CACHE_ASIDE ? options.isEnabled() : options.isAdopted())) {
       return Optional.empty();
     }
-    usagesByName(name).add(usage);
+    usagesForName(name).add(usage);
     return allCachesByName.computeIfAbsent(name, absent -> tryBuildCache(name, options));
   }
 
@@ -227,7 +227,7 @@ public final class AdoptedStore {
         new AdoptedWording(
             name.equals(OVERFLOW_CACHE_NAME) ? () -> "" : reported,
             properties,
-            usagesByName(name),
+            usagesForName(name),
             timeoutAdvice);
     try {
       var builder = paddock.cache(CacheOptions.engineCacheName(name), RawValues.INSTANCE);

@@ -55,7 +55,7 @@ final class AdoptedWording extends PropertyWording {
         ? AdoptedOptions.INHERITED_PROPERTIES.contains(property)
             && !AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(property)
         : AdoptedOptions.INHERITED_PROPERTIES.contains(property)
-            || AdoptedOptions.PER_CACHE_PROPERTIES.contains(property);
+            || AdoptedOptions.NON_INHERITED_PROPERTIES.contains(property);
   }
 
   private boolean isCoordinatedOnly() {
@@ -74,7 +74,7 @@ final class AdoptedWording extends PropertyWording {
 
   /** Returns false for a coordinated cache, whose keys are hashed and might not be in Redis. */
   @Override
-  public boolean hasReadableKeys() {
+  public boolean hasUnhashedKeys() {
     return !usages.contains(CacheUsage.COORDINATED);
   }
 

@@ -89,7 +89,7 @@ public final class CacheAliases {
         : requireNonNullElse(origin.configuredName, origin.declaredNames.get(0));
   }
 
-  public boolean isOrHasAlias(String name) {
+  public boolean isPartOfRename(String name) {
     return aliasesByActualName.containsKey(name)
         || aliasesByActualName.values().stream()
             .anyMatch(origin -> origin.declaredNames.contains(name));

@@ -45,7 +45,7 @@ final class ClientTimeouts {
    * Creates the exception for a read that the circuit breaker rejects. It copies the type and cause
    * of an earlier timeout instead of reusing it, because callers may modify what they catch.
    */
-  static RuntimeException newSimilarTimeout(Throwable timeout) {
+  static RuntimeException copyTimeoutException(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);
     if (timeout instanceof QueryTimeoutException) {
       return new QueryTimeoutException(READ_NOT_SENT_MESSAGE, cause);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GuardedRead {
   private final Coordinator coordinator;
-  private final @Nullable ReadCircuitBreaker circuit;
+  private final @Nullable ReadCircuitBreaker circuitBreaker;
   private final Runnable onFailure;
   private final boolean callerIgnoresErrors;
   private final FactoryRoute route;
@@ -31,13 +31,13 @@ public final class GuardedRead {
 
   public GuardedRead(
       Coordinator coordinator,
-      @Nullable ReadCircuitBreaker circuit,
+      @Nullable ReadCircuitBreaker circuitBreaker,
       boolean callerIgnoresErrors,
       FactoryRoute route,
       byte[] key,
       Runnable onFailure) {
     this.coordinator = coordinator;
-    this.circuit = circuit;
+    this.circuitBreaker = circuitBreaker;
     this.callerIgnoresErrors = callerIgnoresErrors;
     this.route = route;
     this.key = key;
@@ -82,19 +82,19 @@ public final class GuardedRead {
   }
 
   private @Nullable RuntimeException rejectIfCircuitOpen() {
-    Throwable timeout = circuit == null ? null : circuit.lastTimeoutIfOpen();
+    Throwable timeout = circuitBreaker == null ? null : circuitBreaker.lastTimeoutIfOpen();
     if (timeout == null
-        || !(callerIgnoresErrors || requireNonNull(circuit).callersIgnoreReadErrors())) {
+        || !(callerIgnoresErrors || requireNonNull(circuitBreaker).callersIgnoreReadErrors())) {
       return null;
     }
     coordinator.suspectOutage();
     onFailure.run();
-    return ClientTimeouts.newSimilarTimeout(timeout);
+    return ClientTimeouts.copyTimeoutException(timeout);
   }
 
   private void recordReply() {
-    if (circuit != null) {
-      circuit.recordReply();
+    if (circuitBreaker != null) {
+      circuitBreaker.recordReply();
     }
   }
 
@@ -107,19 +107,19 @@ public final class GuardedRead {
       coordinator.suspectOutage();
     }
     // Do not count an interrupted read as a failure, because it says nothing about Redis.
-    if (circuit == null || Thread.currentThread().isInterrupted()) {
+    if (circuitBreaker == null || Thread.currentThread().isInterrupted()) {
       return;
     }
     onFailure.run();
     if (ClientTimeouts.isTimeout(failure)) {
-      circuit.recordTimeout(
+      circuitBreaker.recordTimeout(
           failure,
           () ->
               completedFuture(true)
                   .thenCompose(ignored -> route.probe(key, reactive))
                   .handle((value, error) -> error == null || !ClientTimeouts.isTimeout(error)));
     } else {
-      circuit.recordFailure(failure);
+      circuitBreaker.recordFailure(failure);
     }
   }
 }

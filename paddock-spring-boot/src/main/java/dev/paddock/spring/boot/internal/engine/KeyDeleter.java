@@ -41,7 +41,7 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
-  public boolean hasSignalledLoads() {
+  public boolean usesSignalKeys() {
     return route.hasSignalledLoads();
   }
 

@@ -307,6 +307,6 @@ public final class ProtectionSwitch
         mode == ProtectionMode.ON
             ? null
             : new BypassMode(
-                mode == ProtectionMode.OBSERVE ? engine.observation() : null, revokes));
+                mode == ProtectionMode.OBSERVE ? engine.observeModeStats() : null, revokes));
   }
 }

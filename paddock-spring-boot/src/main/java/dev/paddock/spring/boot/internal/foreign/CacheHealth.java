@@ -39,7 +39,7 @@ final class CacheHealth {
   private final AtomicBoolean warnedOfUnsharedCache = new AtomicBoolean();
   private final AtomicBoolean warnedOfUnformattableKey = new AtomicBoolean();
   private volatile long assumeUnsharedUntilNanos = System.nanoTime();
-  private volatile boolean putsAppearLate;
+  private volatile boolean hasDelayedPuts;
   private volatile long pollingPausedUntilNanos = System.nanoTime();
   private volatile long assumeFailingUntilNanos = System.nanoTime();
 
@@ -103,11 +103,11 @@ final class CacheHealth {
    * @param outdated whether that load ended before the caller's miss
    */
   boolean shouldAwaitLatePut(boolean outdated) {
-    return (putsAppearLate || !outdated) && pollingPausedUntilNanos - System.nanoTime() <= 0;
+    return (hasDelayedPuts || !outdated) && pollingPausedUntilNanos - System.nanoTime() <= 0;
   }
 
   void recordLatePutPoll(boolean found) {
-    putsAppearLate = found;
+    hasDelayedPuts = found;
     pollingPausedUntilNanos = System.nanoTime() + (found ? 0 : POLLING_PAUSE_NANOS);
   }
 

@@ -72,7 +72,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
     ObserveModeStats observation = bypass == null ? null : bypass.observation();
     if (observation != null) {
       observation.sampleAvoidableLoad(
-          () -> ForeignCaches.<@Nullable Object>bypassingProxies(() -> cache.get(key)));
+          () -> ForeignCaches.<@Nullable Object>callWithoutProxies(() -> cache.get(key)));
     }
   }
 
@@ -98,7 +98,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    * skipped shortly after a failed read. They are also skipped while Redis is unreachable, unless
    * the cache has a load limit: Paddock must see a miss to apply the limit.
    */
-  public boolean skipsExtraRead() {
+  public boolean shouldSkipExtraRead() {
     return health().hasRecentReadFailure()
         || (!sharedState.revoker().isRedisReachable() && loadLimitOnlyEntry() == null);
   }
@@ -122,15 +122,15 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    * slow down every hit.
    */
   public Cache.@Nullable ValueWrapper read(Object key) {
-    Cache.ValueWrapper hit = readUncounted(key);
+    Cache.ValueWrapper hit = readWithoutEvent(key);
     adopted.coordinator().onRead(PLACEHOLDER_KEY, hit != null);
     return hit;
   }
 
-  Cache.@Nullable ValueWrapper readUncounted(Object key) {
+  Cache.@Nullable ValueWrapper readWithoutEvent(Object key) {
     sharedState.l1Detector().recordCacheClass(adopted.engine().name(), cache);
     try {
-      return ForeignCaches.<Cache.@Nullable ValueWrapper>bypassingProxies(() -> cache.get(key));
+      return ForeignCaches.<Cache.@Nullable ValueWrapper>callWithoutProxies(() -> cache.get(key));
     } catch (RuntimeException e) {
       health().onFailedRead();
       if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
@@ -160,7 +160,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   /** Evicts a key without revoking its lease, which a newer load may hold by now. */
   void evictKeepingLease(Object key) {
     try {
-      ForeignCaches.bypassingProxies(
+      ForeignCaches.callWithoutProxies(
           () -> {
             if (transactionAware) {
               return cache.evictIfPresent(key);
@@ -203,7 +203,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
           store().commandTimeout());
       CommitRevocations.revokeAgainLater(this, range);
     }
-    return ForeignCaches.bypassingProxies(write);
+    return ForeignCaches.callWithoutProxies(write);
   }
 
   private @Nullable KeyRange rangeToRevoke(@Nullable Object key) {

@@ -91,7 +91,7 @@ public final class ForeignCaches {
   }
 
   /** Returns the name of a {@code coordinate} property that is true, or null if there is none. */
-  public static @Nullable String enablingProperty(PaddockProperties properties) {
+  public static @Nullable String findEnablingProperty(PaddockProperties properties) {
     return CacheOptions.cacheNames(properties).stream()
         .filter(name -> isCoordinationRequested(name, properties))
         .map(
@@ -104,7 +104,7 @@ public final class ForeignCaches {
 
   /** Opens the engine at startup, so that the first call does not have to. */
   public void start(BeanFactory beans) {
-    String property = enablingProperty(properties);
+    String property = findEnablingProperty(properties);
     if (property == null) {
       return;
     }
@@ -224,7 +224,7 @@ public final class ForeignCaches {
   }
 
   /** Runs a task, and keeps {@link RevokingProxyFactory} from intercepting its cache calls. */
-  public static <T extends @Nullable Object> T bypassingProxies(Supplier<T> task) {
+  public static <T extends @Nullable Object> T callWithoutProxies(Supplier<T> task) {
     Boolean outer = PROXIES_BYPASSED.get();
     PROXIES_BYPASSED.set(true);
     try {

@@ -91,7 +91,7 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
   @Override
   public @Nullable Found<Object> readAgain() {
     try {
-      return toFound(foreignCache.readUncounted(key));
+      return toFound(foreignCache.readWithoutEvent(key));
     } catch (RuntimeException e) {
       return null;
     }
@@ -127,7 +127,7 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
             engine().configuration().maxWait().toNanos() - (System.nanoTime() - missedAtNanos));
     long pauseNanos = TimeUnit.MILLISECONDS.toNanos(8);
     for (;
-        leftNanos > 0 && !foreignCache.skipsExtraRead();
+        leftNanos > 0 && !foreignCache.shouldSkipExtraRead();
         leftNanos -= pauseNanos, pauseNanos *= 2) {
       try {
         TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, leftNanos));

@@ -47,7 +47,7 @@ final class L1CacheDetector {
     for (CacheManager manager : managersByCacheName.getOrDefault(name, Set.of())) {
       try {
         Cache declared =
-            ForeignCaches.<@Nullable Cache>bypassingProxies(() -> manager.getCache(name));
+            ForeignCaches.<@Nullable Cache>callWithoutProxies(() -> manager.getCache(name));
         if (declared != null) {
           recordCacheClass(name, declared);
         }

@@ -32,7 +32,7 @@ final class LeaseRevoker extends KeyDeleter {
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String timeoutAdvice;
-  private final AtomicBoolean probing = new AtomicBoolean();
+  private final AtomicBoolean probeInProgress = new AtomicBoolean();
   private volatile boolean outageSuspected;
   private volatile long nextProbeNanos = System.nanoTime();
   private volatile long nextWarningNanos = System.nanoTime();
@@ -64,13 +64,13 @@ final class LeaseRevoker extends KeyDeleter {
 
   /** Probes Redis with a write, because during a failover it may answer reads but pause writes. */
   private void probe() {
-    if (probing.compareAndSet(false, true)) {
+    if (probeInProgress.compareAndSet(false, true)) {
       super.revoke(List.of(PROBE_KEY))
           .whenComplete(
               (answer, failure) -> {
                 outageSuspected = failure != null;
                 nextProbeNanos = System.nanoTime() + (failure == null ? 0 : PROBE_INTERVAL_NANOS);
-                probing.set(false);
+                probeInProgress.set(false);
               });
     }
   }

@@ -46,7 +46,7 @@ final class AsyncLoadAdapter {
   private final Function<ContextView, MethodLoad> loadFactory;
 
   /** Whether a load may outlive its subscriber's transaction, as in Paddock's own caches. */
-  private final boolean outlivesTransaction;
+  private final boolean mayOutliveTransaction;
 
   /** The method's publisher. Subscribers share it, because the invoker can be called only once. */
   private final Supplier<Object> methodPublisher;
@@ -54,11 +54,11 @@ final class AsyncLoadAdapter {
   AsyncLoadAdapter(
       CacheOperationInvoker invoker,
       Method method,
-      boolean outlivesTransaction,
+      boolean mayOutliveTransaction,
       Function<ContextView, MethodLoad> loadFactory) {
     this.invoker = invoker;
     this.method = method;
-    this.outlivesTransaction = outlivesTransaction;
+    this.mayOutliveTransaction = mayOutliveTransaction;
     this.loadFactory = loadFactory;
     SingletonSupplier<CompletableFuture<Object>> once =
         SingletonSupplier.of(
@@ -104,7 +104,7 @@ final class AsyncLoadAdapter {
                   load.getOrLoadAsync(
                       innermost -> {
                         Context context =
-                            outlivesTransaction
+                            mayOutliveTransaction
                                 ? Caller.withoutTransaction(subscriber)
                                 : Context.of(subscriber);
                         CompletableFuture<@Nullable Object> running =
@@ -112,7 +112,7 @@ final class AsyncLoadAdapter {
                                 .cast(Object.class)
                                 .contextWrite(context.putNonNull(ActiveLoad.class, innermost))
                                 .toFuture();
-                        if (!outlivesTransaction) {
+                        if (!mayOutliveTransaction) {
                           load.whenCancelled().thenRun(() -> running.cancel(false));
                         }
                         return running;
@@ -126,7 +126,7 @@ final class AsyncLoadAdapter {
    * caller must get the cached value if the method fails partway.
    */
   private Flux<Object> loadAsFlux(Supplier<Flux<Object>> body, boolean refresh) {
-    if (outlivesTransaction || refresh) {
+    if (mayOutliveTransaction || refresh) {
       return loadAsMono(() -> body.get().collectList())
           .flatMapIterable(AsyncLoadAdapter::toIterable);
     }

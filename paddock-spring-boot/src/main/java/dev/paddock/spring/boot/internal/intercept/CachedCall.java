@@ -314,7 +314,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     if (bypass != null) {
       return observedLoad.getOrLoad(bypass, cacheGet);
     }
-    if (foreign.skipsExtraRead()) {
+    if (foreign.shouldSkipExtraRead()) {
       return cacheGet.get();
     }
     Cache.ValueWrapper hit;
@@ -369,7 +369,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       }
       return;
     }
-    miss.reportIgnoredError();
+    miss.reportIgnoredErrorIfAny();
     if (!miss.allowsSharedLoad()) {
       ProtectedEntry uncached = new UnsharedEntry(miss.writerKey().cache().engine(), false);
       loadTargets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
@@ -534,7 +534,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   }
 
   /** Runs the load of an asynchronous {@code sync=true} method. Spring converts the result. */
-  CompletableFuture<@Nullable Object> loadSyncMethodFuture(
+  CompletableFuture<@Nullable Object> loadForRetrieve(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOverFromSpring = true;
     addAdoptedTargets();

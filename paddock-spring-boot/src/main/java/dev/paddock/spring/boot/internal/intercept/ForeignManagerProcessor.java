@@ -48,7 +48,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   }
 
   private boolean isCoordinationRequested() {
-    return ForeignCaches.enablingProperty(properties()) != null;
+    return ForeignCaches.findEnablingProperty(properties()) != null;
   }
 
   /**

@@ -70,14 +70,14 @@ final class IneffectiveProperties {
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
-  private final boolean hasOwnManager;
+  private final boolean hasNativeManager;
   private final List<String> cacheAsideNames = new ArrayList<>();
   private final Set<String> warnings = new LinkedHashSet<>();
 
   IneffectiveProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
-    this.hasOwnManager = !Beans.existingSingletons(beans, CacheMethods.class).isEmpty();
+    this.hasNativeManager = !Beans.existingSingletons(beans, CacheMethods.class).isEmpty();
     Beans.existingSingletons(beans, TemplateAsideFactory.class)
         .forEach(each -> cacheAsideNames.addAll(each.namesCreatedDuringStartup()));
   }
@@ -97,7 +97,7 @@ final class IneffectiveProperties {
       Verdict verdict =
           verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
       checkSettingsSupported(own, verdict, false);
-      checkRefresh(name, own, verdicts.get(name));
+      checkEarlyRefresh(name, own, verdicts.get(name));
       checkFirstCacheProperties(own, readFirst.getOrDefault(name, name));
       warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
     }
@@ -162,19 +162,19 @@ final class IneffectiveProperties {
             !ON_OFF_PROPERTIES.contains(name)
                 && !name.equals("protection")
                 && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
-    if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
+    if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasNativeManager)) {
       addWarnings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
       addWarnings(
           settings,
           notAboutLoads.and(
               name ->
                   !name.equals(MAX_CONCURRENT_LOADS_PROPERTY)
-                      && !AdoptedOptions.PER_CACHE_PROPERTIES.contains(name)),
+                      && !AdoptedOptions.NON_INHERITED_PROPERTIES.contains(name)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
         addWarnings(
             settings,
-            AdoptedOptions.PER_CACHE_PROPERTIES::contains,
+            AdoptedOptions.NON_INHERITED_PROPERTIES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
@@ -197,7 +197,8 @@ final class IneffectiveProperties {
         !cacheAsideNames.isEmpty()
             || verdicts.stream()
                 .anyMatch(
-                    each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
+                    each ->
+                        !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasNativeManager));
     String noEffect = " has no effect on adopted caches, coordinated caches and cache-aside: ";
     if (others && properties.getMaxConcurrentLoads() != null) {
       warnings.add("paddock." + MAX_CONCURRENT_LOADS_PROPERTY + noEffect + LOAD_LIMIT_ADVICE);
@@ -225,7 +226,7 @@ final class IneffectiveProperties {
     }
   }
 
-  private void checkRefresh(String name, List<Setting> own, @Nullable Verdict verdict) {
+  private void checkEarlyRefresh(String name, List<Setting> own, @Nullable Verdict verdict) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
     if (!Verdict.ADOPTED.equals(verdict) || !options.refreshesEarly()) {
       return;

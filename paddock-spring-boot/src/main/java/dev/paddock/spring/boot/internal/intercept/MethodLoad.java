@@ -102,14 +102,14 @@ final class MethodLoad {
   @Nullable Object getOrLoad(Supplier<@Nullable Object> method) {
     Object value = getOrLoad(0, enclosingLoad, method);
     if (wasAnyFillRefused().join()) {
-      forUnprotectedCaches(value, interceptor::evict);
+      forEachUnprotectedCache(value, interceptor::evict);
     }
     if (!methodRan && fillLocalCaches(value)) {
       Target shared = targets.get(0);
       Cache.ValueWrapper current;
       try {
         current =
-            ForeignCaches.<Cache.@Nullable ValueWrapper>bypassingProxies(
+            ForeignCaches.<Cache.@Nullable ValueWrapper>callWithoutProxies(
                 () -> shared.cache.get(shared.key));
       } catch (RuntimeException e) {
         current = null;
@@ -181,7 +181,7 @@ final class MethodLoad {
     methodRan = true;
     storingOperations =
         operations.stream().filter(operation -> operation.shouldStore(value)).toList();
-    forUnprotectedCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
+    forEachUnprotectedCache(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
     return value;
   }
 
@@ -217,7 +217,7 @@ final class MethodLoad {
             .filter(operation -> operation.isCacheable() && !localCaches(operation).isEmpty())
             .filter(operation -> operation.shouldStore(value))
             .toList();
-    forLocalCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
+    forEachLocalCache(value, (cache, key) -> interceptor.putLoadedValue(cache, key, value));
     return !storingOperations.isEmpty();
   }
 
@@ -227,13 +227,14 @@ final class MethodLoad {
    */
   private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper current) {
     if (current == null) {
-      forLocalCaches(value, interceptor::evict);
+      forEachLocalCache(value, interceptor::evict);
     } else if (!Objects.deepEquals(current.get(), value)) {
-      forLocalCaches(value, (cache, key) -> interceptor.putLoadedValue(cache, key, current.get()));
+      forEachLocalCache(
+          value, (cache, key) -> interceptor.putLoadedValue(cache, key, current.get()));
     }
   }
 
-  private void forLocalCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
+  private void forEachLocalCache(@Nullable Object value, BiConsumer<Cache, Object> action) {
     for (Operation operation : storingOperations) {
       localCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
     }
@@ -250,7 +251,7 @@ final class MethodLoad {
         .thenApply(
             refused -> {
               if (refused) {
-                forUnprotectedCaches(value, interceptor::evict);
+                forEachUnprotectedCache(value, interceptor::evict);
               }
               return value;
             });
@@ -278,7 +279,7 @@ final class MethodLoad {
     return any;
   }
 
-  private void forUnprotectedCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
+  private void forEachUnprotectedCache(@Nullable Object value, BiConsumer<Cache, Object> action) {
     for (Operation operation : storingOperations) {
       unprotectedCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
     }

@@ -74,7 +74,7 @@ final class ObservedLoad {
     if (result instanceof CompletableFuture<?> future) {
       var unused = future.whenComplete((value, failure) -> end.run());
     } else if (kind == ReturnKind.PUBLISHER) {
-      return ReactorSupport.onEnd(result, end);
+      return ReactorSupport.withEndCallback(result, end);
     } else {
       end.run();
     }
@@ -91,7 +91,7 @@ final class ObservedLoad {
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class ReactorSupport {
-    static @Nullable Object onEnd(@Nullable Object publisher, Runnable end) {
+    static @Nullable Object withEndCallback(@Nullable Object publisher, Runnable end) {
       if (publisher instanceof Mono<?> mono) {
         return mono.doOnTerminate(end).doOnCancel(end);
       }

@@ -102,7 +102,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     // already revokes leases before it writes.
     Operation context =
         protection().foreignCaches().isCoordinating()
-            ? ForeignCaches.bypassingProxies(
+            ? ForeignCaches.callWithoutProxies(
                 () -> new Operation(metadata, args, target, currentCall()))
             : new Operation(metadata, args, target, currentCall());
     for (Cache cache : context.caches()) {
@@ -202,7 +202,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } catch (Cache.ValueRetrievalException e) {
       throw refusal.isEmpty() ? e : new Cache.ValueRetrievalException(key, loader, refusal.get(0));
     } catch (RuntimeException e) {
-      if (observed.hasSharedValue() && !ran.get()) {
+      if (observed.hasValueFromOtherLoad() && !ran.get()) {
         return callUnchecked(loader);
       }
       throw e;
@@ -401,7 +401,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
         lookup.thenCompose(
             found ->
                 found == null
-                    ? call.loadSyncMethodFuture(() -> (CompletableFuture<Object>) loader.get())
+                    ? call.loadForRetrieve(() -> (CompletableFuture<Object>) loader.get())
                     : CompletableFuture.completedFuture(
                         found instanceof Cache.ValueWrapper hit ? hit.get() : found));
   }

@@ -73,8 +73,8 @@ public final class ProtectionSummary {
 
   private final Set<String> warnedReasons = ConcurrentHashMap.newKeySet();
   private final Map<String, Verdict> verdictByMethod = new ConcurrentSkipListMap<>();
-  private final Map<String, Set<String>> cachesOfMethods = new ConcurrentHashMap<>();
-  private final Map<MethodClassKey, Boolean> methodsWithMiss = new ConcurrentHashMap<>();
+  private final Map<String, Set<String>> cacheNamesByMethod = new ConcurrentHashMap<>();
+  private final Map<MethodClassKey, Boolean> methodsWithRecordedMiss = new ConcurrentHashMap<>();
 
   ProtectionSummary(
       ConfigurableListableBeanFactory beans,
@@ -121,7 +121,7 @@ public final class ProtectionSummary {
   }
 
   private void logSummary() {
-    List<String> watched = verdictByMethod.keySet().stream().filter(this::isObserved).toList();
+    List<String> watched = verdictByMethod.keySet().stream().filter(this::isInObserveMode).toList();
     int protects = protectedMethods().size();
     String ofAll = " of " + verdictByMethod.size() + " cacheable methods";
     StringBuilder text = new StringBuilder("Paddock ");
@@ -164,7 +164,7 @@ public final class ProtectionSummary {
   }
 
   /** Returns whether a method has a cache in observe mode, and none that is known to protect it. */
-  private boolean isObserved(String method) {
+  private boolean isInObserveMode(String method) {
     Verdict verdict = requireNonNull(verdictByMethod.get(method));
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     return cachesOf(method).stream().anyMatch(cache -> modes.get(cache) == ProtectionMode.OBSERVE)
@@ -228,7 +228,7 @@ public final class ProtectionSummary {
               verdict.isProtected()
                   ? whyUnprotected(verdict, method, cacheable, operations, aspect)
                   : null;
-          cachesOfMethods
+          cacheNamesByMethod
               .computeIfAbsent(
                   methodSignature(method, target), absent -> new ConcurrentSkipListSet<>())
               .addAll(operation.getCacheNames());
@@ -326,7 +326,8 @@ public final class ProtectionSummary {
    * @param unprotected the cache that missed, or null if the load was protected
    */
   void recordMiss(Method method, Object target, @Nullable Cache unprotected) {
-    if (methodsWithMiss.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
+    if (methodsWithRecordedMiss.putIfAbsent(new MethodClassKey(method, target.getClass()), true)
+        != null) {
       return;
     }
     Verdict verdict =
@@ -348,7 +349,7 @@ public final class ProtectionSummary {
    * then have gone unprotected only because of an outage.
    */
   void recordMissIfNeverProtected(Method method, Object target, Cache cache) {
-    if (!methodsWithMiss.containsKey(new MethodClassKey(method, target.getClass()))
+    if (!methodsWithRecordedMiss.containsKey(new MethodClassKey(method, target.getClass()))
         && !classifier.classifyResolved(cache).isProtected()) {
       recordMiss(method, target, cache);
     }
@@ -388,7 +389,7 @@ public final class ProtectionSummary {
    * default protection mode. The placeholder is left out if the application uses native caches.
    */
   private Set<String> cachesOf(String method) {
-    Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
+    Set<String> names = cacheNamesByMethod.getOrDefault(method, Set.of());
     return names.isEmpty() && !verdictByCache.containsValue(Verdict.NATIVE) ? Set.of("") : names;
   }
 

@@ -63,7 +63,7 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
       Supplier<Claimant> caller,
       @Nullable ActiveLoad parent) {
     transactionHoldsLease = ExpectedPut.keepOrEndDeferredLoad(keyId);
-    boolean full = storesAtCommit() && ExpectedPut.isDeferredLimitReached();
+    boolean full = storesAtCommit() && ExpectedPut.hasMaxDeferredPuts();
     putsWithoutLease = full && sharingScope == SharingScope.FLEET;
     sharingScope = transactionHoldsLease || full ? SharingScope.CALLER : sharingScope;
     return new ClaimLoop<>(this, caller, parent, hitToRefresh()).get(loader);
@@ -114,7 +114,7 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public final boolean changesAtCommit() {
+  public final boolean isWriteDeferred() {
     return changesAtCommit;
   }
 

@@ -126,7 +126,7 @@ public final class ExpectedPut implements TransactionSynchronization {
     return !deferredPuts().isEmpty() || CacheTransaction.deferredFillCount() > 0;
   }
 
-  static boolean isDeferredLimitReached() {
+  static boolean hasMaxDeferredPuts() {
     return deferredPuts().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
 

@@ -115,7 +115,7 @@ public final class SharedLoad {
 
   private CompletionStage<?> finishAndStore(
       ActiveLoad load, ProtectedEntry.ResultStorer store, @Nullable Object value, boolean failed) {
-    load.markReturned();
+    load.markMethodFinished();
     if (!failed && isCacheable.test(value)) {
       return store.put(() -> cachePut.accept(value));
     }

@@ -41,7 +41,7 @@ final class LeasedCall {
   private final CompletableFuture<Boolean> leaseLost = new CompletableFuture<>();
 
   @SuppressWarnings("UnnecessaryLambda") // Removing the listener needs the same instance.
-  private final Runnable onLoss = () -> leaseLost.complete(true);
+  private final Runnable lossListener = () -> leaseLost.complete(true);
 
   LeasedCall(
       LeasedMethod method,
@@ -63,7 +63,7 @@ final class LeasedCall {
     LeaseStack.Scope scope = LeaseStack.enter(heldLeases);
     LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
     try {
-      stopOnLoss(interrupter::interrupt);
+      stopOnLeaseLoss(interrupter::interrupt);
       return invocation.proceed();
     } finally {
       scope.exit();
@@ -78,10 +78,10 @@ final class LeasedCall {
     }
   }
 
-  void stopOnLoss(Runnable stop) {
+  void stopOnLeaseLoss(Runnable stop) {
     if (method.options.isInterruptOnLoss()) {
       var unused = leaseLost.thenRun(stop);
-      sharedLease.addLossListener(onLoss);
+      sharedLease.addLossListener(lossListener);
     }
   }
 
@@ -94,7 +94,7 @@ final class LeasedCall {
   }
 
   private CompletableFuture<?> release(Duration hold) {
-    sharedLease.removeLossListener(onLoss);
+    sharedLease.removeLossListener(lossListener);
     return sharedLease.leave(hold).thenRun(() -> ended.complete(true));
   }
 
@@ -129,14 +129,14 @@ final class LeasedCall {
   }
 
   private CompletableFuture<@Nullable Object> releaseWhenDone(CompletionStage<?> work) {
-    stopOnLoss(() -> work.toCompletableFuture().cancel(true));
+    stopOnLeaseLoss(() -> work.toCompletableFuture().cancel(true));
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     work.whenComplete((value, error) -> releaseThen(() -> complete(result, value, error)));
     return result;
   }
 
   private CompletableFuture<@Nullable Object> pollThenRelease(Future<?> work) {
-    stopOnLoss(() -> work.cancel(true));
+    stopOnLeaseLoss(() -> work.cancel(true));
     CompletableFuture<@Nullable Object> result =
         new CompletableFuture<>() {
           @Override

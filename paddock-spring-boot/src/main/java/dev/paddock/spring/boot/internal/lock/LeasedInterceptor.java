@@ -38,7 +38,8 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   private final Supplier<PaddockProperties> properties;
   private final UnaryOperator<@Nullable String> placeholderResolver;
   private final Set<LeasedCall> runningCalls = ConcurrentHashMap.newKeySet();
-  private final Map<MethodClassKey, Optional<LeasedMethod>> methodCache = new ConcurrentHashMap<>();
+  private final Map<MethodClassKey, Optional<LeasedMethod>> parsedMethods =
+      new ConcurrentHashMap<>();
 
   /** Stands in for the lock bean until all singletons exist. */
   private volatile @Nullable LazyLeaseLock startupLock;
@@ -64,7 +65,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
 
   /** Switches calls over to the lock bean, and creates it now if any bean has a leased method. */
   public void finishStartup() {
-    if (methodCache.values().stream().anyMatch(Optional::isPresent)) {
+    if (parsedMethods.values().stream().anyMatch(Optional::isPresent)) {
       var unused = lockBean.get();
     }
     startupFinished = true;
@@ -87,13 +88,13 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
 
   private Optional<LeasedMethod> find(Method method, Class<?> target) {
     MethodClassKey key = new MethodClassKey(method, target);
-    Optional<LeasedMethod> found = methodCache.get(key);
+    Optional<LeasedMethod> found = parsedMethods.get(key);
     if (found == null) {
       Method specific = AopUtils.getMostSpecificMethod(method, target);
       Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
       // Avoid computeIfAbsent, because parsing can create beans, which reenters this method.
       found = leased == null ? Optional.empty() : Optional.of(parse(leased, specific, target));
-      methodCache.put(key, found);
+      parsedMethods.put(key, found);
     }
     return found;
   }

@@ -91,7 +91,7 @@ public final class LeasedMethod {
     Duration renewFor =
         parseDuration(method, resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
     LeaseOptions chosen =
-        optionsThatLogLoss()
+        optionsThatLogLeaseLoss()
             .portableLeaseTime(leaseTime)
             .waitTime(
                 parseDuration(method, resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
@@ -104,7 +104,7 @@ public final class LeasedMethod {
     options = leased.interruptOnLoss() ? chosen.interruptOnLoss() : chosen;
   }
 
-  public static LeaseOptions optionsThatLogLoss() {
+  public static LeaseOptions optionsThatLogLeaseLoss() {
     return LeaseOptions.defaults()
         .onLost(
             lease ->

@@ -115,7 +115,7 @@ final class LeasedPublishers {
     }
     Sinks.One<Boolean> lost = Sinks.one();
     AtomicBoolean stopped = new AtomicBoolean();
-    call.stopOnLoss(
+    call.stopOnLeaseLoss(
         () -> {
           stopped.set(true);
           var unused = lost.tryEmitValue(true);

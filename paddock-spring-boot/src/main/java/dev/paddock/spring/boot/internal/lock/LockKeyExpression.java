@@ -59,7 +59,7 @@ public final class LockKeyExpression {
         && Modifier.isFinal(type.getModifiers())
         && !type.isPrimitive()
         && !type.isArray()) {
-      requireToString(type);
+      requireCustomToString(type);
     }
   }
 
@@ -124,7 +124,7 @@ public final class LockKeyExpression {
     }
   }
 
-  private static void requireToString(Class<?> type) {
+  private static void requireCustomToString(Class<?> type) {
     if (ClassUtils.getMethod(type, "toString").getDeclaringClass() == Object.class) {
       throw new IllegalArgumentException(
           "key of type "
@@ -171,7 +171,7 @@ public final class LockKeyExpression {
     if (value instanceof Record && formatRecord(value, String::valueOf).equals(value.toString())) {
       return formatRecord(value, LockKeyExpression::formatKey);
     }
-    requireToString(value.getClass());
+    requireCustomToString(value.getClass());
     return value.toString();
   }
 

@@ -18,17 +18,17 @@ public final class LockNames {
 
   /** Returns a valid name unchanged. Any other name becomes a valid prefix plus its SHA-256. */
   public static String leaseName(String name) {
-    if (name.length() <= MAX_LENGTH && name.codePoints().allMatch(LockNames::isAllowed)) {
+    if (name.length() <= MAX_LENGTH && name.codePoints().allMatch(LockNames::isAllowedInName)) {
       return name;
     }
     StringBuilder shortened = new StringBuilder();
     name.substring(0, Math.min(name.length(), KEPT_PREFIX_LENGTH))
         .codePoints()
-        .forEach(c -> shortened.appendCodePoint(isAllowed(c) ? c : '_'));
+        .forEach(c -> shortened.appendCodePoint(isAllowedInName(c) ? c : '_'));
     return shortened.append('#').append(sha256(name)).toString();
   }
 
-  private static boolean isAllowed(int codePoint) {
+  private static boolean isAllowedInName(int codePoint) {
     return !Character.isISOControl(codePoint)
         && Character.getType(codePoint) != Character.SURROGATE;
   }

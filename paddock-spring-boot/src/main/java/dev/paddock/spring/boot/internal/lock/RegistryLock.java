@@ -248,7 +248,7 @@ public class RegistryLock implements Lock {
     final boolean reenteredAfterExpiry;
 
     int holdCount;
-    private Runnable exitScope = () -> {};
+    private Runnable leaveLeaseStack = () -> {};
     private volatile @Nullable Future<?> ownerCheckTimer;
 
     Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
@@ -264,7 +264,7 @@ public class RegistryLock implements Lock {
         expired.giveUpOwnership();
         expired.releaseLease();
       }
-      exitScope = LeaseStack.enter(sharedLease)::exit;
+      leaveLeaseStack = LeaseStack.enter(sharedLease)::exit;
       watchOwnerThread();
     }
 
@@ -305,7 +305,7 @@ public class RegistryLock implements Lock {
     void giveUpOwnership() {
       currentHold.compareAndSet(this, null);
       ended.countDown();
-      exitScope.run();
+      leaveLeaseStack.run();
       Future<?> check = ownerCheckTimer;
       if (check != null) {
         check.cancel(false);

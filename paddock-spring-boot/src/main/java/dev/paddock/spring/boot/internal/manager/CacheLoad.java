@@ -66,7 +66,7 @@ final class CacheLoad {
     return copy;
   }
 
-  boolean isOtherCallersPlaceholder(@Nullable Object answer) {
+  boolean isPlaceholderOfOtherLoad(@Nullable Object answer) {
     return answer instanceof CacheLoad && answer != this;
   }
 

@@ -86,7 +86,7 @@ public final class CacheMethods {
     Type declared =
         GenericTypeResolver.resolveType(
             KotlinDetector.isSuspendingFunction(method)
-                ? suspendResultType(method)
+                ? kotlinSuspendResultType(method)
                 : method.getGenericReturnType(),
             target);
     Class<?> raw = ResolvableType.forType(declared).toClass();
@@ -119,7 +119,7 @@ public final class CacheMethods {
         : declared;
   }
 
-  private static Type suspendResultType(Method method) {
+  private static Type kotlinSuspendResultType(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
     Type result = typeArgument(parameters[parameters.length - 1], Object.class);
     return result instanceof WildcardType wildcard && wildcard.getLowerBounds().length == 1

@@ -19,12 +19,12 @@ public final class JsonCodecs {
   public static final List<String> JACKSON_2_CLASSES =
       List.of("dev.paddock.jackson2.Jackson2Codec", "com.fasterxml.jackson.databind.ObjectMapper");
 
-  private static final boolean HAS_JACKSON_3 = arePresent(JACKSON_3_CLASSES);
-  private static final boolean HAS_JACKSON_2 = arePresent(JACKSON_2_CLASSES);
+  private static final boolean HAS_JACKSON_3 = areOnClassPath(JACKSON_3_CLASSES);
+  private static final boolean HAS_JACKSON_2 = areOnClassPath(JACKSON_2_CLASSES);
 
   private JsonCodecs() {}
 
-  private static boolean arePresent(List<String> names) {
+  private static boolean areOnClassPath(List<String> names) {
     for (String name : names) {
       if (!ClassUtils.isPresent(name, JsonCodecs.class.getClassLoader())) {
         return false;

@@ -151,7 +151,7 @@ public final class MultiTypeCodec implements Codec<Object> {
   @Nullable Object snapshot(Object value) {
     try {
       Object copy =
-          usesBuiltInCodecs() ? verifiedCopy(value, toTree(value)) : decode(encodeOrThrow(value));
+          usesBuiltInCodecs() ? copyAndVerify(value, toTree(value)) : decode(encodeOrThrow(value));
       snapshots.add(copy);
       return copy;
     } catch (RuntimeException | LinkageError e) {
@@ -201,7 +201,7 @@ public final class MultiTypeCodec implements Codec<Object> {
     }
     List<?> tree = toTree(value);
     // Encode a copy, because Jackson calls getters, which could change the caller's object.
-    Object copy = verifiedCopy(value, tree);
+    Object copy = copyAndVerify(value, tree);
     for (Encoding encoding : encodingsFor(value)) {
       // Use only declared and basic types. Another process may be unable to decode any other.
       if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
@@ -209,7 +209,7 @@ public final class MultiTypeCodec implements Codec<Object> {
             TreeWriter.hasReferences(tree)
                 ? null
                 : encoding.tryEncode(copy, decoded -> tree.equals(toTree(decoded)));
-        if (payload != null && jsonNamesAllFields(payload, tree)) {
+        if (payload != null && containsAllFieldNames(payload, tree)) {
           return payload;
         }
       }
@@ -218,7 +218,7 @@ public final class MultiTypeCodec implements Codec<Object> {
   }
 
   /** Detects omitted fields. Decoding can hide one whose initializer yields the same value. */
-  private static boolean jsonNamesAllFields(byte[] payload, List<?> tree) {
+  private static boolean containsAllFieldNames(byte[] payload, List<?> tree) {
     String json = new String(payload, UTF_8);
     return TreeWriter.fieldNames(tree)
         .distinct()
@@ -251,7 +251,7 @@ public final class MultiTypeCodec implements Codec<Object> {
     return TreeWriter.write(value, allowedClasses::allow);
   }
 
-  private Object verifiedCopy(Object value, List<?> tree) {
+  private Object copyAndVerify(Object value, List<?> tree) {
     Object copy = TreeReader.read(tree, allowedClasses);
     if (!TreeWriter.sameContent(value, copy)) {
       throw new UnsupportedValueException("it changes when it is read back");

@@ -86,7 +86,7 @@ public final class NativeEntry implements ProtectedEntry {
     Supplier<@Nullable Object> method =
         () -> {
           try {
-            return loader.load(ActiveLoad.runByEngine(engine, id, parent));
+            return loader.load(ActiveLoad.forEngineLoad(engine, id, parent));
           } catch (RuntimeException e) {
             own.set(e);
             throw e;
@@ -127,7 +127,7 @@ public final class NativeEntry implements ProtectedEntry {
       CompletableFuture<?> left) {
     LoaderWrappers.SpringAsyncLoader method =
         new LoaderWrappers.SpringAsyncLoader(
-            () -> loader.apply(ActiveLoad.runByEngine(engine, id, parent)), caller.get());
+            () -> loader.apply(ActiveLoad.forEngineLoad(engine, id, parent)), caller.get());
     CompletableFuture<@Nullable Object> read =
         ActiveLoad.callInScope(
             ActiveLoad.permitScopeOf(parent), () -> asyncGetOrLoad.apply(method));

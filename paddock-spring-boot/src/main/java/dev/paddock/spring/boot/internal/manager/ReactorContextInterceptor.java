@@ -56,7 +56,7 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
       // Return the publisher unchanged, because no load is waiting for the subscriber's context.
       return result;
     }
-    return contextWrite(
+    return withContext(
         result,
         context -> {
           subscribed.complete(Caller.withoutTransaction(context));
@@ -80,7 +80,7 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
     }
   }
 
-  private static @Nullable Object contextWrite(
+  private static @Nullable Object withContext(
       @Nullable Object publisher, UnaryOperator<Context> change) {
     if (publisher instanceof Mono<?> mono) {
       return mono.contextWrite(change);
@@ -94,7 +94,7 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
     public @Nullable Object proceed() throws Throwable {
       Object publisher = invokeWithSubscriptionFuture(null, MethodInvocation::proceed, call);
       return subscribed.isDone()
-          ? contextWrite(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
+          ? withContext(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
           : publisher;
     }
 

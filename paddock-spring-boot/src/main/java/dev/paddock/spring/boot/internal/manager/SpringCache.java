@@ -559,7 +559,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
               return load.copyForStorage(withoutNullMarker(value), context);
             },
             options.alwaysFresh());
-    if (load.isOtherCallersPlaceholder(found)) {
+    if (load.isPlaceholderOfOtherLoad(found)) {
       // Try again, because this call waited for another caller's load, which stored nothing.
       return putIfAbsent(key, value, options);
     }

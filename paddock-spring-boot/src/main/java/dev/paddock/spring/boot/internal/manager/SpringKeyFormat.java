@@ -194,7 +194,7 @@ public final class SpringKeyFormat implements KeyFormat<Object> {
   }
 
   private static @Nullable Object[] parametersOf(SimpleKey key) {
-    @Nullable Object[] found = SpringInternals.parameters(key);
+    @Nullable Object[] found = SpringInternals.keyParameters(key);
     if (found == null) {
       throw new IllegalStateException(
           "the parameters of Spring's SimpleKey can't be read: give the annotation a key");

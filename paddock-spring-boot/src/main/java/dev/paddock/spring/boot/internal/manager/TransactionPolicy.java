@@ -93,28 +93,28 @@ final class TransactionPolicy {
     if (declared != null && declared != TransactionDefinition.ISOLATION_DEFAULT) {
       return declared == TransactionDefinition.ISOLATION_READ_COMMITTED;
     }
-    return HAS_SPRING_JDBC && JdbcIsolation.readCommittedByDefault();
+    return HAS_SPRING_JDBC && JdbcIsolation.defaultsToReadCommitted();
   }
 
   /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
   private static final class JdbcIsolation {
-    private static final Map<Object, Boolean> READ_COMMITTED_BY_SOURCE =
+    private static final Map<Object, Boolean> READ_COMMITTED_BY_DATA_SOURCE =
         Collections.synchronizedMap(new WeakHashMap<>());
 
     private JdbcIsolation() {}
 
-    static boolean readCommittedByDefault() {
+    static boolean defaultsToReadCommitted() {
       boolean found = false;
       for (Map.Entry<Object, Object> resource :
           TransactionSynchronizationManager.getResourceMap().entrySet()) {
         if (resource.getValue() instanceof ConnectionHolder holder) {
-          Boolean known = READ_COMMITTED_BY_SOURCE.get(resource.getKey());
+          Boolean known = READ_COMMITTED_BY_DATA_SOURCE.get(resource.getKey());
           if (known == null) {
-            known = readsCommitted(holder);
+            known = usesReadCommitted(holder);
             if (known == null) {
               return false;
             }
-            READ_COMMITTED_BY_SOURCE.put(resource.getKey(), known);
+            READ_COMMITTED_BY_DATA_SOURCE.put(resource.getKey(), known);
           }
           if (!known) {
             return false;
@@ -125,7 +125,7 @@ final class TransactionPolicy {
       return found;
     }
 
-    private static @Nullable Boolean readsCommitted(ConnectionHolder holder) {
+    private static @Nullable Boolean usesReadCommitted(ConnectionHolder holder) {
       try {
         return holder.getConnection().getTransactionIsolation()
             == Connection.TRANSACTION_READ_COMMITTED;

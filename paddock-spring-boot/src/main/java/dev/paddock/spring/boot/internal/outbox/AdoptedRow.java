@@ -70,15 +70,15 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
       out.write(keptDigests.isEmpty() ? KIND_EVICT : KIND_PUT);
     }
     byte[] name = cacheName.getBytes(UTF_8);
-    out.writeBytes(intBytes(name.length));
+    out.writeBytes(encodeInt(name.length));
     out.writeBytes(name);
     if (range.isPattern() && !keptDigests.isEmpty()) {
-      out.writeBytes(intBytes(keptDigests.size()));
+      out.writeBytes(encodeInt(keptDigests.size()));
     }
     keptDigests.forEach(
         (key, digest) -> {
           if (range.isPattern()) {
-            out.writeBytes(intBytes(key.text().length()));
+            out.writeBytes(encodeInt(key.text().length()));
             out.writeBytes(key.bytes());
           }
           out.writeBytes(digest);
@@ -176,7 +176,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
     return stored != null && Arrays.equals(digest(stored), keptDigests.get(key));
   }
 
-  private static byte[] intBytes(int value) {
+  private static byte[] encodeInt(int value) {
     return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
   }
 

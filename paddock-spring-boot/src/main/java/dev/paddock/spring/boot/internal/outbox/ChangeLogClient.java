@@ -54,7 +54,7 @@ final class ChangeLogClient {
     this.invalidator = paddock.invalidator();
     this.mayBeCluster =
         adoptedDeleter != null && FactoryStores.mayBeCluster(adoptedDeleter.route.factory());
-    this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::refusesScripts);
+    this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::isEvalRefused);
     this.adoptedDeleter = adoptedDeleter;
   }
 

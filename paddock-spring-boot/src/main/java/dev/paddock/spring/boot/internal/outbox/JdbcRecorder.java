@@ -43,7 +43,7 @@ final class JdbcRecorder implements OutboxRecorder {
 
   private final Relays relays;
   private final List<DataSource> sources;
-  private final ChangeLogClient changeTracker;
+  private final ChangeLogClient changeLog;
   private final long outboxStartNanos = System.nanoTime();
 
   /** Shared by all recorders, so that each transaction name causes only one warning. */
@@ -52,11 +52,11 @@ final class JdbcRecorder implements OutboxRecorder {
   JdbcRecorder(
       Relays relays,
       List<DataSource> sources,
-      ChangeLogClient changeTracker,
+      ChangeLogClient changeLog,
       Set<String> warnedTransactionNames) {
     this.relays = relays;
     this.sources = sources;
-    this.changeTracker = changeTracker;
+    this.changeLog = changeLog;
     this.warnedTransactionNames = warnedTransactionNames;
   }
 
@@ -74,12 +74,11 @@ final class JdbcRecorder implements OutboxRecorder {
     if (inserted != outboxOnly || !checksStaleness()) {
       return;
     }
-    ByteBuffer subject =
-        changeTracker.changeLogSubject(name, engine, key == null ? null : key.get());
+    ByteBuffer subject = changeLog.changeLogSubject(name, engine, key == null ? null : key.get());
     if (outboxOnly) {
       ExpectedEvictions.add(subject);
     } else if (!ExpectedEvictions.contains(subject)) {
-      changeTracker.logChangeInBackground(subject, Thread.currentThread().getId());
+      changeLog.logChangeInBackground(subject, Thread.currentThread().getId());
     }
   }
 
@@ -121,12 +120,12 @@ final class JdbcRecorder implements OutboxRecorder {
       }
     }
     if (!inserted && !readOnly && OutboxRows.currentIfWritable() != null) {
-      warnOfNoRow(reason);
+      warnRowNotInserted(reason);
     }
     return inserted;
   }
 
-  private void warnOfNoRow(String reason) {
+  private void warnRowNotInserted(String reason) {
     String name =
         Objects.toString(
             TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
@@ -151,7 +150,7 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public boolean checksStaleness() {
-    return changeTracker.isLogAvailable() && !relays.isClosedWithoutReplacement();
+    return changeLog.isLogAvailable() && !relays.isClosedWithoutReplacement();
   }
 
   @Override
@@ -160,8 +159,7 @@ final class JdbcRecorder implements OutboxRecorder {
         checksStaleness() ? TransactionStart.earliestStartNanos(outboxStartNanos, true) : null;
     return began == null
         ? null
-        : changeTracker.newStalenessCheck(
-            name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
+        : changeLog.newStalenessCheck(name, engine, key, began, ChangeLog.ANONYMOUS_WRITER, true);
   }
 
   @Override
@@ -185,7 +183,7 @@ final class JdbcRecorder implements OutboxRecorder {
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER
             : (call == null ? Thread.currentThread() : call.thread).getId();
-    return changeTracker.newStalenessCheck(
+    return changeLog.newStalenessCheck(
         name, engine, key, began == null ? System.nanoTime() : began, writer, began != null);
   }
 }

@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 final class MainDeliveryRoute implements DeliveryRoute {
 
-  private final ChangeLogClient changeTracker;
+  private final ChangeLogClient changeLog;
   private final @Nullable AdoptedStore adoptedStore;
   private final @Nullable SpareDelivery spareDelivery;
   private final @Nullable ScriptlessDelivery scriptlessDelivery;
   private final DeliveryGate gate;
 
   MainDeliveryRoute(
-      ChangeLogClient changeTracker,
+      ChangeLogClient changeLog,
       @Nullable AdoptedStore adoptedStore,
       @Nullable SpareDelivery spareDelivery,
       DeliveryGate gate) {
     this.gate = gate;
-    this.changeTracker = changeTracker;
+    this.changeLog = changeLog;
     this.adoptedStore = adoptedStore;
     this.spareDelivery = spareDelivery;
     this.scriptlessDelivery = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
@@ -37,7 +37,7 @@ final class MainDeliveryRoute implements DeliveryRoute {
 
   @Override
   public Invalidator invalidator() {
-    return changeTracker.invalidator();
+    return changeLog.invalidator();
   }
 
   /** Always returns true with a custom cache writer, which may store a key on any shard. */
@@ -66,12 +66,12 @@ final class MainDeliveryRoute implements DeliveryRoute {
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return changeTracker.logChange(invalidation, custom, writer);
+    return changeLog.logChange(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return changeTracker.sendInvalidation(invalidation, () -> send(invalidation));
+    return changeLog.sendInvalidation(invalidation, () -> send(invalidation));
   }
 
   @Override

@@ -55,7 +55,7 @@ final class OutboxCall {
   private static final int MAX_POSTPONED_CLEARS = 1_000;
   private static final Log log = Logs.of(OutboxCall.class);
 
-  static final CachedCallHooks OBSERVER =
+  static final CachedCallHooks CALL_HOOKS =
       new CachedCallHooks() {
         @Override
         public @Nullable Object aroundCall(CachedCall call, CacheOperationInvoker execution) {
@@ -268,7 +268,7 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordingBeforeInvocationEviction = evict.isBeforeInvocation();
-        rows.clearingRebuild =
+        rows.rebuildRecordingClear =
             postponeClears && clearsBeforeInvocation(operation) ? getOrCreateRebuild() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
@@ -278,7 +278,7 @@ final class OutboxCall {
           }
         } finally {
           rows.recordingBeforeInvocationEviction = false;
-          rows.clearingRebuild = null;
+          rows.rebuildRecordingClear = null;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);

@@ -112,7 +112,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
             OutboxCall.recordEviction(write.cache, write.key());
           }
         }
-        rows.insertDeferred();
+        rows.flushDeferredInserts();
       }
     }
   }

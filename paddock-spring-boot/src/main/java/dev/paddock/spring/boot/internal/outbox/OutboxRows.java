@@ -43,7 +43,7 @@ final class OutboxRows extends UniqueSynchronization {
   boolean recordingBeforeInvocationEviction;
 
   /** Set while a later commit of a {@link CacheRebuild} records the method's initial clear. */
-  @Nullable CacheRebuild clearingRebuild;
+  @Nullable CacheRebuild rebuildRecordingClear;
 
   private final Map<Destination, OutboxTransaction> rowsByDestination = new LinkedHashMap<>();
   private final List<PostponedRows> postponedRows = new ArrayList<>();
@@ -218,7 +218,7 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /**
-   * Buffers rows until {@link #insertDeferred}, which must be called before the commit.
+   * Buffers rows until {@link #flushDeferredInserts}, which must be called before the commit.
    *
    * <p>Inserting late has three benefits. The rows go in as one batch. They are still recent at the
    * commit, so relays leave their delivery to the transaction. And no savepoint rollback can undo
@@ -229,7 +229,7 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /** Inserts the buffered rows and stops buffering. Throws on failure, to prevent the commit. */
-  void insertDeferred() {
+  void flushDeferredInserts() {
     beforeCommit(false);
     defersInserts = false;
     try {

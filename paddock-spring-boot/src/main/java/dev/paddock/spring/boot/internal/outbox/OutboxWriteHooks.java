@@ -33,7 +33,7 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
     OutboxRows transaction = OutboxRows.currentIfWritable();
-    CacheRebuild refill = transaction == null ? null : transaction.clearingRebuild;
+    CacheRebuild refill = transaction == null ? null : transaction.rebuildRecordingClear;
     if (refill != null && refill.tryDeferClear(writes, range)) {
       return;
     }

@@ -165,7 +165,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         .forEach(OutboxHooks::addTransactionListener);
     for (CacheAspectSupport aspect : Beans.existingSingletons(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
-        interceptor.setCallHooks(OutboxCall.OBSERVER);
+        interceptor.setCallHooks(OutboxCall.CALL_HOOKS);
       } else {
         log.warn(
             "With "

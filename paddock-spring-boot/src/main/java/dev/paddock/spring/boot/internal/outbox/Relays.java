@@ -62,7 +62,7 @@ final class Relays {
   private final ReentrantLock discoveryLock = new ReentrantLock();
 
   private final Map<TableLocation, Outbox> outboxes = new ConcurrentHashMap<>();
-  private final Map<List<Object>, Outbox> relayedTables = new ConcurrentHashMap<>();
+  private final Map<List<Object>, Outbox> outboxByRelayedTable = new ConcurrentHashMap<>();
   private final Set<List<Object>> skippedTables = ConcurrentHashMap.newKeySet();
   private final Set<TableLocation> locationsRejectingInserts = ConcurrentHashMap.newKeySet();
   private final Set<TableLocation> writtenLocations = ConcurrentHashMap.newKeySet();
@@ -225,14 +225,14 @@ final class Relays {
     Outbox opened = firstOutbox;
     if (onlyDatabase && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
-      relayedTables.put(List.of(database.dataSource(), home), opened);
+      outboxByRelayedTable.put(List.of(database.dataSource(), home), opened);
     }
     databases.put(database.dataSource(), database);
     startRelayIfWritable(database, home, tableSettings.table, database.label());
     for (String schema : database.outboxSchemas()) {
       TableLocation location = new TableLocation(database, schema);
       if (location.equals(home)
-          || relayedTables.containsKey(List.of(database.dataSource(), location))) {
+          || outboxByRelayedTable.containsKey(List.of(database.dataSource(), location))) {
         continue;
       }
       String label = database.label() + "." + schema;
@@ -281,12 +281,12 @@ final class Relays {
       Database database, TableLocation location, String table, String label) throws SQLException {
     boolean written = writtenLocations.contains(location);
     List<Object> id = List.of(database.dataSource(), location);
-    if (relayedTables.containsKey(id) || (skippedTables.contains(id) && !written)) {
+    if (outboxByRelayedTable.containsKey(id) || (skippedTables.contains(id) && !written)) {
       return;
     }
-    if (relayedTables.size() < MAX_TABLES && database.canUpdate(table)) {
+    if (outboxByRelayedTable.size() < MAX_TABLES && database.canUpdate(table)) {
       Outbox outbox = opener.open(database.dataSource(), table, firstOutbox == null ? null : label);
-      relayedTables.put(id, outbox);
+      outboxByRelayedTable.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
       firstOutbox = firstOutbox == null ? outbox : firstOutbox;
       unqualifiedTableOutbox =
@@ -329,7 +329,7 @@ final class Relays {
   void stopForReplacement() {
     replaced = true;
     close();
-    relayedTables.values().forEach(Outbox::close);
+    outboxByRelayedTable.values().forEach(Outbox::close);
     requireNonNull(firstOutbox).close();
   }
 

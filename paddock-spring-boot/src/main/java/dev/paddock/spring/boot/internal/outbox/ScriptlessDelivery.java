@@ -41,13 +41,13 @@ final class ScriptlessDelivery {
     return byScript
         .whenComplete(
             (read, failure) -> {
-              if (failure == null || RedisDeleter.refusesScripts(failure)) {
+              if (failure == null || RedisDeleter.isEvalRefused(failure)) {
                 scriptsRefused = failure != null;
               }
             })
         .exceptionallyCompose(
             failure ->
-                RedisDeleter.refusesScripts(failure)
+                RedisDeleter.isEvalRefused(failure)
                     ? readGenerationFromInfo()
                     : failedFuture(failure));
   }

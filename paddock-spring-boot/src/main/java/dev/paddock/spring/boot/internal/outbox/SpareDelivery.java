@@ -42,10 +42,7 @@ final class SpareDelivery implements DeliveryRoute {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
   private record SpareConnection(
-      SpareRoute connection,
-      Paddock engine,
-      ChangeLogClient changeTracker,
-      ConnectionProbe probe) {}
+      SpareRoute connection, Paddock engine, ChangeLogClient changeLog, ConnectionProbe probe) {}
 
   /** Checks whether a connection responds, with at most one command in flight. */
   private static final class ConnectionProbe {
@@ -58,7 +55,7 @@ final class SpareDelivery implements DeliveryRoute {
       this.transport = new FactoryTransport(route, false);
     }
 
-    boolean isUnresponsive() {
+    boolean checkUnresponsive() {
       boolean due = System.nanoTime() - sentNanos >= PROBE_TIMEOUT.toNanos();
       if (!reply.isDone()) {
         return due || lastProbeFailed;
@@ -71,7 +68,7 @@ final class SpareDelivery implements DeliveryRoute {
                 .timeMicros(new byte[0])
                 .exceptionallyCompose(
                     failure ->
-                        RedisDeleter.refusesScripts(failure)
+                        RedisDeleter.isEvalRefused(failure)
                             ? CompletableFuture.completedFuture(0L)
                             : CompletableFuture.failedFuture(failure))
                 .toCompletableFuture();
@@ -104,9 +101,9 @@ final class SpareDelivery implements DeliveryRoute {
         boolean needed =
             !closed
                 && !WriterRegistry.of(store).hasCustomWriter()
-                && applicationConnectionProbe.isUnresponsive();
+                && applicationConnectionProbe.checkUnresponsive();
         SpareConnection open = spareConnection;
-        if (open != null && (!needed || open.probe.isUnresponsive())) {
+        if (open != null && (!needed || open.probe.checkUnresponsive())) {
           disconnect();
         }
         if (needed
@@ -176,19 +173,19 @@ final class SpareDelivery implements DeliveryRoute {
 
   @Override
   public Invalidator invalidator() {
-    return requireSpareConnection().changeTracker.invalidator();
+    return requireSpareConnection().changeLog.invalidator();
   }
 
   @Override
   public CompletionStage<?> logChange(
       Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    return requireSpareConnection().changeTracker.logChange(invalidation, custom, writer);
+    return requireSpareConnection().changeLog.logChange(invalidation, custom, writer);
   }
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
     return requireSpareConnection()
-        .changeTracker
+        .changeLog
         .sendInvalidation(invalidation, () -> send(invalidation));
   }
 

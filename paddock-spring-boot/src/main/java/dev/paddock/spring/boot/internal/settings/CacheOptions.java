@@ -402,7 +402,8 @@ public final class CacheOptions {
   }
 
   /** Returns the property or environment variable for an option, or null for an unknown option. */
-  static @Nullable String propertyToSet(String cache, PaddockProperties properties, String name) {
+  static @Nullable String propertyNameForOption(
+      String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {
           case "schema-version" -> CacheSettings::getSchemaVersion;

@@ -23,7 +23,7 @@ public final class CacheSettingsMap extends LinkedHashMap<String, NamedCacheSett
       String name, String normalizedCacheName, CacheSettings settings) {}
 
   final transient List<EnvironmentVariable> environmentVariables = new CopyOnWriteArrayList<>();
-  transient boolean variablesRead;
+  transient boolean hasReadEnvironment;
 
   /** Whether a Spring Cloud refresh has rebound the properties, which may then be invalid. */
   transient volatile boolean refreshedBySpringCloud;

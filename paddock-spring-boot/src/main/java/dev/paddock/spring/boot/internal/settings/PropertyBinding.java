@@ -52,7 +52,7 @@ import org.springframework.util.unit.DataSize;
  */
 public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
   private static final String CACHE_VARIABLE_PREFIX = "PADDOCK_CACHES_";
-  private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
+  private static final Pattern NUMBER_WITHOUT_UNIT = Pattern.compile("\\+?0*[1-9]\\d*");
 
   /**
    * Matches the environment variables that are not meant as properties: those of the CLI, the
@@ -78,7 +78,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     LenientBindHandler handler =
         new LenientBindHandler(
             parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
-    handler.boundBefore = propertiesBeanBound;
+    handler.beanAlreadyBound = propertiesBeanBound;
     return handler;
   }
 
@@ -105,7 +105,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   /** Returns a warning if a duration or size is a positive number with no unit, or else null. */
   public static @Nullable String missingUnitWarning(String name, String text, Class<?> type) {
     if ((type != Duration.class && type != DataSize.class)
-        || !BARE_NUMBER.matcher(text.strip()).matches()) {
+        || !NUMBER_WITHOUT_UNIT.matcher(text.strip()).matches()) {
       return null;
     }
     String advice =
@@ -126,7 +126,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private @Nullable PaddockProperties properties;
 
     /** Whether the properties bean was bound before, which makes this binding a refresh. */
-    private AtomicBoolean boundBefore = new AtomicBoolean();
+    private AtomicBoolean beanAlreadyBound = new AtomicBoolean();
 
     /** The name of the environment variable, if this handler binds a single variable. */
     private @Nullable String environmentVariableName;
@@ -219,7 +219,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      * exception would stop the whole refresh.
      */
     private boolean isSpringCloudRefresh() {
-      return properties != null && boundBefore.get();
+      return properties != null && beanAlreadyBound.get();
     }
 
     /**
@@ -228,7 +228,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
      */
     private void warn(String warning) {
       if (properties != null
-          && CacheSettingsMap.of(properties).variablesRead
+          && CacheSettingsMap.of(properties).hasReadEnvironment
           && warnings.add(warning)) {
         log.accept(warning);
       }
@@ -270,8 +270,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       if (properties != null && context.getDepth() == 0) {
         CacheSettingsMap caches = CacheSettingsMap.of(properties);
         properties = null;
-        if (!boundBefore.getAndSet(true)) {
-          caches.variablesRead = true;
+        if (!beanAlreadyBound.getAndSet(true)) {
+          caches.hasReadEnvironment = true;
           readEnvironmentVariables(caches, context.getSources());
           warnings.forEach(log);
         }

@@ -60,7 +60,7 @@ public class PropertyWording extends OptionWording {
   }
 
   private @Nullable String propertyIfSupported(String name, String term) {
-    String target = CacheOptions.propertyToSet(cacheName.get(), properties, name);
+    String target = CacheOptions.propertyNameForOption(cacheName.get(), properties, name);
     if (target == null) {
       return term;
     }

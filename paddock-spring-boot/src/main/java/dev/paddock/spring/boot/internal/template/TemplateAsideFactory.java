@@ -89,7 +89,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
       return new TemplateKey<>(given, false, null, name, ttl, key, traceSupplier);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);
-    boolean plain = adoption.interception().isPlain(template, CUSTOM_TEMPLATE_WARNING);
+    boolean plain = adoption.interception().isPlainOrWarn(template, CUSTOM_TEMPLATE_WARNING);
     return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traceSupplier);
   }
 
@@ -110,7 +110,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
       // Skip a proxied or subclassed template, which may choose its factory per request.
       boolean plain =
           adoption != null
-              && adoption.interception().isPlain(aside.template, CUSTOM_TEMPLATE_WARNING);
+              && adoption.interception().isPlainOrWarn(aside.template, CUSTOM_TEMPLATE_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;
       if (store != null) {
         store.getOrOpenCacheAside(aside.name);

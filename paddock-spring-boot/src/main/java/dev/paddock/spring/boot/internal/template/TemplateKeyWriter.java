@@ -79,7 +79,7 @@ record TemplateKeyWriter<K, V>(
   @Override
   public void revokeInBackground(List<KeyRange> ranges) {
     if (CacheTransaction.isReadWrite()) {
-      CacheTransaction.getOrRegister().onCacheAsideWrite();
+      CacheTransaction.getOrRegister().recordCacheAsideWrite();
     }
     CommitRevocations.revokeNowAndLater(revoker(), ranges);
   }
@@ -87,7 +87,7 @@ record TemplateKeyWriter<K, V>(
   @Override
   public boolean revokeIfReplayUnsafe(List<KeyRange> ranges, boolean revokes) {
     if (CacheTransaction.isReadWrite()) {
-      CacheTransaction.getOrRegister().onCacheAsideWrite();
+      CacheTransaction.getOrRegister().recordCacheAsideWrite();
       ranges.forEach(range -> CommitRevocations.revokeAgainLater(revoker(), range));
     }
     Object holder = connectionHolder(template);

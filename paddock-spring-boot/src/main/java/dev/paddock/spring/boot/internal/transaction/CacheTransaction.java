@@ -42,7 +42,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   final CommitRevocations revocations = new CommitRevocations();
   final DeferredWrites deferredWrites = new DeferredWrites();
 
-  private volatile boolean completing;
+  private volatile boolean completionStarted;
 
   private CacheTransaction() {}
 
@@ -64,7 +64,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     }
     // Ignore the instance of a finished transaction. It can still be bound if one of that
     // transaction's callbacks has begun the current transaction.
-    return !bound.completing
+    return !bound.completionStarted
             || TransactionSynchronizationManager.getSynchronizations().contains(bound)
         ? bound
         : null;
@@ -117,7 +117,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return !changedKeysAndCaches.isEmpty();
   }
 
-  public void onCacheAsideWrite() {
+  public void recordCacheAsideWrite() {
     hasCacheAsideWrites = true;
   }
 
@@ -149,7 +149,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   /** Leaves this instance bound, because JPA flushes later and entity listeners may use caches. */
   @Override
   public void beforeCompletion() {
-    completing = true;
+    completionStarted = true;
   }
 
   /**

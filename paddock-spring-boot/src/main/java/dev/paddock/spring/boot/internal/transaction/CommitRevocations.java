@@ -52,7 +52,7 @@ public final class CommitRevocations {
 
   private final Map<Revoker, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
-  private final Map<KeyRange, Predicate<KeyRange>> clearMatchers = new HashMap<>();
+  private final Map<KeyRange, Predicate<KeyRange>> matchersByPattern = new HashMap<>();
 
   /**
    * Runs an eviction, and collects its keys in this object so that their leases can be revoked
@@ -85,7 +85,7 @@ public final class CommitRevocations {
     if (own != null) {
       own.evictions.computeIfAbsent(revoker, any -> new LinkedHashSet<>()).add(range);
       if (range.isPattern()) {
-        own.clearMatchers.computeIfAbsent(range, KeyRange::matcher);
+        own.matchersByPattern.computeIfAbsent(range, KeyRange::matcher);
       }
     }
   }
@@ -104,10 +104,10 @@ public final class CommitRevocations {
     for (Map.Entry<Revoker, Set<KeyRange>> each : own.evictions.entrySet()) {
       Set<KeyRange> ranges = each.getValue();
       if (ranges.contains(key)
-          || own.clearMatchers.entrySet().stream()
+          || own.matchersByPattern.entrySet().stream()
               .anyMatch(clear -> ranges.contains(clear.getKey()) && clear.getValue().test(key))) {
         each.getKey().revokeLeases(List.of(key));
-        Coordinator.of(engine).writes().awaitPending(engineKey);
+        Coordinator.of(engine).writeSequencer().awaitPending(engineKey);
         return true;
       }
     }

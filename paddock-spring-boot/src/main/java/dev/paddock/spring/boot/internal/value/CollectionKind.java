@@ -264,15 +264,15 @@ enum CollectionKind {
       case LIST_OF -> ((List) view).stream().toList();
       case EMPTY_LIST -> Collections.emptyList();
       case SINGLETON_LIST -> Collections.singletonList(((List) view).get(0));
-      case HASH_SET -> preferIfSameOrder(addItems(new HashSet<>(), items(view)), view);
-      case HASH_MAP -> preferIfSameOrder(addItems(new HashMap<>(), items(view)), view);
-      case SET_OF -> preferIfSameOrder(Set.of(((Set) view).toArray()), view);
-      case MAP_OF -> preferIfSameOrder(Map.copyOf((Map) view), view);
+      case HASH_SET -> candidateIfSameOrder(addItems(new HashSet<>(), items(view)), view);
+      case HASH_MAP -> candidateIfSameOrder(addItems(new HashMap<>(), items(view)), view);
+      case SET_OF -> candidateIfSameOrder(Set.of(((Set) view).toArray()), view);
+      case MAP_OF -> candidateIfSameOrder(Map.copyOf((Map) view), view);
       default -> view;
     };
   }
 
-  private static Object preferIfSameOrder(Object candidate, Object ordered) {
+  private static Object candidateIfSameOrder(Object candidate, Object ordered) {
     return Arrays.equals(keys(candidate).toArray(), keys(ordered).toArray()) ? candidate : ordered;
   }
 

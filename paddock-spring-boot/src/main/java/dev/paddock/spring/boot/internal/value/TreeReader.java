@@ -23,7 +23,7 @@ import org.springframework.util.ReflectionUtils;
 public final class TreeReader {
   private final AllowedClasses classes;
   private final List<@Nullable Object> objectsById = new ArrayList<>();
-  private final BitSet completedIds = new BitSet();
+  private final BitSet fullyReadIds = new BitSet();
   private final BitSet idsInCycle = new BitSet();
   private final List<Runnable> deferredCollectionAdds = new ArrayList<>();
 
@@ -74,7 +74,7 @@ public final class TreeReader {
           default -> readContainer(id, CollectionKind.valueOf(tag), parts);
         };
     objectsById.set(id, value);
-    completedIds.set(id);
+    fullyReadIds.set(id);
     return value;
   }
 
@@ -83,7 +83,7 @@ public final class TreeReader {
     if (value == null) {
       throw new UnsupportedValueException("it has a record that contains itself");
     }
-    if (!completedIds.get(id)) {
+    if (!fullyReadIds.get(id)) {
       idsInCycle.set(id);
     }
     return value;

@@ -162,10 +162,11 @@ public final class TreeWriter {
       fields.put("", writeNode(layout.collectionSuperclass.constructorArgument(value)));
     }
     Object items = layout.collectionSuperclass == null ? null : writeItems(value);
-    return list("object", type, fields, items, forComparison ? null : constantName(layout, value));
+    return list(
+        "object", type, fields, items, forComparison ? null : singletonFieldName(layout, value));
   }
 
-  private static @Nullable String constantName(ClassLayout layout, Object value) {
+  private static @Nullable String singletonFieldName(ClassLayout layout, Object value) {
     for (Field field : layout.singletonFields.values()) {
       if (ReflectionUtils.getField(field, null) == value) {
         return field.getName();

@@ -57,7 +57,7 @@ public record AdoptedPut(
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public void sendOrEvict(CompletableFuture<Boolean> mayPut) throws Throwable {
     writes.runBlockingWrite(
-        revokingChange(value),
+        toRevokingChange(value),
         () -> {
           if (mayPut.join()) {
             return originalCommand.send();
@@ -79,23 +79,23 @@ public record AdoptedPut(
 
   public void enqueueEviction() {
     writes.startBackgroundWrite(
-        () -> writes.cache().writes().evictInBackground(revokingChange(null)));
+        () -> writes.cache().writes().evictInBackground(toRevokingChange(null)));
   }
 
   public CompletionStage<?> storeAsync() {
     WriterBinding writer = writes.writer();
     return writer
         .route()
-        .withDeadline(
+        .sendWithDeadline(
             () -> writer.writerWithoutStats().store(writes.cache().name(), key, value, ttl));
   }
 
   Change toChange() {
-    return writes.changeOfPut(key, value, ttl);
+    return writes.newPutChange(key, value, ttl);
   }
 
   /** Like {@link #toChange}, but always revokes leases, as the put may turn into an eviction. */
-  private Change revokingChange(byte @Nullable [] stored) {
+  private Change toRevokingChange(byte @Nullable [] stored) {
     return writes.newChange(KeyRange.key(key), stored, writes.deleter());
   }
 }

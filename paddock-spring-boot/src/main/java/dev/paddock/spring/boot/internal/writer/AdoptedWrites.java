@@ -116,7 +116,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     return ExpectedPut.grantsExemptFromRevocation(writer.store(), engineRanges);
   }
 
-  Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {
+  Change newPutChange(byte[] key, byte[] value, @Nullable Duration ttl) {
     Deleter deleter = deleter();
     KeyRange changed = toEngineRange(KeyRange.key(key));
     List<Grant> own = grantsToKeep(List.of(changed));

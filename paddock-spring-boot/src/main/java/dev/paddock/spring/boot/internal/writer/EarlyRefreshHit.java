@@ -19,7 +19,7 @@ public record EarlyRefreshHit(
   /** Counts a hit, and returns whether its caller should refresh the value. */
   public static boolean shouldRefreshAfterHit(
       ReadObserver.Reply reply, @Nullable Object method, boolean inTransaction) {
-    EarlyRefresher refreshes = reply.writerKey().earlyRefreshes();
+    EarlyRefresher refreshes = reply.writerKey().earlyRefresher();
     return refreshes != null
         && reply.outcome() == ReadObserver.ReadOutcome.SUCCEEDED
         && reply.value() != null

@@ -42,7 +42,7 @@ public class FactoryDeleter extends KeyDeleter {
    * leaves under its lease key. Loads can finish during a long scan, and a receipt without a value
    * would look as if another client had deleted that value.
    */
-  private record SweepWithReceipts(ClearGuard delegate) implements ClearGuard {
+  private record ClearWithReceipts(ClearGuard delegate) implements ClearGuard {
     @Override
     public List<byte[]> beginBatch(List<byte[]> found) {
       return delegate.beginBatch(found);
@@ -73,7 +73,7 @@ public class FactoryDeleter extends KeyDeleter {
   public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep) {
     return deleteInBatches(
         pattern,
-        writer.scanBatchSize() == 0 ? sweep : new SweepWithReceipts(sweep),
+        writer.scanBatchSize() == 0 ? sweep : new ClearWithReceipts(sweep),
         deletedCountListener);
   }
 
@@ -98,7 +98,7 @@ public class FactoryDeleter extends KeyDeleter {
             connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, sweep),
             () ->
                 connection ->
-                    ReactiveDeleter.sweep(
+                    ReactiveDeleter.deleteMatching(
                         connection.keyCommands(), pattern, scanOptions(pattern, scan), sweep))
         .thenAccept(count -> deleted.accept(count.intValue()));
   }
@@ -149,7 +149,7 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   private static byte[][] receiptKeys(ClearGuard sweep, List<byte[]> values) {
-    return sweep instanceof SweepWithReceipts
+    return sweep instanceof ClearWithReceipts
         ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
   }
@@ -177,7 +177,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class ReactiveDeleter {
-    static Mono<Long> sweep(
+    static Mono<Long> deleteMatching(
         ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, ClearGuard sweep) {
       Flux<ByteBuffer> keys =
           scan == null

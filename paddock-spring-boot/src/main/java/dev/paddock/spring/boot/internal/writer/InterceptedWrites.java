@@ -31,19 +31,18 @@ import org.jspecify.annotations.Nullable;
 final class InterceptedWrites {
   private final WriterBinding writer;
   private final AdoptedCache cache;
-  private final WriterRegistry storeWriters;
+  private final WriterRegistry registry;
   private final AdoptedWrites writes;
 
-  InterceptedWrites(WriterBinding writer, AdoptedCache cache, WriterRegistry storeWriters) {
+  InterceptedWrites(WriterBinding writer, AdoptedCache cache, WriterRegistry registry) {
     this.writer = writer;
     this.cache = cache;
-    this.storeWriters = storeWriters;
+    this.registry = registry;
     this.writes = new AdoptedWrites(writer, cache);
   }
 
   /** Revokes an eviction's leases again when its transaction commits. */
-  private record CommitRevoker(
-      AdoptedWrites writes, WriterRegistry storeWriters, boolean commitWaits)
+  private record CommitRevoker(AdoptedWrites writes, WriterRegistry registry, boolean commitWaits)
       implements CommitRevocations.Revoker {
     @Override
     public WriteSequencer.@Nullable Pending revokeLeases(Collection<KeyRange> ranges) {
@@ -53,7 +52,7 @@ final class InterceptedWrites {
               .writes()
               .revokeLeases(ranges, writes.deleter(), writes.grantsToKeep(ranges));
       // With the outbox, do not wait for Redis while the commit holds a database connection.
-      return commitWaits && !storeWriters.hasOutbox() ? pending : null;
+      return commitWaits && !registry.hasOutbox() ? pending : null;
     }
   }
 
@@ -62,7 +61,7 @@ final class InterceptedWrites {
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, command);
     BypassMode bypass = bypassForPut(key);
     if (bypass == null) {
-      storeWriters.writeHooks().put(put);
+      registry.writeHooks().put(put);
     } else if (!put.tryHandleAsFill()) {
       if (bypass.revokesLeases() && !put.isFill()) {
         Change change = put.toChange();
@@ -81,7 +80,7 @@ final class InterceptedWrites {
     if (bypassForPut(key) != null) {
       return call.proceed();
     }
-    return storeWriters
+    return registry
         .writeHooks()
         .putIfAbsent(
             writes,
@@ -102,11 +101,11 @@ final class InterceptedWrites {
     if (bypass != null) {
       if (bypass.revokesLeases()) {
         CommitRevocations.revokeNowAndLater(
-            new CommitRevoker(writes, storeWriters, false), List.of(writes.toEngineRange(range)));
+            new CommitRevoker(writes, registry, false), List.of(writes.toEngineRange(range)));
       }
       return call.proceed();
     }
-    storeWriters.writeHooks().beforeEviction(writes, range);
+    registry.writeHooks().beforeEviction(writes, range);
     if (WriteIntent.current() == WriteIntent.OUTBOX_ONLY) {
       return nothingEvictedResult(call);
     }
@@ -142,7 +141,7 @@ final class InterceptedWrites {
           writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), call::proceed);
     }
     CommitRevocations.revokeAgainLater(
-        new CommitRevoker(writes, storeWriters, waits), writes.toEngineRange(range));
+        new CommitRevoker(writes, registry, waits), writes.toEngineRange(range));
     return result == null ? nothingEvictedResult(call) : result;
   }
 
@@ -162,9 +161,9 @@ final class InterceptedWrites {
    * Called when a transaction reads a key whose put or eviction Spring has deferred to the commit.
    * Treats the key as evicted, because its database row has already changed.
    */
-  void onDeferredWrite(byte[] key) {
+  void treatAsEvicted(byte[] key) {
     CommitRevocations.revokeAgainLater(
-        new CommitRevoker(writes, storeWriters, false), writes.toEngineRange(KeyRange.key(key)));
+        new CommitRevoker(writes, registry, false), writes.toEngineRange(KeyRange.key(key)));
   }
 
   /**
@@ -174,7 +173,7 @@ final class InterceptedWrites {
   private @Nullable BypassMode bypassForWrite(KeyRange range) {
     BypassMode bypass = cache.bypass();
     return bypass == null
-            || storeWriters.hasOutbox()
+            || registry.hasOutbox()
             || cache.writes().hasBackgroundPut(writes.toEngineRange(range))
         ? null
         : bypass;

@@ -76,7 +76,7 @@ final class ProtectedRead {
     byte[] value =
         recordReply(
             read,
-            withCircuitBreaker(read, false)
+            newGuardedRead(read, false)
                 .read(() -> readAfterPendingWrites(() -> (byte[]) proceedUnchecked(call))));
     if (value == null) {
       reportDeferredWrite(read);
@@ -86,7 +86,7 @@ final class ProtectedRead {
 
   private void reportDeferredWrite(@Nullable ReadObserver read) {
     if (read != null && read.hasDeferredWrite()) {
-      new InterceptedWrites(writer, cache, registry).onDeferredWrite(key);
+      new InterceptedWrites(writer, cache, registry).treatAsEvicted(key);
     }
   }
 
@@ -100,7 +100,7 @@ final class ProtectedRead {
         writerKey, value, trusted ? ReadOutcome.SUCCEEDED : ReadOutcome.MAYBE_STALE);
   }
 
-  private GuardedRead withCircuitBreaker(@Nullable ReadObserver read, boolean sync) {
+  private GuardedRead newGuardedRead(@Nullable ReadObserver read, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
         writerKey.circuit(),
@@ -129,7 +129,7 @@ final class ProtectedRead {
       return CompletableFuture.<byte @Nullable []>completedFuture(
           recordReply(read, newReply(null, true)));
     }
-    return withCircuitBreaker(read, false).readAsync(() -> retrieve(read, call));
+    return newGuardedRead(read, false).readAsync(() -> retrieve(read, call));
   }
 
   private CompletableFuture<?> retrieve(@Nullable ReadObserver read, MethodInvocation call) {
@@ -174,20 +174,20 @@ final class ProtectedRead {
     ReadObserver.Reply miss = read == null ? null : read.takeRejectedReply(key);
     EarlyRefreshHit refresh = null;
     if (miss != null) {
-      miss.reportIgnoredError();
+      miss.reportIgnoredErrorIfAny();
     } else if (ActiveLoad.isReloadingKey(writerKey::id)) {
       miss = newReply(null, true);
     } else {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      miss = withCircuitBreaker(read, true).read(() -> readAfterPendingWrites(command));
+      miss = newGuardedRead(read, true).read(() -> readAfterPendingWrites(command));
       if (recordReply(null, miss) != null) {
         if (read != null) {
           read.recordSyncReply(miss);
         }
         if (timeToIdle
-            || writerKey.earlyRefreshes() == null
+            || writerKey.earlyRefresher() == null
             || ActiveLoad.isDeeplyNested()
             || !EarlyRefreshHit.shouldRefreshAfterHit(
                 miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
@@ -211,7 +211,7 @@ final class ProtectedRead {
     Function<byte[], @Nullable ValueWrapper> copy =
         bytes -> {
           if (read != null) {
-            read.onSharedValue();
+            read.onValueFromOtherLoad();
           }
           return new SimpleValueWrapper(bytes);
         };

@@ -40,7 +40,7 @@ public final class ReadObserver {
      * If this read failed, tells the circuit breaker that the caller loads the value anyway. This
      * shows that the application ignores read errors, so further reads may fail fast.
      */
-    public void reportIgnoredError() {
+    public void reportIgnoredErrorIfAny() {
       ReadCircuitBreaker circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
       if (circuit != null) {
         circuit.onReadErrorIgnored();
@@ -82,7 +82,7 @@ public final class ReadObserver {
   private byte @Nullable [] valueToReplay;
   private @Nullable Reply syncLookupReply;
   private @Nullable Reply rejectedReply;
-  private boolean receivedSharedValue;
+  private boolean hasValueFromOtherLoad;
   private volatile byte @Nullable [] unprotectedKey;
   private volatile @Nullable ObserveModeStats observation;
 
@@ -153,12 +153,12 @@ public final class ReadObserver {
     return rejectedReply != null;
   }
 
-  void onSharedValue() {
-    receivedSharedValue = true;
+  void onValueFromOtherLoad() {
+    hasValueFromOtherLoad = true;
   }
 
-  public boolean hasSharedValue() {
-    return receivedSharedValue;
+  public boolean hasValueFromOtherLoad() {
+    return hasValueFromOtherLoad;
   }
 
   @Nullable Reply takeRejectedReply(byte[] key) {

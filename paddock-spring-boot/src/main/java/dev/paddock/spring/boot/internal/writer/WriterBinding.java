@@ -121,7 +121,7 @@ public abstract sealed class WriterBinding {
 
   abstract boolean leaseAndValueShareServer();
 
-  abstract @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache);
+  abstract @Nullable EarlyRefresher earlyRefresher(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
   abstract @Nullable ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key);
@@ -163,13 +163,13 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache) {
+    @Nullable EarlyRefresher earlyRefresher(AdoptedCache cache) {
       return cache.coordinator().earlyRefresher();
     }
 
     @Override
     ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key) {
-      return cache.coordinator().circuit(key, store().shardOf(key));
+      return cache.coordinator().circuitBreakerFor(key, store().shardOf(key));
     }
   }
 
@@ -197,7 +197,7 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    @Nullable EarlyRefresher earlyRefreshes(AdoptedCache cache) {
+    @Nullable EarlyRefresher earlyRefresher(AdoptedCache cache) {
       return null;
     }
 

@@ -28,8 +28,8 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return ClaimableEntry.idOf(writer.store(), writer.engineKey(key));
   }
 
-  @Nullable EarlyRefresher earlyRefreshes() {
-    return writer.earlyRefreshes(cache);
+  @Nullable EarlyRefresher earlyRefresher() {
+    return writer.earlyRefresher(cache);
   }
 
   @Nullable ReadCircuitBreaker circuit() {

@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
 final class FactoryRouteTest {
   private final CompletableFuture<RedisConnection> connected = new CompletableFuture<>();
   private final FactoryRoute route =
-      FactoryRoute.followingAddressChanges(
+      FactoryRoute.newAddressFollowingRoute(
           new LettuceConnectionFactory() {
             @Override
             public RedisConnection getConnection() {
