@@ -282,7 +282,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets how long a null result is cached. Such a <em>negative entry</em> is never served stale.
-   * Empty strings and collections are ordinary values.
+   * Empty strings and collections are ordinary values. Invalidate a key when you insert its row, or
+   * a negative entry can hide the row for this long.
    *
    * @param duration 0 (not cached) to 10 years; by default 30 seconds or the TTL, whichever is
    *     shorter
@@ -379,7 +380,8 @@ public final class CacheBuilder<K, V> {
    * @param duration 1 ms to 1 day. The default is two fifths of {@link #maxWait}, so that waiters
    *     have time to take over after a crash. It is clamped between {@link #leaseFloor} and 5
    *     minutes. The default is 5 minutes if {@link #leaseTime} is set, renewal is off, or {@code
-   *     maxWait} does not exceed the floor.
+   *     maxWait} does not exceed the floor. In the last case, no waiter could outlast even the
+   *     shortest lease.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
     leaseCap = setOnce("leaseCap", leaseCap, Checks.checkPositiveUpToOneDay(duration, "leaseCap"));
@@ -403,7 +405,8 @@ public final class CacheBuilder<K, V> {
    * meantime.
    *
    * <p>The loader is not interrupted, so a caller that runs it on its own thread stays blocked
-   * until it returns. See {@link #hardLoadTimeout}.
+   * until it returns. Give the loader a shorter timeout of its own. See also {@link
+   * #hardLoadTimeout}.
    *
    * @param duration 1 ms to 1 day; 30 seconds by default
    */
@@ -515,7 +518,7 @@ public final class CacheBuilder<K, V> {
    * Paddock.Builder#maxConcurrentLoads} is set too, a load needs a permit from each.
    *
    * <p>The limit does not apply to nested loads on a loader's thread, to {@code getAll}, or to
-   * calls that bypass the cache.
+   * calls that bypass the cache, as all do while it is disabled.
    *
    * @param loads 1 or more; no limit by default
    */
@@ -554,8 +557,8 @@ public final class CacheBuilder<K, V> {
    * before background refreshes. A caller without a permit after {@link #maxWait} gets a stale
    * value, its fallback or a {@link TooManyLoadsException}. One call of a bulk loader takes one
    * permit, and its wait counts as load time. A nested load borrows the permit of the outer load,
-   * and calls that bypass the cache need none. If the store is unavailable, each process uses its
-   * last known share of the permits.
+   * and calls need none if they bypass the cache or it is disabled. If the store is unavailable,
+   * each process uses its last known share of the permits.
    *
    * @param limit none by default; within one {@link Paddock}, limits with the same name must be
    *     equal
@@ -624,8 +627,9 @@ public final class CacheBuilder<K, V> {
    * is emptied whenever Paddock subscribes or reconnects. Its hits never start an early refresh.
    *
    * <p>All callers get the same object and must not modify it. Keys must be immutable and implement
-   * {@code equals} and {@code hashCode}; array keys skip the near cache. A near cache cannot be
-   * combined with {@link #alwaysFresh} or a {@link #tagLag} of zero.
+   * {@code equals} and {@code hashCode}; array keys skip the near cache, so use a record or an
+   * immutable list instead. A near cache cannot be combined with {@link #alwaysFresh} or a {@link
+   * #tagLag} of zero.
    *
    * @param entries 1 or more
    */

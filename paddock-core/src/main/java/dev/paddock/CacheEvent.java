@@ -117,8 +117,9 @@ public sealed interface CacheEvent {
       implements CacheEvent {}
 
   /**
-   * This process stopped using a fill lease, because the load ended or was abandoned. Loads from
-   * {@link Otherwise#loadDegraded()} have no lease and do not emit this event.
+   * This process stopped using a fill lease, because the load ended or was abandoned. This event
+   * comes before Paddock stores the loaded value. Loads from {@link Otherwise#loadDegraded()} have
+   * no lease and do not emit this event.
    *
    * @param leaseTime the duration of each grant and renewal
    * @param held how long the lease was held, from when it was requested
@@ -236,7 +237,10 @@ public sealed interface CacheEvent {
     CANCELLED
   }
 
-  /** A caller got no fresh value, but a stale one or the outcome of its {@link Otherwise}. */
+  /**
+   * A caller got no fresh value, but a stale one or the outcome of its {@link Otherwise}. That
+   * happens after a failed wait or load, and during a {@link CacheBuilder#coolDown}.
+   */
   record Degraded(String cache, String key, How how) implements CacheEvent {
     /** The result that the caller got instead of a fresh value. */
     public enum How {

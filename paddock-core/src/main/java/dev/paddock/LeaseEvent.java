@@ -72,7 +72,8 @@ public sealed interface LeaseEvent {
 
   /**
    * A store operation failed. If a failed acquire or release may have left a lease in the store,
-   * Paddock releases that lease in the background.
+   * Paddock releases that lease in the background. Many of these events usually mean that the store
+   * is slow or down.
    *
    * @param operation {@code ACQUIRE}, {@code EXTEND}, {@code RELEASE} or {@code INSPECT}
    */

@@ -44,8 +44,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Supports PostgreSQL, MySQL, MariaDB and H2. Writes join the connection's transaction at any
  * isolation level, and a serialization failure is an ordinary {@link SQLException}. In a
  * transaction on MySQL or MariaDB, the statement is an {@code INSERT ... ON DUPLICATE KEY UPDATE},
- * which avoids gap locks but fires insert triggers and may consume auto-increment values for
- * existing rows too. A rejected write fires update triggers with unchanged values.
+ * which avoids gap-lock deadlocks but fires {@code BEFORE INSERT} triggers and may consume
+ * auto-increment values for existing rows too. A rejected write fires update triggers with
+ * unchanged values. If a server without a strict {@code sql_mode} would cut a key that is too long,
+ * the call throws {@link SQLDataException} and writes nothing.
  *
  * <p>Instances are immutable and thread-safe. Statements run on the calling thread.
  */
@@ -191,12 +193,14 @@ public final class FencedRow {
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
     // If the row is missing, this inserts it to hold the token. Otherwise a stale holder could
-    // still insert the row, and so win over the current holder. NOT NULL columns get no
+    // still insert the row, and so win over the current holder, whose write would also have to
+    // remember that the claim found no row. NOT NULL columns get no
     // made-up values, because the application would read them as data.
     //
     // A gap lock cannot replace the insert, because it needs InnoDB and ends at the commit. Nor can
     // a second table for tokens, which older Paddock versions would ignore. That table would also
     // need a migration, because DDL at runtime commits the transaction on MySQL and H2.
+    // Every insert would have to check that table atomically, too.
     try {
       return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
       "--tag and --all set an invalidation timestamp, like invalidateTag"
           + " and clear. Only caches built with tagLag check it, so the command prints"
           + " \"invalidated\" only if the stored values show that. --all --delete works"
-          + " without tagLag: it scans the keyspace several times and invalidates each value. A near cache may"
+          + " without tagLag: it samples the keyspace, scans it three times, invalidates each"
+          + " value, and stops running loads from storing theirs. A near cache may"
           + " keep a value that Redis no longer had until its nearTimeToLive ends.",
       ""
     },

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All caching strategies are judged by the same rules: one load plus any that the fault makes
  * necessary, an answer for every surviving caller, and no invalidated values. Some hand-written
- * recipes fail because they were not designed to guarantee all of this.
+ * recipes fail because they were not designed to guarantee all of this. A fault may cost a second
+ * load, and a failover one more load for each process.
  */
 record CustomExperiment(Strategy strategy, Fault fault) implements Experiment {
   static final String NAME = "free";

@@ -112,7 +112,8 @@ public final class DemoCommand implements Callable<Integer> {
       defaultValue = "0",
       description =
           "size of each process's connection pool to the source in the cache stampede"
-              + " experiments, 1 to 200; further loads queue (default: 0, unlimited)")
+              + " experiments, 1 to 200; further loads queue, which counts as waiting"
+              + " (default: 0, unlimited)")
   private String sourceConnections = "";
 
   @Option(

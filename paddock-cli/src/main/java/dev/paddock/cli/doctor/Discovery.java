@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It warns about a replica or seed node that is down, fewer than three Sentinels, and a cluster
  * master without a replica. It reports faults for more serious problems, such as an unreachable
- * primary or Sentinel, a cluster node without an address, or Sentinels that disagree.
+ * primary or Sentinel, a cluster node without an address, or Sentinels that disagree. A server that
+ * rejects the credentials counts as unreachable. A failed cluster master, unless it has no slots,
+ * and a Sentinel that does not know the primary are also faults.
  */
 final class Discovery {
   private static final int CLOCK_READINGS = 9;

@@ -32,8 +32,9 @@ import tools.jackson.core.JacksonException;
 
 /**
  * Serves the lab's page and API on the loopback interface. Every path must start with the access
- * token, and the Host header must name this server, which prevents DNS rebinding. Responses cannot
- * be framed, cached or read by other origins.
+ * token, and the Host header must name this server, which prevents DNS rebinding. A request that
+ * breaks either rule, or has a foreign Origin header, gets status 403. Responses cannot be framed,
+ * cached or read by other origins.
  */
 final class LabServer implements AutoCloseable {
   private static final byte[] LOOPBACK = {127, 0, 0, 1};

@@ -56,7 +56,10 @@ final class LeaseReleaseCommand implements Callable<Integer> {
       description = "release only if this owner, as printed by lease show, holds it")
   private @Nullable String owner;
 
-  @Option(names = "--force", description = "release regardless of the owner; asks for confirmation")
+  @Option(
+      names = "--force",
+      description =
+          "release the current holder's lease, unless it changes hands first; asks for confirmation")
   private boolean force;
 
   @Option(names = "--yes", description = "skip the confirmation; required without a terminal")

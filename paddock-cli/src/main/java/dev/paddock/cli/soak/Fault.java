@@ -11,9 +11,10 @@ import java.util.Set;
 
 /**
  * The faults that the soak test injects. Server faults target Redis primaries, never the database.
+ * The soak test does not run etcd or ZooKeeper.
  */
 enum Fault {
-  /** Pauses a worker with SIGSTOP, and resumes it later. */
+  /** Pauses a worker with SIGSTOP, and resumes it within a few seconds. */
   WORKER_STOP(false, "worker stopped"),
   /** Kills a worker with SIGKILL, and starts a replacement. */
   WORKER_KILL(false, "worker killed"),
@@ -41,7 +42,7 @@ enum Fault {
   OUT_OF_MEMORY(false, "out of memory"),
   /** Promotes a replica while its primary is healthy. */
   FAILOVER(true, "failover"),
-  /** Migrates a cluster slot to another master, preferring a slot that has keys. */
+  /** Migrates a cluster slot to another master in stages, preferring a slot that has keys. */
   SLOT_MOVE(true, "slot moved"),
   /** Temporarily shifts a server's clock by up to 8 seconds in either direction. */
   CLOCK_JUMP(false, "clock jump");

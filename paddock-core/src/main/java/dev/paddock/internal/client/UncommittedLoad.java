@@ -30,9 +30,12 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>The load still takes the lease first, because an eviction can revoke a fill but not a plain
- * put. The value is stored so that a long transaction does not repeat its query at every read.
- * Steps 2 and 3 can also remove another caller's put. None of this is needed if the eviction and
- * the put both wait for the commit.
+ * put. A plain put would also stop the loads of the committed row, which repair the key after a
+ * rollback. Freeing the lease costs one more command. The value is stored so that a long
+ * transaction does not repeat its query at every read. Any caller can read that value until it is
+ * replaced, even one that is waiting for another load. Steps 2 and 3 can also remove another
+ * caller's put, because the reply to a fill does not say whether a load or a put came first. None
+ * of this is needed if the eviction and the put both wait for the commit.
  *
  * <p>On a {@linkplain dev.paddock.ConfirmLoads key in doubt}, any read-write transaction may have
  * changed the row, but most have not. If they all evicted, concurrent transactions would keep

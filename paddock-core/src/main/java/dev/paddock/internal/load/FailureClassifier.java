@@ -49,7 +49,7 @@ public final class FailureClassifier {
               "org.hibernate.TransactionException", FailureClassifier::hasLostItsConnection),
           overloadRule("org.springframework.dao.QueryTimeoutException"),
           overloadRule("org.springframework.transaction.TransactionTimedOutException"),
-          sqlOverloadRule("57014", 0), // PostgreSQL's statement_timeout
+          sqlOverloadRule("57014", 0), // PostgreSQL's statement_timeout, or a cancelled query
           sqlOverloadRule("HY000", 3024), // MySQL's max_execution_time
           sqlOverloadRule("70100", 1969), // MariaDB's max_statement_time
 
@@ -73,6 +73,8 @@ public final class FailureClassifier {
           overloadRule("java.io.InterruptedIOException", FailureClassifier::isOkHttpCallTimeout),
           overloadRule("org.apache.hc.core5.http.ConnectionRequestTimeoutException"),
           overloadRule("org.apache.http.conn.ConnectTimeoutException"),
+          // Reactor Netty throws this at pendingAcquireMaxCount. Its PoolAcquireTimeoutException
+          // (pendingAcquireTimeout) needs no rule, because it extends the JDK's TimeoutException.
           overloadRule(
               "reactor.netty.internal.shaded.reactor.pool.PoolAcquirePendingLimitException"),
 
@@ -225,7 +227,11 @@ public final class FailureClassifier {
   /**
    * Recognizes a timeout that a failed JPA rollback has hidden. HikariCP closes a connection after
    * a timeout, so the rollback fails without an SQL state, and Spring drops the original exception.
-   * Other broken connections match too, which is safe because they are not specific to a caller.
+   * Other broken connections match too, which is safe because they are not specific to a caller. A
+   * commit that violates a constraint has its own SQL state, and does not match.
+   *
+   * <p>A socket timeout is hidden in this way on any Spring Boot version, and a transaction's
+   * timeout on Spring Boot 3.3 with MySQL or MariaDB.
    */
   private static boolean hasLostItsConnection(Throwable failure) {
     Throwable cause = failure.getCause();

@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  * A lease that lets this process load and store one key. It renews itself and reports its loss.
  *
  * <p>Its expiry is measured on the monotonic clock from <em>before</em> the request was sent, so it
- * never ends in the store earlier than here. The loss is reported slightly early, by a tenth of the
- * lease and at most 100 ms. A failed or late renewal does not prove a loss, so renewal continues at
- * every third of the lease until the store refuses it or {@link #stopRenewing} is called.
+ * never ends in the store earlier than here, provided that both clocks run at the same rate. The
+ * loss is reported slightly early, by a tenth of the lease and at most 100 ms. A failed or late
+ * renewal does not prove a loss, so renewal continues at every third of the lease until the store
+ * refuses it or {@link #stopRenewing} is called.
  */
 final class FillLease {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");

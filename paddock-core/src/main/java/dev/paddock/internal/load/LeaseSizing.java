@@ -21,7 +21,8 @@ import java.util.concurrent.TimeUnit;
  * the floor and the cap. That approximates a 99th percentile, however rarely the cache loads. The
  * default cap is two fifths of {@code maxWait}, because a lease that outlasts the wait would turn
  * one crash into a failure of every waiter. The price is a duplicate load if a process pauses for
- * about half its lease.
+ * about half its lease. Shortening only the first lease would not be enough, because one slow load
+ * would make the next leases outlast the wait again.
  */
 final class LeaseSizing {
   private static final int LOAD_HISTORY_SIZE = 100;

@@ -27,8 +27,9 @@ import org.springframework.aot.hint.annotation.Reflective;
  * crashes. It is acquired before the method runs, renewed while it runs, and released when it ends.
  * For asynchronous methods, it is held until the returned future completes, the subscription to the
  * returned publisher ends, or the Kotlin {@code suspend} function returns. Cancelling such a call
- * while it waits for the lock ends the wait, and the method never starts. If a plain {@code Future}
- * is cancelled, its work may still be running, so the lock is left to expire.
+ * while it waits for the lock ends the wait, and the method never starts. The same holds if {@code
+ * orTimeout} completes its future. If a plain {@code Future} is cancelled, its work may still be
+ * running, so the lock is left to expire.
  *
  * <p>The lock is reentrant. A nested call runs under its caller's lease, which is released when
  * both have ended. The nested call's durations and {@link #whenHeld} do not apply, and it fails
@@ -85,9 +86,10 @@ public @interface Leased {
   /**
    * A SpEL expression over the method's arguments, such as {@code #region}, that gives each value
    * its own lock. The value is appended to the lock's name after a colon, and must not be null. Its
-   * {@code toString()} must be the same in every JVM, which rules out {@code java.util.Date}.
-   * Arrays are compared by content, and sets and maps are sorted. By default, all calls share one
-   * lock.
+   * {@code toString()} must be the same in every JVM, which rules out {@code java.util.Date}, whose
+   * text depends on the time zone. The call fails if the value has no {@code toString()} of its
+   * own. Arrays are compared by content, and sets and maps are sorted. By default, all calls share
+   * one lock.
    *
    * <p>Set {@link #whenHeld} too, unless calls may be dropped:
    *

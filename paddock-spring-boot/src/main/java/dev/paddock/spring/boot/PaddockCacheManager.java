@@ -44,6 +44,9 @@ import org.springframework.context.ApplicationContextAware;
  *       order of a {@code ConcurrentHashMap} or {@code Hashtable} may change.
  * </ul>
  *
+ * <p>Because the class of a collection can change, declare interfaces such as {@code List} and
+ * {@code Map}.
+ *
  * <p>A stored value is a miss unless all its classes are among the following:
  *
  * <ul>

@@ -47,8 +47,9 @@ import org.apache.commons.logging.LogFactory;
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
  * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
  * background. If single replies take longer than the command timeout, raise {@code
- * paddock.command-timeout}, because {@code spring.data.redis.timeout} does not extend it. This
- * class is thread-safe, and needs {@code shedlock-core}.
+ * paddock.command-timeout}, because {@code spring.data.redis.timeout} does not extend it. A command
+ * timeout above 10 seconds also makes calls wait longer for a stalled store. This class is
+ * thread-safe, and needs {@code shedlock-core}.
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;

@@ -52,8 +52,9 @@ import org.springframework.util.ClassUtils;
  * lost its lock steps down at its next heartbeat. While the store does not respond, re-entry
  * succeeds until the lease expires. After a lease is lost, re-entering throws {@link
  * CannotAcquireLockException}, as a store failure does, and the last {@code unlock} throws {@link
- * ConcurrentModificationException}. Unlocking from another thread throws {@link
- * IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
+ * ConcurrentModificationException}. That {@code unlock} also throws it if the lock has expired.
+ * Unlocking from another thread throws {@link IllegalMonitorStateException}. Thread-safe; needs
+ * {@code spring-integration-core}.
  */
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter before Spring Integration 7
 public final class PaddockLockRegistry

@@ -14,9 +14,9 @@ package dev.paddock.spring.boot;
  *
  * <p>A switch needs no Redis, is logged, and lasts until the next switch or a restart. When
  * protection ends, waiting callers run their method immediately, and loads in progress finish. A
- * Spring Cloud refresh can reduce protection further, but never restores protection that was
- * switched off here. The caches of {@link PaddockCacheManager} are always protected. All methods
- * are thread-safe.
+ * thread that is inside a Redis command still waits for its reply or timeout. A Spring Cloud
+ * refresh can reduce protection further, but never restores protection that was switched off here.
+ * The caches of {@link PaddockCacheManager} are always protected. All methods are thread-safe.
  *
  * <p>After protection is switched off, failed writes are still replayed, without deleting a later
  * put. Writes also still revoke leases in the background, because other instances may be protected.

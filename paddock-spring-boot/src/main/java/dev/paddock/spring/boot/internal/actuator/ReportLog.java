@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
-/** Logs the report as a table, every {@code paddock.report-interval}. */
+/**
+ * Logs the report as a table, every {@code paddock.report-interval}. Notes and advice follow below
+ * the table.
+ */
 final class ReportLog implements SmartInitializingSingleton, DisposableBean {
   private static final Log log = Logs.named("Report");
   private static final List<String> COLUMNS =

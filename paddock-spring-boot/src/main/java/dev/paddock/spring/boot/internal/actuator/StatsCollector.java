@@ -13,7 +13,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts the events of protected caches for the report, which must work without Micrometer. A load
- * whose caller bypasses waiting because of its transaction counts like any other load.
+ * whose caller bypasses waiting because of its transaction counts like any other load. The report
+ * has no advice for it.
  */
 final class StatsCollector implements PaddockListener {
   private final Map<String, Counters> countersByCache = new ConcurrentHashMap<>();

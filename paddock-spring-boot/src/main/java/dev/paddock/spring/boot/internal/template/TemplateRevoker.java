@@ -27,7 +27,8 @@ import org.springframework.data.redis.connection.RedisConnection;
  * <p>A write in a pipeline or MULTI does not wait for its revocation. Waiting would cost a round
  * trip per key, or half a timeout if the connection pool is exhausted. The revocation still
  * precedes the write in two cases. A plain template on Lettuce or Jedis sends it in the same
- * pipeline. A Spring transaction sends it at the commit, before EXEC.
+ * pipeline, because only the same connection guarantees the order. A Spring transaction sends it at
+ * the commit, before EXEC.
  *
  * <p>The revocation runs in the background for other pipelines, and for the application's own
  * MULTI, where an extra command would change the reply of EXEC. Another process can then store a

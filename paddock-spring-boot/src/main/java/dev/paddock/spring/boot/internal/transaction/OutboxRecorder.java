@@ -47,6 +47,10 @@ public interface OutboxRecorder {
     return null;
   }
 
+  /**
+   * Returns a staleness check for a put, or null if none is needed or possible. It looks for
+   * changes since the start of the call, transaction or JPA session, whichever came first.
+   */
   default @Nullable StalenessCheck newPutCheck(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }

@@ -9,7 +9,8 @@
  * back. Neither depends on a Jackson version. A Jackson mapper would need custom code for cycles,
  * immutable collections, comparators and missing constructors, and checking that a copy is exact
  * needs a walk over the fields anyway. A binary serializer would add a dependency, and a format
- * that operators cannot read.
+ * that operators cannot read. It would still need that check and the list of allowed classes.
+ * Storing a value walks it several times, whereas a hit decodes it once.
  *
  * <p>A value is normally stored as a type name and ordinary JSON. The tree is used only if that
  * would not restore it exactly, because older Paddock versions treat a tree as a miss. The type

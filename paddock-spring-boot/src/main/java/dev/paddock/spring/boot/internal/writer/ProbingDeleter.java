@@ -19,7 +19,9 @@ import java.util.concurrent.CompletionStage;
  * from one DEL of both value and leases would not show that. This deleter sends EXISTS first, and
  * skips the DELs that are needless. An absent key thus costs one command, but a key being loaded
  * costs three. Only transactions use this class, because they often evict absent keys. EXISTS must
- * go to the primary, because applications redeem one-time tokens with {@code evictIfPresent}.
+ * go to the primary, because applications redeem one-time tokens with {@code evictIfPresent}. This
+ * class is therefore not used on a Cluster, on Redisson, or with Lettuce's {@code ReadFrom}. The
+ * value itself is always deleted by the application's own DEL, after the revocation.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;
