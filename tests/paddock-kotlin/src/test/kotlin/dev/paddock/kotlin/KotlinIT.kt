@@ -97,7 +97,9 @@ class KotlinIT {
     }
 
     private fun withPosts(name: String, body: (Cache<Long, Post>) -> Unit) {
-        Paddock.connect(server.uri()).use { paddock ->
+        val timeout = Duration.ofMinutes(1)
+        val builder = Paddock.newBuilder().store(server.uri())
+        builder.connectTimeout(timeout).commandTimeout(timeout).build().use { paddock ->
             val posts: Cache<Long, Post> =
                 paddock.cache<Long, Post>(name, JacksonCodec.of(Post::class.java))
                     .timeToLive(Duration.ofMinutes(1))
