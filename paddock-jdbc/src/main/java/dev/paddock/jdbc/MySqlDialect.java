@@ -65,9 +65,9 @@ final class MySqlDialect {
   }
 
   /**
-   * Returns the clause that turns an insert into a fenced upsert. The clause compares the key
-   * columns, because MySQL also runs it for a conflict on any other unique index. The fencing token
-   * is assigned last, because the other assignments must still see the old token.
+   * Returns the clause that turns an insert into a fenced upsert. MySQL runs the clause for a
+   * conflict on any unique index, so the clause checks that the key columns match. The fencing
+   * token is assigned last, because the other assignments must still see the old token.
    */
   static String onDuplicateKeyClause(
       List<String> keys, List<String> values, String fence, String owner) {

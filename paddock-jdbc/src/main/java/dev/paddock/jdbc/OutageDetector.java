@@ -53,9 +53,9 @@ final class OutageDetector {
   }
 
   /**
-   * Pings Redis during an outage, and ends the outage if Redis replies. An outage must end
-   * promptly, because committing threads do not wait for their deliveries while it lasts. A late
-   * delivery could evict a value that such a thread puts after its commit.
+   * During an outage, pings Redis to detect its recovery promptly. Until the outage is marked as
+   * over, committing threads do not wait for their deliveries. A delivery can therefore arrive
+   * late, and evict a value that the thread has put since its commit.
    */
   void probe() {
     Supplier<CompletionStage<?>> ping = pingFailedServer;

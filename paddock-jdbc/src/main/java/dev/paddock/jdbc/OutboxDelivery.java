@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends committed rows to Redis. The relay later marks the confirmed rows as delivered. */
 final class OutboxDelivery {
-  /** If the queue is full, a confirmed row is not marked as delivered, so it is sent again. */
+  /** A confirmed row that does not fit in the queue counts as undelivered, and is sent again. */
   private static final int CONFIRMED_QUEUE_CAPACITY = 100_000;
 
   private static final long TAKEOVER_DELAY_MILLIS_PER_ROW = 3;
 
-  /** Above ten seconds, a relay would infer from the due time that the clock was set back. */
+  /** If the delay exceeded ten seconds, a relay would conclude that the clock was set back. */
   private static final long MAX_EXTRA_TAKEOVER_DELAY_MILLIS = 9_000;
 
   @SuppressWarnings("ArrayRecordComponent") // These records are never compared.
@@ -173,8 +173,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Reads the server's {@link Generation}, then sends the message. If the generation were read
-   * afterwards, it could be that of a new primary that never got the write.
+   * Reads the server's {@link Generation}, then sends the message. In the opposite order, a
+   * failover in between would mark the row as delivered to a new primary that never got the write.
    */
   private CompletionStage<Generation> readGenerationThenSend(
       OutboxMessage message,
@@ -194,9 +194,9 @@ final class OutboxDelivery {
       return ready.thenCompose(
           read -> callHandler(via, invalidation.cache(), argument).thenApply(done -> read));
     }
-    // Send the invalidation even if reading the generation or logging the change failed. The row
-    // then stays undelivered, but the caller's next read must not see the old value. If the send
-    // fails too, the cache queues the invalidation for replay, which also hides the old value.
+    // If reading the generation or logging the change fails, the row counts as undelivered. Send
+    // the invalidation anyway, so that the caller's next read does not see the old value. If the
+    // send fails too, the cache queues the invalidation for replay and hides the old value.
     return ready
         .handle((read, error) -> error == null)
         .thenCompose(changeLogged -> sendInvalidation(via, invalidation, changeLogged))
@@ -225,8 +225,8 @@ final class OutboxDelivery {
   }
 
   /**
-   * Returns whether one of Paddock's integrations uses this outbox. If so, only Paddock's own code
-   * waits for deliveries, so their futures can complete without switching to the executor.
+   * Returns whether one of Paddock's integrations uses this outbox. With an integration, no user
+   * code waits on a delivery's future, so the future need not complete on the executor.
    */
   boolean hasDeliveryRoute() {
     return handler instanceof DeliveryRoute;
@@ -243,8 +243,9 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
-    // Keep a row on the fixed repeat schedule, even if this relay can detect Redis restarts. If the
-    // row left the schedule, a relay that cannot detect restarts would start it over each time.
+    // Once a row is on the fixed repeat schedule, keep it there, even if this relay can detect
+    // Redis restarts. Another relay may be unable to detect them, and would start the schedule
+    // again each time this relay took the row off it.
     if (row.state() >= OutboxRow.AWAITING_FIRST_REPEAT
         && row.state() < OutboxRow.REPEATS_FINISHED) {
       return row.state() + 1;

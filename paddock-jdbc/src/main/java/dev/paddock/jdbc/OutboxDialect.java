@@ -43,8 +43,8 @@ enum OutboxDialect {
   }
 
   /**
-   * Returns the table's name, on MySQL with a hint to use the primary key. MySQL would otherwise
-   * scan a small table, which locks gaps and waits for other transactions.
+   * Returns the table's name, followed on MySQL by a hint to use the primary key. Without the hint,
+   * MySQL scans a small table in full. Such a scan locks gaps and waits for other transactions.
    */
   String withPrimaryKeyHint(String table) {
     return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;

@@ -203,8 +203,8 @@ final class OutboxRelay {
     // After a restart or failover, resend the newest rows first, as Redis most likely lost those.
     List<OutboxRow> rows = store.findDueBatch(head, dueBy, state > OutboxRow.REPEATS_FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH_SIZE;
-    // Marking the rows as claimed keeps other relays from sending them too. That only saves work,
-    // because delivering a row twice is harmless.
+    // Mark the rows as claimed, so that other relays do not send them too. The claim is only an
+    // optimization: delivering a row twice is harmless.
     if (rows.isEmpty()
         || store.claimForDelivery(ids(rows), state, dueBy, nowMillis() + CLAIM_TIMEOUT_MILLIS)
             == 0) {

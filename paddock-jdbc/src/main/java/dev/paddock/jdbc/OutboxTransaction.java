@@ -105,8 +105,8 @@ public final class OutboxTransaction {
   }
 
   /**
-   * Records a call of the {@link Outbox.CustomHandler}, which is repeated when any shard restarts
-   * or fails over.
+   * Records a call of the {@link Outbox.CustomHandler}. If any shard restarts or fails over, the
+   * call is repeated.
    *
    * @param cache the cache whose name the handler gets
    * @param sampleKey any key that the Redis ACL permits; it is only used to reach Redis, and is not
@@ -179,7 +179,8 @@ public final class OutboxTransaction {
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(insertedRows);
-    // Also send rows that the caller forgot to flush, although no relay can retry them.
+    // Also send rows that the caller forgot to flush. They are not in the table, so no relay can
+    // retry them.
     committed.addAll(bufferedRows);
     boolean complete = !exceededRowLimit;
     reset();

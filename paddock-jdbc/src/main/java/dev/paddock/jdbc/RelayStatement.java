@@ -70,8 +70,8 @@ final class RelayStatement implements AutoCloseable {
         yield prepareAndExecute(sql, parameters);
       }
       case H2 -> {
-        // H2 can set the isolation level only per connection. This is safe, because H2 connections
-        // never share a session, and close() restores the level.
+        // H2 can set the isolation level only per connection. Changing the level is safe, because
+        // H2 connections never share a session and close() restores the old level.
         connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
         yield prepareAndExecute(sql, parameters);
       }
@@ -81,7 +81,7 @@ final class RelayStatement implements AutoCloseable {
   private Statement prepareAndExecute(String sql, List<Object> parameters) throws SQLException {
     PreparedStatement prepared = connection.prepareStatement(sql);
     statement = prepared;
-    // Set no timeout on H2, which would keep it for the connection's next user.
+    // Skip the timeout on H2, because H2 would also apply it to the connection's next user.
     if (dialect != OutboxDialect.H2) {
       prepared.setQueryTimeout(QUERY_TIMEOUT_SECONDS);
     }

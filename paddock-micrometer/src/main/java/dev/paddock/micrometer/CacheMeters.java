@@ -250,8 +250,8 @@ final class CacheMeters {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
       valuesNotStored.increment();
-      // Count this as a refused fill. A Redis that is out of memory already refuses the lease, so
-      // no fill is attempted, and no FillEnded event reports the refusal.
+      // If Redis is out of memory, it refuses the lease. No fill is attempted and no FillEnded
+      // event follows, so count the refused fill here.
       if (Coordinator.STORE_FULL_REASON.equals(skipped.reason())) {
         MeterFactory.meterFor(fillsByOutcome, FillOutcome.REFUSED).increment();
       }

@@ -112,7 +112,8 @@ final class MeterFactory {
   }
 
   void functionCounter(String name, String description, DoubleSupplier value) {
-    // Micrometer holds the observed object weakly, so pass the registry, which stays reachable.
+    // Micrometer holds the observed object only weakly. Pass the registry as a stand-in, because
+    // the registry is not garbage-collected while the counter is in use.
     FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
         .description(description)
         .tags(tags)

@@ -23,7 +23,7 @@ final class ChangeLogCalls {
 
   /**
    * Matches errors that mean the change log is unusable. Before Redis 7.2, an ACL error in a script
-   * has no error code, so its text is matched too.
+   * has no error code, so the pattern also matches that error's text.
    */
   private static final Pattern LOG_UNUSABLE_ERROR =
       Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");

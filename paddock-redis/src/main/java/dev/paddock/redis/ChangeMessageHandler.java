@@ -54,9 +54,9 @@ final class ChangeMessageHandler implements Consumer<byte[]> {
   }
 
   /**
-   * Reads the stored invalidation timestamp to confirm a message. All databases of a server share
-   * its channels, so the message may be about another database. If the read fails, the invalidation
-   * is applied anyway, which at worst causes reloads.
+   * Checks a message against the invalidation timestamp stored in Redis. All databases of a server
+   * share the same channels, so the message may be about another database. If reading the timestamp
+   * fails, the invalidation is applied anyway. At worst, that causes needless reloads.
    */
   private void verifyInvalidation(String label, long timestamp) {
     StoreKey key =

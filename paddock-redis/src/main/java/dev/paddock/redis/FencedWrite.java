@@ -63,10 +63,10 @@ public final class FencedWrite {
   }
 
   /**
-   * Rejects earlier lock holders from now on, without changing the value or its TTL. Send it before
-   * you read a value that you will write, and read from the primary. Otherwise a stale holder can
-   * write between your read and your write, and its update is lost. A missing key stays missing,
-   * and is fenced too.
+   * Rejects earlier lock holders from now on, without changing the value or its TTL. Send the claim
+   * before you read a value that you will write, and read from the primary. Without the claim, a
+   * stale holder can write after your read, and your write would overwrite that update. A missing
+   * key stays missing, and is fenced too.
    *
    * @param key the application's key
    * @param lease supplies the token, even if the lease is no longer valid

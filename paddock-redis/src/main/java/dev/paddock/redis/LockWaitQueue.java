@@ -19,14 +19,14 @@ import java.util.function.Function;
 /** Wakes this process when a lock is released, after a delay that depends on its queue position. */
 final class LockWaitQueue implements HintSubscription {
   /*
-   * A release publishes the queue of waiting processes. The first one requests the lock right away.
-   * It may have died or given up, so the others try too if no further notification arrives. Their
-   * delay grows with their position. A process that is not in the queue waits as if it were last,
-   * and further notifications do not restart its delay, since it is not moving up.
+   * A release publishes the queue of waiting processes, and the first process requests the lock
+   * right away. That process may have died or given up, so the others try too, after a delay that
+   * grows with their position. Each new notification restarts their delays. A process that is not
+   * in the queue waits as if it were last. It is not moving up, so its delay is not restarted.
    *
-   * A woken process sends the rest of the queue with its next request. The server stores it in the
-   * new lease, even if another process has won. If a crash or a lost request drops the queue, later
-   * requests rebuild it.
+   * A woken process sends the rest of the queue with its next request. The server stores that queue
+   * in the new lease, even if another process has won the lock. If a crash or a lost request drops
+   * the queue, later requests rebuild the queue.
    */
   static final int WAITER_ID_LENGTH = 9;
 
@@ -113,7 +113,7 @@ final class LockWaitQueue implements HintSubscription {
     return queue.toString();
   }
 
-  /** Starts the timer unless it is running. If the wake-up was postponed, onTimer restarts it. */
+  /** Starts the timer unless it is running. If the timer fires too early, onTimer restarts it. */
   private void startTimer() {
     if (wakeUpTimer == NO_TIMER) {
       try {

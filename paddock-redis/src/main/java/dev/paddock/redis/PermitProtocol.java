@@ -70,7 +70,7 @@ final class PermitProtocol {
 
   /**
    * Tells the listener how many processes share the load limit. If the message names this process
-   * or lacks that count, also asks the listener to report this process's permits to Redis.
+   * or has no process count, the listener is also asked to report this process's permits to Redis.
    */
   static void notifyListener(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);

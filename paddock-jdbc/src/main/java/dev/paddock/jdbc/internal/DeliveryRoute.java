@@ -37,8 +37,8 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   }
 
   /**
-   * Adds an invalidation to the change log in Redis, which keeps slow requests from storing old
-   * values. This precedes the send, and the row counts as delivered only if both succeed.
+   * Adds an invalidation to the change log in Redis, so that slow requests cannot store old values.
+   * The outbox logs a row before sending it, and both steps must succeed for a delivery to count.
    *
    * @param custom the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY_WRITER_ID}
@@ -47,8 +47,8 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /**
    * Returns a payload that the outbox passes to {@link #deliver} in place of this invalidation, or
-   * null to send the invalidation as usual. This lets a transaction avoid evicting the values that
-   * it has put itself. Only the committing thread calls this method, never a relay.
+   * null to send the invalidation as usual. With a replacement, a transaction can avoid evicting
+   * the values that it has put. Only the committing thread calls this method; a relay never does.
    */
   default byte @Nullable [] replacementPayload(
       Invalidation invalidation, byte @Nullable [] custom) {

@@ -85,9 +85,9 @@ final class ApplicationPool extends NodePool {
   }
 
   /**
-   * Returns how long the server has been silent. A read in progress counts as activity, because
-   * Paddock cannot see bytes arrive on the application's sockets. It does not count if the previous
-   * read ended with a broken connection.
+   * Returns how long the server has been silent. Paddock cannot see bytes arrive on the
+   * application's sockets. So if the previous read left its connection intact, a read in progress
+   * counts as activity of the server.
    */
   @Override
   long silentNanos() {

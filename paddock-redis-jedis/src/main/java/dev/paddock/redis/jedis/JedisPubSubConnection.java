@@ -41,7 +41,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final Listener listener;
   private final Queue<Request> unsentRequests = new ConcurrentLinkedQueue<>();
 
-  /** Redis names no channel in an error reply, so an error is matched to the oldest of these. */
+  /** An error reply names no channel, so it is matched to the oldest request in this queue. */
   private final Queue<Request> unansweredRequests = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean flushQueued = new AtomicBoolean();

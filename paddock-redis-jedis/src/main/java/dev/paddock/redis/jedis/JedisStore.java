@@ -237,8 +237,8 @@ public final class JedisStore implements StoreFactory {
           try {
             return JedisReplies.flatten(connection.getOne());
           } catch (JedisDataException e) {
-            // Jedis's handshake does not detect a missing password. Rethrow an authentication error
-            // unchanged, so that it fails the connect instead of only this command.
+            // Jedis's handshake does not detect a missing password, so the error appears here.
+            // Rethrow an authentication error unchanged, so that the whole connect fails.
             String text = String.valueOf(e.getMessage());
             throw ConnectionPolicy.isUnauthenticated(text) ? e : new RedisReplyException(text);
           }

@@ -56,7 +56,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       workers.trySubmit(
           () -> {
             node.connections().reauthenticate(requireNonNull(authManager).get());
-            // Replace the pub/sub connections, which cannot send AUTH under RESP2.
+            // Under RESP2, a pub/sub connection cannot send AUTH, so replace those connections.
             routes.resubscribe(node);
           });
     }

@@ -89,8 +89,9 @@ final class Node {
   }
 
   /**
-   * Returns an object that identifies the server. A connection failure other than a read timeout
-   * replaces the object, because the address may now lead to another server with another clock.
+   * Returns an object that identifies the server. After a connection failure, the address may lead
+   * to another server with another clock, so the object is replaced. A read timeout does not
+   * replace the object.
    */
   Object serverIdentity() {
     return serverIdentity;
@@ -105,8 +106,8 @@ final class Node {
   }
 
   /**
-   * Borrows an idle connection, or returns null if there is none or the last connect failed. If all
-   * connections are busy and the pool has room, opens another in the background.
+   * Borrows an idle connection. Returns null if none is idle or the last connect failed. If all
+   * connections are busy and the pool has room, also opens a new connection in the background.
    */
   @Nullable Connection tryBorrowIdle() {
     if (failingSinceNanos.get() != NOT_FAILING) {
@@ -174,8 +175,8 @@ final class Node {
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
       String why = ConnectErrors.describeConnectFailure(e, secrets);
       lastConnectError = why;
-      // On a certificate error, mark the node as down immediately. Retrying cannot fix it, and
-      // would hide the cause behind a timeout.
+      // On a certificate error, mark the node as down immediately. Retries cannot succeed, and the
+      // caller would see a timeout instead of the certificate error.
       boolean fatal = Causes.firstOfType(Causes.of(e), CertificateException.class) != null;
       failingSinceNanos.compareAndSet(NOT_FAILING, fatal ? now - commandTimeout.toNanos() : now);
       routes.refreshTopology();
@@ -209,8 +210,8 @@ final class Node {
   StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!NonReconnectingConnection.isRetired(connection)) {
-      // Keep the server's identity after a timeout, or the circuit breaker would see a new server
-      // and restart its count of timeouts.
+      // After a timeout, keep the server's identity. With a new identity, the circuit breaker would
+      // see a different server and restart its count of timeouts.
       if (isTimeout(cause)) {
         mustResubscribe = true;
       } else {

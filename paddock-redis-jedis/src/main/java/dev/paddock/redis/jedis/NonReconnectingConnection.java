@@ -57,8 +57,8 @@ final class NonReconnectingConnection extends Connection {
         own.setBroken();
         requireNonNull(own.singleSocketFactory.openedSocket).close();
       } else {
-        // Jedis 6.0 lacks forceDisconnect(), but never reaches this branch. Only an application's
-        // RedisClient supplies such connections, and Jedis 6.0 lacks that class too.
+        // Jedis 6.0 lacks forceDisconnect(), but never reaches this branch. Only connections from
+        // an application's RedisClient get here, and Jedis 6.0 has no RedisClient.
         connection.forceDisconnect();
       }
     } catch (IOException e) {

@@ -29,9 +29,9 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 final class SentinelRoutes implements Routes {
   /*
-   * Each new connection checks ROLE, because after a failover the Sentinels may still name the old
-   * primary. If they keep naming a replica, there is currently no primary. Connections to the
-   * replica are then accepted so that reads still work, as in the Lettuce transport.
+   * After a failover, the Sentinels may still name the old primary, so each new connection checks
+   * ROLE. If the Sentinels keep naming a replica, there is currently no primary. As in the Lettuce
+   * transport, connections to the replica are then accepted, so that reads still work.
    *
    * After a failover, the old primary's connections are closed, to free threads blocked on them.
    */

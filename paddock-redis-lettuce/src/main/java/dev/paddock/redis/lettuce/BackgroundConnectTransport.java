@@ -52,7 +52,8 @@ final class BackgroundConnectTransport implements RedisTransport {
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
-    // Read the flag first, or a connect that succeeds between these two reads would look failed.
+    // Read the flag before the transport. In the opposite order, a connect that succeeds between
+    // the two reads would look like a failed attempt.
     boolean tried = opener.hasFirstAttemptEnded();
     RedisTransport connected = opener.openedStore();
     if (connected != null) {

@@ -29,7 +29,7 @@ record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions o
           .computationThreadPoolSize(THREADS_PER_POOL)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
-    // Set each shared resource explicitly, or Lettuce would shut it down when the store closes.
+    // Set the shared resources explicitly, so that Lettuce does not shut them down with the store.
     return sharedResources
         .mutate()
         .eventLoopGroupProvider(sharedResources.eventLoopGroupProvider())

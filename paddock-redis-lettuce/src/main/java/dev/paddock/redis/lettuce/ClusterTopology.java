@@ -47,8 +47,8 @@ final class ClusterTopology {
     this.client = client;
     this.secrets = secrets;
     this.onRefreshed = onRefreshed;
-    // Lettuce fires this event before it applies the new topology, so onRefreshed would still see
-    // the old one. Request a refresh instead, which calls onRefreshed when it ends.
+    // Lettuce fires this event before it applies the new topology, which is too early to call
+    // onRefreshed. Request a refresh instead, because every refresh ends by calling onRefreshed.
     this.eventSubscription =
         client
             .getResources()

@@ -155,8 +155,9 @@ final class ClusterTransport
   }
 
   /**
-   * Sends a command to any primary that answers. Each attempt picks a primary by one of the {@link
-   * AnyShardReader#ROUTING_KEYS}, and substitutes that key for any routing key among the words.
+   * Sends a command to any primary that answers. Each attempt is routed by one of the {@link
+   * AnyShardReader#ROUTING_KEYS}. If the command contains a routing key, that key is replaced with
+   * the attempt's key.
    */
   CompletionStage<List<byte[]>> sendToAnyPrimary(String... words) {
     return anyShardReader.send(
@@ -226,8 +227,9 @@ final class ClusterTransport
   }
 
   /**
-   * Returns the longest silence among the nodes with pending commands for the key's slot. There can
-   * be several after a redirect or failover. If there are none, uses the slot's primary.
+   * Returns the longest silence among the nodes with pending commands for the key's slot. After a
+   * redirect or failover, several nodes can have such commands. If no node has any, returns the
+   * silence of the slot's primary.
    */
   @Override
   public long silentNanos(byte[] key) {
@@ -241,8 +243,8 @@ final class ClusterTransport
   }
 
   /**
-   * Connects to a node, and sends SELECT unless the database is 0. Lettuce's cluster client ignores
-   * a URI's database, but does repeat an explicit SELECT after a reconnect.
+   * Connects to a node. Lettuce's cluster client ignores a URI's database, so this method sends
+   * SELECT for any database other than 0. Lettuce repeats that SELECT after a reconnect.
    */
   private CompletionStage<StatefulRedisConnection<byte[], byte[]>> connect(String host, int port) {
     var connecting = connection.getConnectionAsync(topology.resolveToKnownHost(host, port), port);

@@ -160,8 +160,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
 
   /**
    * Schedules {@link #drainBacklog} and {@link #failBacklogIfStalled}; the caller must hold the
-   * lock. Draining directly could reorder commands, because this may be Netty's event loop, whose
-   * writes overtake those that other threads have already submitted.
+   * lock. Draining directly could reorder commands. If the current thread is Netty's event loop,
+   * its writes overtake the writes that other threads have already submitted.
    */
   private void scheduleBacklogTasks() {
     if (state != State.UP || backlog.isEmpty()) {
@@ -204,8 +204,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   }
 
   /**
-   * Fails the queued commands if two checks in a row find that the server is not answering. One
-   * check is not enough, because a pause of this JVM looks the same.
+   * If two checks in a row find the server silent, fails the queued commands. One check is not
+   * enough, because a pause of this JVM also makes the server look silent.
    */
   private void failBacklogIfStalled(boolean suspected) {
     Deque<RedisCall<?>> stalled;
@@ -224,8 +224,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     } finally {
       lock.unlock();
     }
-    // Send one command instead of failing it. DeadConnectionCloser checks the connection only on a
-    // write, so it would otherwise never close it.
+    // DeadConnectionCloser checks the connection only on a write. Send one of the commands to
+    // trigger that check, or the dead connection would stay open.
     dispatch(stalled.remove());
     stalled.forEach(call -> failUnsent(call, "the server has stopped answering"));
   }
@@ -284,7 +284,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     drainBacklog();
   }
 
-  /** Starts the grace period if the gate is UP. Failed reconnects call this too, to no effect. */
+  /** If the gate is UP, starts the grace period. Calls after a failed reconnect do nothing. */
   void onDisconnected() {
     lock.lock();
     try {

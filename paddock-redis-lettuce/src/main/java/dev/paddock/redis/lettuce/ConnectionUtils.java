@@ -20,8 +20,8 @@ final class ConnectionUtils {
   private ConnectionUtils() {}
 
   /**
-   * Tries once more if the connection closes during the handshake. Lettuce sometimes reports a
-   * refused password that way.
+   * If the connection closes during the handshake, tries once more. Lettuce sometimes reports a
+   * refused password only as a closed connection.
    */
   static <T> T retryIfClosedEarly(Callable<T> attempt) throws Exception {
     try {

@@ -16,11 +16,12 @@ import java.util.function.Consumer;
 /**
  * Closes dead connections, so that Lettuce reconnects. Runs on the channel's event loop.
  *
- * <p><b>Silence.</b> A connection is closed if a request has had no response for too long.
- * Otherwise, a pulled cable or a dropped NAT entry would go unnoticed until the kernel stops
- * retransmitting, which takes 15 minutes on Linux. TCP_USER_TIMEOUT needs a native Netty transport,
- * and keep-alive probes are not sent while data is unacknowledged. The check runs only on writes,
- * so it needs no timer or extra traffic, and leaves idle connections alone.
+ * <p><b>Silence.</b> If a request has had no response for too long, the connection is closed.
+ * Without this check, a pulled cable or a dropped NAT entry would go unnoticed until the kernel
+ * stops retransmitting, which takes 15 minutes on Linux. Socket options are not enough:
+ * TCP_USER_TIMEOUT needs a native Netty transport, and keep-alive probes are not sent while data is
+ * unacknowledged. The check runs only on writes, so it needs no timer or extra traffic, and leaves
+ * idle connections alone.
  *
  * <p><b>Resets.</b> An I/O error is turned into an orderly close. Lettuce then resends all pending
  * commands after the reconnect, instead of failing the oldest.

@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * A Lettuce pub/sub connection that is closed for good after a disconnect. Lettuce would reconnect
- * without a growing backoff, and resubscribe to all channels in one command, which a cluster
- * rejects.
+ * A Lettuce pub/sub connection that is closed for good after a disconnect. Lettuce's own reconnect
+ * is not used, because its backoff does not grow. It also resubscribes to all channels in one
+ * command, and a cluster rejects that command.
  */
 final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
     implements PubSubConnection, RedisConnectionStateListener {

@@ -202,8 +202,8 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
-    // Give Lettuce only part of the connect timeout. Otherwise it would spend all of the time
-    // waiting for a replica that hangs.
+    // Give Lettuce only part of the connect timeout, so that a replica that hangs cannot use up the
+    // whole timeout.
     Duration share = options.connectTimeout().dividedBy(REPLICA_CONNECT_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0

@@ -209,8 +209,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   /**
-   * Reconnects all connections if Paddock owns the client. With an application's client, sends QUIT
-   * instead, which reconnects only the command connection.
+   * If Paddock owns the client, reconnects all connections. If the application owns the client,
+   * sends QUIT, which makes only the command connection reconnect.
    */
   private void reconnect() {
     if (ownedClient != null) {

@@ -124,8 +124,8 @@ final class OwnedClient implements NettyCustomizer {
 
   private static ClientOptions.Builder configure(
       ClientOptions.Builder builder, Duration connectTimeout) {
-    // Enable reauthentication except on RESP2, where Lettuce rejects it because a subscribed
-    // connection cannot send AUTH.
+    // Enable reauthentication unless the protocol is RESP2. Under RESP2, a subscribed connection
+    // cannot send AUTH, so Lettuce rejects the option.
     if (builder.build().getConfiguredProtocolVersion() != ProtocolVersion.RESP2) {
       LettuceVersion.requireSupported();
       builder.reauthenticateBehavior(ClientOptions.ReauthenticateBehavior.ON_NEW_CREDENTIALS);
@@ -170,8 +170,8 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterChannelInitialized(Channel channel) {
     channels.add(channel);
-    // If this connection gets no replies, close all connections to its server, because an idle
-    // pub/sub connection cannot detect a dead server by itself.
+    // An idle pub/sub connection cannot detect a dead server by itself. So if any connection gets
+    // no replies, close all connections to the same server.
     channel
         .pipeline()
         .addFirst(new DeadConnectionCloser(environment, silenceLimitNanos, this::disconnectFrom));

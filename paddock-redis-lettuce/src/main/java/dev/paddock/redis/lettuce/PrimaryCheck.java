@@ -16,11 +16,12 @@ import java.util.function.Supplier;
 /**
  * Holds commands back after each connect, until ROLE confirms that the server is a primary.
  *
- * <p>A demoted primary still answers GET, possibly with stale values, so it gets no commands while
- * the Sentinels may yet report another server. If they report none within two seconds, commands go
- * to the demoted server after all, which serves reads and rejects writes.
+ * <p>A demoted primary still answers GET, possibly with stale values. So it gets no commands for
+ * two seconds, which gives the Sentinels time to report a new primary. If no new primary is
+ * reported, commands go to the demoted server after all. That server serves reads and rejects
+ * writes.
  *
- * <p>The check passes if ROLE fails or times out, as when the ACL forbids it. Thread-safe.
+ * <p>If ROLE times out or fails (for example, because of the ACL), the check passes. Thread-safe.
  */
 final class PrimaryCheck {
   private static final long RETRY_DELAY_NANOS = 250_000_000;

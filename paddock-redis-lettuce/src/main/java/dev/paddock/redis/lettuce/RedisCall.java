@@ -91,8 +91,8 @@ final class RedisCall<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   /**
-   * Tells the owner that a reply is arriving, since Lettuce calls this method for each chunk. A
-   * Netty handler could detect that too, but cannot be added to an application's client.
+   * Tells the owner that reply bytes are arriving. Lettuce calls this method for each chunk of a
+   * reply. A Netty handler would see the bytes too, but cannot be added to an application's client.
    */
   @Override
   public CommandOutput<byte[], byte[], T> getOutput() {

@@ -183,8 +183,8 @@ final class RedisUris {
     if (!hasSentinels(uri)) {
       return builder.build();
     }
-    // Build with a placeholder Sentinel, then swap in copies of the real ones. The builder drops
-    // the original URI's Sentinels, and overwrites the TLS settings of those that are added to it.
+    // The builder drops the original URI's Sentinels, and overwrites the TLS settings of any added
+    // Sentinel. So build with a placeholder Sentinel, then swap in copies of the real Sentinels.
     List<RedisURI> sentinels =
         uri.getSentinels().stream().map(sentinel -> copyWithTimeout(sentinel, timeout)).toList();
     RedisURI copy =

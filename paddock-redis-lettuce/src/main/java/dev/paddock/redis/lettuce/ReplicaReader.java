@@ -91,8 +91,8 @@ final class ReplicaReader implements RedisCall.Owner {
     try {
       connection.<T>dispatch(call);
     } catch (RuntimeException e) {
-      // Fail the call, so that the read falls back to the primary. Lettuce throws if no server
-      // matches ReadFrom, or while it replaces its server list.
+      // Lettuce throws if no server matches ReadFrom, and also while it replaces its server list.
+      // Fail the call, so that the read falls back to the primary.
       call.completeExceptionally(e);
     }
   }

@@ -31,9 +31,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the primary that the Sentinels report. It connects directly to the primary's address, and
- * opens a new connection after a failover. Lettuce's Sentinel lookup is not used, because it trusts
- * the first Sentinel that answers, waits for one that hangs, and runs only at a reconnect.
+ * Follows the primary that the Sentinels report. This class connects directly to the primary's
+ * address, and opens a new connection after a failover. Lettuce's Sentinel lookup is not used. That
+ * lookup trusts the first Sentinel that answers, waits for any Sentinel that hangs, and runs only
+ * at a reconnect.
  */
 final class SentinelPrimary implements PrimaryConnection {
   private static final System.Logger log =
