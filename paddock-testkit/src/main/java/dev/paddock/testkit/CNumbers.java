@@ -213,7 +213,7 @@ final class CNumbers {
     String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : positiveSign(flags);
     String body;
     if (Double.isNaN(number)) {
-      // NaN also gets its sign below, as in glibc. On x86, 0/0 gives "-nan".
+      // As in glibc, NaN is printed with its sign, which is added below. On x86, 0/0 gives "-nan".
       body = "nan";
     } else if (Double.isInfinite(number)) {
       body = "inf";

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Counts the commands that clients send to a real server, using MONITOR. Commands that run inside
  * scripts are not counted.
  *
- * <p>This class is thread-safe. It uses one thread and two connections, whose commands are not
- * counted either.
+ * <p>This class is thread-safe. It uses one thread and two connections, and does not count its own
+ * commands.
  *
  * @since 0.1.0
  */

@@ -236,7 +236,7 @@ public final class FaultProxy implements AutoCloseable {
     }
     ProxiedConnection connection = new ProxiedConnection(client, server);
     openConnections.add(connection);
-    // Check only after adding the connection, or a concurrent close or healByReset could miss it.
+    // Add the connection before this check, so a concurrent close or healByReset cannot miss it.
     if (closed || connection.ownFaults.replaced) {
       connection.closeSockets(false);
       return;

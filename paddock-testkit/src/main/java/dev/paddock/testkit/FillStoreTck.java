@@ -1485,7 +1485,7 @@ public abstract class FillStoreTck {
     put(freshEntry());
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
-    // Await a notification for another key. Any unwanted notification would arrive before it.
+    // Notify another key and wait. Any unwanted notification would arrive before this last one.
     triggerNotification(sentinel);
     harness.awaitUntil("the sentinel", () -> sentinels.get() > 0);
     assertThat(hints).hasValue(0);

@@ -102,7 +102,7 @@ public final class InMemoryPaddock implements AutoCloseable {
     Environment clock =
         environment instanceof SkewedEnvironment skewed ? skewed.base() : environment;
     if (clock instanceof VirtualEnvironment virtual) {
-      // Use await(), which runs the virtual environment's tasks. A blocking open would hang.
+      // Use await(), which runs the virtual tasks. A blocking open would wait for them forever.
       return virtual.await(
           RedisFillStore.openAsync(redis.connect(client, environment), environment, options),
           options.connectTimeout());

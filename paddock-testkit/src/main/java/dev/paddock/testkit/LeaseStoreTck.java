@@ -226,8 +226,9 @@ public abstract class LeaseStoreTck {
   private record Holder(String owner, long token) {}
 
   /**
-   * Retries until the lease is granted. Each attempt uses a new owner ID, because a store may clean
-   * up a refused attempt with a late release, which would free a new lease of the same owner.
+   * Retries until the lease is granted, with a new owner ID for each attempt. A store may clean up
+   * a refused attempt with a late release. If the ID were reused, that release could free the lease
+   * of a later attempt.
    */
   private Holder acquireEventually(LeaseStore by) {
     Holder[] last = new Holder[1];
@@ -463,7 +464,7 @@ public abstract class LeaseStoreTck {
     long before = System.nanoTime();
     holder.acquireAndRelease(hold);
 
-    // The holder's clock stands still, as if it had exited, so only expiry can free the lock.
+    // The holder's timers never run, as if its process had exited. Only expiry can free the lock.
     acquireEventually(store);
 
     if (harness.isRealTime()) {

@@ -76,8 +76,8 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // After a full sync, a replica can be online for a second before it receives writes. So send a
-    // PUBLISH, which is replicated but creates no key, and wait for it to reach the replicas.
+    // After a full sync, a replica can be online for a second before it receives writes. To prove
+    // that writes arrive, wait until a PUBLISH has been replicated. PUBLISH leaves no key behind.
     try (RedisCommands commands = primary().connect()) {
       commands.command("PUBLISH", "paddock-testkit", "sync");
     }

@@ -277,7 +277,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean isPaused(Path state) {
     try {
-      // A paused process shows "pid (name) T ...". Find the last ")", as the name may contain one.
+      // A paused process shows "pid (name) T ...". The name may contain ")", so find the last ")".
       String text = Files.readString(state, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
@@ -434,7 +434,7 @@ public final class RedisServerProcess implements AutoCloseable {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
-      // A server with a password is ready once it replies NOAUTH, but its pid cannot be checked.
+      // A server with a password refuses INFO, so skip the pid check and accept NOAUTH as ready.
       return String.valueOf(e.getMessage()).startsWith("NOAUTH");
     } catch (RuntimeException e) {
       // The server is not listening yet.
@@ -463,8 +463,8 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       if (gracefully) {
-        // A paused process cannot handle SIGTERM, so resume it. Ignore a failure, because the
-        // process may just have exited.
+        // Resume the process first, because a paused process cannot handle SIGTERM. The process may
+        // just have exited, so ignore a failure to resume it.
         trySignal("CONT", running.pid());
         running.destroy();
         if (awaitExit(running)) {

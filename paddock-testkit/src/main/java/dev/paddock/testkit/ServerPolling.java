@@ -16,8 +16,8 @@ final class ServerPolling {
   private ServerPolling() {}
 
   /**
-   * Polls a condition until it holds. A failed command counts as false, because its server may just
-   * have been killed or may still be loading.
+   * Polls a condition until it holds. If a command in the condition fails, polling continues,
+   * because the server may just have been killed or may still be loading its data.
    *
    * @param what describes the condition in the failure message
    * @throws IllegalStateException on timeout, or if the thread is interrupted

@@ -22,8 +22,8 @@ final class Acquisition {
    * released or lost, or has expired, no late reply can mark it as held or extend it.
    *
    * Nodes have no TTL, so a local timer deletes the node when the lease time is up. The timer
-   * starts when the reply arrives, while the holder measures the lease time from before it sent the
-   * request. The holder therefore considers the lease expired before the node is deleted.
+   * starts when the reply arrives, but the holder starts counting before it sends the request. The
+   * holder therefore considers the lease expired before the node is deleted.
    */
   private final String lockName;
   private final String owner;
@@ -163,8 +163,8 @@ final class Acquisition {
   }
 
   /**
-   * Returns the future of a running or successful release. If there is none, returns {@code mine},
-   * and the caller must perform the release. Releases must not overlap: both could pass the owner
+   * If a release is running or has succeeded, returns its future. Otherwise returns {@code mine},
+   * and the caller must perform the release. If two releases overlapped, both could pass the owner
    * check, and the slower one could then delete the next holder's node.
    */
   CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> mine) {

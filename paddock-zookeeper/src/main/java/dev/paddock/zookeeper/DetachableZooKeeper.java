@@ -39,9 +39,9 @@ final class DetachableZooKeeper extends ZooKeeper {
     boolean interrupted = false;
     boolean gone = false;
     for (int i = 0; i < MAX_DETACH_ATTEMPTS && !gone; i++) {
-      // Stop the client by making it believe that its session has expired. Repeat until its threads
-      // end, because a send thread that has just connected can undo the stop. disconnect() has the
-      // same race, and would then wait for that thread forever.
+      // Stop the client by making it believe that its session has expired. A send thread that has
+      // just connected can undo the stop, so repeat until the client's threads end. Do not use
+      // disconnect(): if its stop is undone in the same way, it waits for the send thread forever.
       getTestable().injectSessionExpiration();
       try {
         gone = awaitThreadsStopped(THREAD_STOP_WAIT_MILLIS);
@@ -61,7 +61,7 @@ final class DetachableZooKeeper extends ZooKeeper {
 
   /**
    * Creates clients for Curator, and tracks all of them so that none is left running. Curator may
-   * request another client even while it is closing.
+   * request another client even during its own shutdown.
    */
   static final class Factory implements ZookeeperFactory {
     private final ReentrantLock lock = new ReentrantLock();

@@ -12,9 +12,10 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Deletes a lock's node after its store has closed, retrying through outages. On the application's
- * own client, the session outlives the store, so ZooKeeper would keep the node. This class uses
- * {@link CompletableFuture#delayedExecutor}, because the store's timers have stopped.
+ * Deletes a lock's node after the store has closed, retrying through outages. If the application
+ * owns the client, the session outlives the store, so ZooKeeper does not delete the node. The
+ * store's timers have stopped by then, so this class uses {@link
+ * CompletableFuture#delayedExecutor}.
  */
 final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);

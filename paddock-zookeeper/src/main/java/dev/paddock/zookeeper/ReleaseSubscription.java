@@ -14,9 +14,9 @@ import org.apache.zookeeper.Watcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies a waiter when a lock's node is deleted. A watch fires only once, so this class sets it
- * again after each event, and also notifies the waiter if the node is missing by then. The client
- * restores watches after a reconnect, but a new session needs a call to {@link #ensureWatching}.
+ * Notifies a waiter when a lock's node is deleted. A watch fires only once, so this class sets a
+ * new watch after each event. If the node is missing at that moment, the waiter is notified too.
+ * The client restores watches after a reconnect, but a new session needs {@link #ensureWatching}.
  */
 final class ReleaseSubscription implements HintSubscription {
   private final SessionTracker sessions;

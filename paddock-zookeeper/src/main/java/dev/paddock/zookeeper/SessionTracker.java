@@ -67,10 +67,11 @@ final class SessionTracker {
   }
 
   /**
-   * Returns a lower bound for the time at which the leader last heard from the session. Creating a
-   * session contacts the leader, so {@link #minSessionStartNanos} is such a bound. If that is null,
-   * the contact is assumed to be 7/12 of the session timeout old. An idle client pings after 1/3 of
-   * the timeout, and a follower takes up to 1/4 to report the ping.
+   * Returns the earliest time at which the leader can have last heard from the session. Creating a
+   * session contacts the leader, so {@link #minSessionStartNanos} is used if it is known. Otherwise
+   * this method assumes the worst case: an idle client pings after 1/3 of the session timeout, and
+   * a follower takes another 1/4 to report the ping. The last contact was then 7/12 of the timeout
+   * ago.
    */
   private long minLeaderContactNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();

@@ -137,8 +137,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /**
-   * Returns half the session timeout, because a lease must not outlast its session. After a write,
-   * {@link SessionExpiryTracker} can guarantee that a healthy session lasts at least that long.
+   * Returns half the session timeout. A lease must not outlast its session, and after a write,
+   * {@link SessionExpiryTracker} can guarantee that a healthy session lasts for half its timeout.
    */
   @Override
   public Duration leaseTimeMax() {
@@ -151,8 +151,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /**
-   * Returns how long after {@code sentNanos} the holder may rely on a lease. This is the lease
-   * time, or less if the session could expire sooner, minus 1% and 2 ms for clock drift.
+   * Returns how long after {@code sentNanos} the holder may rely on a lease. Takes the shorter of
+   * the lease time and the session's guaranteed life, then subtracts 1% and 2 ms for clock drift.
    */
   static long leaseValidityMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
     long millis = Math.min(leaseMillis, TimeUnit.NANOSECONDS.toMillis(aliveUntilNanos - sentNanos));
@@ -376,7 +376,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void endLostLease(Acquisition own) {
     own.markEnded();
     own.notifyWatchers(Signal.LOST);
-    // Delete the lost lease's node, which still exists if the session has survived.
+    // If the session has survived, the lost lease's node may still exist, so delete the node.
     scheduleRelease(own);
   }
 
@@ -591,7 +591,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
   }
 
-  /** Reports the leases of earlier sessions as lost, or all leases if there is no connection. */
+  /** Reports the leases of earlier sessions as lost. If disconnected, all leases count as lost. */
   private void endOldSessionLeases() {
     Session now = sessions.current();
     for (Acquisition own : acquisitionsByOwner.values()) {
@@ -663,8 +663,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     acquisitionsByOwner.clear();
     if (ownedClientFactory != null && holding && !ownedClientFactory.isInUse()) {
-      // Closing the client would end its session and free the held leases, so wait until they have
-      // expired. The client cannot just be detached, as the application's own factory created it.
+      // The application's own ZookeeperFactory created this client, so it cannot be detached.
+      // Closing the client ends its session and frees the held leases, so let them expire first.
       CompletableFuture.delayedExecutor(leaseTimeMax.toNanos(), TimeUnit.NANOSECONDS)
           .execute(client::close);
     } else if (ownedClientFactory != null) {

@@ -110,7 +110,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
 
   private static void createParents(CuratorFramework client, String parent) throws Exception {
     try {
-      // Check first, because create needs permission on the parent even if the node already exists.
+      // Check first. Even for an existing node, create() needs permission on the node's parent.
       if (client.checkExists().forPath(parent) == null) {
         client.create().creatingParentsIfNeeded().forPath(parent, new byte[0]);
       }

@@ -78,8 +78,8 @@ public final class ZooKeeperLeases {
 
   /**
    * Returns a factory that uses your own client, with its session, namespace and ACLs. Paddock
-   * never closes the client. Leases that are still held when the {@code LeaseLock} is closed are
-   * freed when their time is up, provided the client is still open.
+   * never closes the client. If you close the {@code LeaseLock} but keep the client open, each
+   * remaining lease is freed when its time is up.
    *
    * @param client a started client
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}

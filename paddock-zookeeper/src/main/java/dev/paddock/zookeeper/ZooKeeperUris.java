@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses ZooKeeper URIs. Errors never quote the URI, because an unencoded {@code @} or {@code /} in
- * a password can make part of the password look like a host.
+ * Parses ZooKeeper URIs. If a password has an unencoded {@code @} or {@code /}, part of the
+ * password can look like a host. Error messages therefore never quote any part of the URI.
  */
 final class ZooKeeperUris {
   private static final String SCHEME = "zookeeper://";

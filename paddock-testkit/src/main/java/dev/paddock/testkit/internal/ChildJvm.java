@@ -141,7 +141,7 @@ public final class ChildJvm {
 
   /** Suspends the process (SIGSTOP), to simulate a long GC pause or a VM migration. */
   public void pause() throws IOException {
-    // The shell sends SIGCONT when its input closes, so the child resumes even if this JVM dies.
+    // The shell sends SIGCONT when its input closes. If this JVM dies, the child therefore resumes.
     Process helper =
         new ProcessBuilder(
                 "/bin/sh",

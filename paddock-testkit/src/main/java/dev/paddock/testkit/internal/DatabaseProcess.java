@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an installed database or connection pooler on a free loopback port, in a temporary
- * directory. If the program is not installed, the calling test is skipped. A wrong path in an
- * environment variable fails the test instead.
+ * directory. If the program is not installed, the calling test is skipped. If an environment
+ * variable gives a wrong path for the program, the test fails.
  */
 @NullMarked
 public final class DatabaseProcess {

@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A twemproxy on the loopback interface, in front of one server. It closes a connection on any
- * command that it does not support. {@code PADDOCK_TWEMPROXY} can give the program's path. Without
- * that variable, the calling test is skipped if the program is not installed.
+ * A twemproxy on the loopback interface, in front of one server. If a client sends an unsupported
+ * command, twemproxy closes the connection. {@code PADDOCK_TWEMPROXY} can give the program's path.
+ * If that variable is unset and the program is not installed, the calling test is skipped.
  */
 @NullMarked
 public final class Twemproxy implements AutoCloseable {

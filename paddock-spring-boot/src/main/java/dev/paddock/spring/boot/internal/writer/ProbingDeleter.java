@@ -15,13 +15,15 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes leases for {@code evictIfPresent}, which must report whether the value existed. The count
- * from one DEL of both value and leases would not show that. This deleter sends EXISTS first, and
- * skips the DELs that are needless. An absent key thus costs one command, but a key being loaded
- * costs three. Only transactions use this class, because they often evict absent keys. EXISTS must
- * go to the primary, because applications redeem one-time tokens with {@code evictIfPresent}. This
- * class is therefore not used on a Cluster, on Redisson, or with Lettuce's {@code ReadFrom}. The
- * value itself is always deleted by the application's own DEL, after the revocation.
+ * Revokes leases for {@code evictIfPresent}, which must report whether the value existed. One DEL
+ * of both value and leases would return only a combined count. This deleter therefore sends EXISTS
+ * first, and deletes leases only if there are any. The application's own DEL then deletes the
+ * value, but is skipped if EXISTS found nothing. An absent key costs one command, and a key being
+ * loaded costs three. Only transactions use this class, because they often evict absent keys.
+ *
+ * <p>Applications redeem one-time tokens with {@code evictIfPresent}, so EXISTS must not read an
+ * outdated replica. This class is therefore not used on a Cluster, on Redisson, or with Lettuce's
+ * {@code ReadFrom}.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;

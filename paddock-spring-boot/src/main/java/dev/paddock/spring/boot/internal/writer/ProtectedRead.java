@@ -134,7 +134,7 @@ final class ProtectedRead {
 
   private CompletableFuture<?> retrieve(@Nullable ReadObserver read, MethodInvocation call) {
     WriteSequencer.Pending pending = cache.writes().pending(writer.engineKey(key));
-    // A custom writer may depend on this thread, so it reads now even if writes are pending.
+    // A custom writer may need the calling thread, so read now without awaiting pending writes.
     if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(read, call, pending == null);
     }
@@ -158,7 +158,7 @@ final class ProtectedRead {
     }
   }
 
-  /** Records a reply, and returns its value unless an unconfirmed write may have outdated it. */
+  /** Records a reply and returns its value. If the value may be stale, returns null instead. */
   private byte @Nullable [] recordReply(@Nullable ReadObserver read, ReadObserver.Reply reply) {
     byte[] value = reply.outcome() == ReadOutcome.SUCCEEDED ? reply.value() : null;
     cache.coordinator().onRead(key, value != null);
@@ -256,7 +256,8 @@ final class ProtectedRead {
         | LoadFailedException
         | TooManyLoadsException
         | PaddockInterruptedException e) {
-      // Wrap the exception, or a lenient CacheErrorHandler would swallow it and let the method run.
+      // Wrap the exception. Otherwise a CacheErrorHandler could ignore it as a cache error, and
+      // Spring would then run the method anyway.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
     }
   }

@@ -37,8 +37,8 @@ public final class ReadObserver {
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey writerKey, byte @Nullable [] value, ReadOutcome outcome) {
     /**
-     * If this read failed, tells the circuit breaker that the caller loads the value anyway. This
-     * shows that the application ignores read errors, so further reads may fail fast.
+     * If this read failed, tells the circuit breaker that the caller ignored the error and is
+     * loading the value. The breaker then knows that it can safely make later reads fail fast.
      */
     public void reportIgnoredErrorIfAny() {
       ReadCircuitBreaker circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
@@ -56,16 +56,16 @@ public final class ReadObserver {
     }
 
     /**
-     * Returns whether callers can share a load after this read. With a custom writer, waiters must
-     * read the loaded value from Redis, so a FAILED or MAYBE_STALE read rules out sharing.
+     * Returns whether callers can share a load after this read. With a custom writer, the read must
+     * have SUCCEEDED, because each waiter has to read the loaded value from Redis.
      */
     public boolean allowsSharedLoad() {
       return outcome == ReadOutcome.SUCCEEDED || writerKey.writer().allowsDirectAccess();
     }
 
     /**
-     * Returns whether the loaded value may be put without a lease. MAYBE_STALE forbids the put. So
-     * does FAILED for a {@code sync} method, where Spring would not put either.
+     * Returns whether the loaded value may be put without a lease. After a MAYBE_STALE read, it may
+     * not. After a FAILED read, Paddock follows Spring, which puts only for non-sync methods.
      */
     boolean allowsPutWithoutLease(boolean sync) {
       return outcome == ReadOutcome.SUCCEEDED || (outcome == ReadOutcome.FAILED && !sync);
@@ -117,16 +117,16 @@ public final class ReadObserver {
   }
 
   /**
-   * Returns the bytes from {@link #copyForReplay}, or null to read Redis. Only the original
-   * observer counts reads.
+   * If this observer came from {@link #copyForReplay}, returns its bytes for the missed key.
+   * Otherwise counts the read. A null result means that the caller must read Redis.
    */
   byte @Nullable [] replayOrCountRead(byte[] key) {
     if (valueToReplay == null) {
       readCount++;
       return null;
     }
-    // If the original lookup read only one key, replay the value without comparing keys. A computed
-    // key prefix may differ on this thread, so the keys might not match.
+    // A computed key prefix may differ on this thread, so the key may not match the original one.
+    // If the original lookup read only one key, skip the comparison.
     return readCount == 1 || Arrays.equals(key, requireNonNull(reply).writerKey().key())
         ? valueToReplay
         : null;
@@ -145,8 +145,9 @@ public final class ReadObserver {
   }
 
   /**
-   * Marks the failed read or unreadable hit of a {@code sync} lookup as a miss. Repeating the
-   * lookup then loads the value without reading again. Returns false if no such reply was saved.
+   * Turns the reply that {@link #recordSyncReply} saved into a miss, after a read or
+   * deserialization error. When the lookup is repeated, it loads the value without reading Redis
+   * again. Returns false if no reply was saved.
    */
   public boolean rejectSyncReply() {
     rejectedReply = syncLookupReply;
@@ -175,7 +176,7 @@ public final class ReadObserver {
     return Thread.currentThread().equals(replyThread) && !callerThread.equals(replyThread);
   }
 
-  /** Returns whether the lookup is being repeated, to replay a value or after a rejected reply. */
+  /** Returns whether this is a repeat, after {@link #copyForReplay} or {@link #rejectSyncReply}. */
   boolean isRepeatedLookup() {
     return valueToReplay != null || rejectedReply != null;
   }
@@ -193,7 +194,7 @@ public final class ReadObserver {
     return Arrays.equals(unprotectedKey, key);
   }
 
-  /** Returns the counters to which the caller reports its load in observe mode, or else null. */
+  /** Returns the observe-mode counters to which the caller reports its load, or null if none. */
   public @Nullable ObserveModeStats observation() {
     return observation;
   }

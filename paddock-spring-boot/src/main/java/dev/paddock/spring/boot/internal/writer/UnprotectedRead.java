@@ -97,8 +97,8 @@ record UnprotectedRead(
   }
 
   /**
-   * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection
-   * during the whole load, while the outbox and observe mode need one for their own reads.
+   * Reads, loads and puts in separate calls. The writer's get-or-load would hold a connection for
+   * the whole load. The outbox and observe mode would then need a second connection to read Redis.
    */
   private byte[] readLoadAndPut(@Nullable Object[] args) {
     RedisCacheWriter target = writer.target();
@@ -134,7 +134,7 @@ record UnprotectedRead(
     }
   }
 
-  /** Stores a value, synchronously if the key is absent. */
+  /** Stores a value. If the key was absent, the write has finished when this method returns. */
   private byte[] storeLoadedValue(byte[] value, @Nullable Duration ttl) {
     // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =
@@ -150,7 +150,7 @@ record UnprotectedRead(
     return value;
   }
 
-  /** In observe mode, rereads the key after some loads to see if another caller stored it first. */
+  /** In observe mode, checks for a sample of loads whether another caller stored the key first. */
   void sampleAvoidableLoad() {
     if (observation == null) {
       return;

@@ -31,7 +31,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  * caches are created at runtime and a prefix may depend on the request.
  *
  * <p>Callers use {@link #allowsDirectAccess} to choose a {@code ProtectedEntry} or {@code Deleter}.
- * Their implementations use this class, so creating them here would form a cycle.
+ * This class cannot create those objects itself without a dependency cycle.
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
@@ -139,7 +139,7 @@ public abstract sealed class WriterBinding {
     return Arrays.copyOfRange(engineKey, placement.prefix.length(), engineKey.length);
   }
 
-  /** Returns a cache's key prefix as an {@link #engineKey}, or null if it is absent or unknown. */
+  /** Returns a cache's key prefix as an {@link #engineKey}, or null if no prefix is known. */
   @Nullable String engineKeyPrefix(String name) {
     String prefix = keyPrefixOfCache.apply(name);
     return prefix == null ? null : placement.prefix + prefix;

@@ -41,7 +41,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.outboxRecorder().checksStaleness();
   }
 
-  /** Starts the outbox's check that this thread's load reads current data. True means it does. */
+  /** Starts the outbox's staleness check. Yields true if this thread's load reads current data. */
   CompletableFuture<Boolean> startStalenessCheck() {
     StalenessCheck check = writer.outboxRecorder().newLoadCheck(cache.name(), cache.engine(), key);
     return check == null ? completedFuture(true) : check.isCurrent();
@@ -74,7 +74,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       }
     }
     if (!pending.isDone()) {
-      // Probe Redis with a read. In an outage it throws, which spares us the wait for the write.
+      // Send a read first. If Redis is down, the read throws and we need not wait for the write.
       readValue();
     }
     return pending.whenSettled().join();
@@ -89,8 +89,9 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   }
 
   /**
-   * Stores a value without a lease. If the writer's put is asynchronous and {@code background} is
-   * false, this method calls the writer's get-or-load instead, which waits for the write.
+   * Stores a value without a lease. If {@code background} is false, the write must finish before
+   * this method returns. An asynchronous put cannot ensure that, so it is replaced by the writer's
+   * get-or-load, which waits for the write.
    */
   void putWithoutLease(byte[] value, @Nullable Duration ttl, boolean background) {
     if (circuitBlocksFills()) {

@@ -80,7 +80,7 @@ public final class WriterRegistry {
     return !customWriters.isEmpty();
   }
 
-  /** Returns a cache's {@link AdoptedWrites} for each custom writer and the latest default one. */
+  /** Returns a cache's {@link AdoptedWrites} for all custom writers and the last default writer. */
   public List<AdoptedWrites> of(String name) {
     AdoptedCache cache = store.getOrOpenAdopted(name);
     List<WriterBinding> all = new ArrayList<>(customWriters);
@@ -104,8 +104,8 @@ public final class WriterRegistry {
   }
 
   /**
-   * Resends unconfirmed writes as evictions on a second connection. If it opens one, it passes
-   * {@code lastStep} the task that closes it, for the caller to run later.
+   * Resends unconfirmed writes as evictions on a second connection. If a connection is opened,
+   * {@code lastStep} receives a task that closes it. The caller must run that task later.
    */
   public CompletableFuture<?> resendOnSpareConnection(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
