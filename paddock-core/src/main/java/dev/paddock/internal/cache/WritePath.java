@@ -71,7 +71,7 @@ final class WritePath {
     this.writeQueues = new KeyWriteQueues(engine);
   }
 
-  /** Replays queued invalidations, and again after the pending writes, in case any write fails. */
+  /** Replays queued invalidations now, and again once the pending writes end, as those may fail. */
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pendingWrites.values().toArray(CompletableFuture[]::new);
     CompletableFuture<Void> replayed =
@@ -184,9 +184,10 @@ final class WritePath {
   }
 
   /**
-   * Replays queued tag invalidations and clears before a blocking put, so that they cannot
-   * invalidate the new value later. An asynchronous put skips this and risks a miss. If that put
-   * waited, the caller's next tag invalidation could overtake it.
+   * Before a blocking put, replays the queued invalidations of its tags and of the whole cache. A
+   * later replay would invalidate the new value. An asynchronous put does not call this method, and
+   * so risks a miss. If an asynchronous put waited for the replay, the caller's next tag
+   * invalidation could reach the store before the put.
    */
   private void awaitTagReplay(List<String> tags) {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();

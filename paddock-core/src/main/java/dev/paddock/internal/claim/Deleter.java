@@ -64,8 +64,8 @@ public interface Deleter {
   }
 
   /**
-   * Revokes the other loads of a key when a loader writes that key itself. The lease record is kept
-   * if only the writing load, identified by {@code owner} and {@code epoch}, got a lease.
+   * Revokes the other loads of a key when a loader writes that key itself. {@code owner} and {@code
+   * epoch} identify the writing load. If no other load got a lease, the lease record stays.
    *
    * @param replaces the digest of a value that the owner's fill may then replace, or null
    */

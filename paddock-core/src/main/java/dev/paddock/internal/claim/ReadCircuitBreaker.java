@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The circuit breaker for the application's own reads. Only their timeouts open it, because the
- * engine's commands have a separate timeout and may stall while reads still work.
+ * The circuit breaker for the application's own reads. Only timeouts of those reads open it. The
+ * engine's commands do not count: they have a separate timeout, and may stall while reads work.
  */
 public interface ReadCircuitBreaker {
   @Nullable Throwable lastTimeoutIfOpen();

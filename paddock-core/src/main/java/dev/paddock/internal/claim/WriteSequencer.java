@@ -105,8 +105,8 @@ public interface WriteSequencer {
   boolean hasUnfinishedWrite(KeyRange key);
 
   /**
-   * Returns whether a put has to revoke leases. That is unnecessary if the put's value outlives the
-   * loads in progress, because they find the value and do not overwrite it.
+   * Returns whether a put has to revoke leases. If the put's value outlives the running loads,
+   * their fills find that value and do not overwrite it, so revoking is usually unnecessary.
    *
    * @param timeToLive null, zero or negative for no expiry
    */
@@ -134,9 +134,9 @@ public interface WriteSequencer {
   void evictInBackground(Change change);
 
   /**
-   * Resends unconfirmed writes as evictions on a spare connection, for when the main connection is
-   * stuck at shutdown. Skips values that only the application can write, and does not wait for
-   * commands in progress.
+   * Resends unconfirmed writes as evictions on a spare connection. It is used if the main
+   * connection is stuck at shutdown. It skips values that only the application can write, and does
+   * not wait for commands in progress.
    */
   CompletableFuture<?> resendUnconfirmed(Deleter spare);
 

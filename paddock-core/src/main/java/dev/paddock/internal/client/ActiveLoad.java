@@ -117,8 +117,8 @@ public final class ActiveLoad {
 
   /**
    * Returns whether a deeply nested miss should just run its method and put the result, to avoid a
-   * stack overflow. A call that still needs a permit stays protected. This uses little stack,
-   * because the calls nested in it share that permit and can skip protection.
+   * stack overflow. A call that still needs a permit stays protected. Protecting that one call uses
+   * little stack, because its nested calls share its permit and can skip protection.
    */
   public static boolean skipsProtection(Cache<?, ?> engine) {
     return isDeeplyNested() && !Coordinator.of(engine).needsPermit();

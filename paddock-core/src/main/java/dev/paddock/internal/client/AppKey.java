@@ -126,7 +126,7 @@ public interface AppKey<V> {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }
 
-  /** Returns whether an asynchronous load may start on this thread if it did not have to wait. */
+  /** Returns whether an asynchronous load that did not have to wait may start on this thread. */
   default boolean mayLoadOnThisThread() {
     return false;
   }

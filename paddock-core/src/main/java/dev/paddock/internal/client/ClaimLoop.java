@@ -179,8 +179,8 @@ public final class ClaimLoop<V> {
       failure = passed.forOtherCallers();
       stoppedWaiting = true;
     } else if (answer instanceof Claim.Failure passed) {
-      // Hide the original exception if the application stores the value itself. Several tenants may
-      // then use one signal key, so the exception could be another tenant's.
+      // If the application stores the value itself, several tenants may use one signal key. Hide
+      // the original exception in that case, because it could be another tenant's.
       throw key.signalledValue() == null
           ? new SharedFailureException(passed.thrown())
           : new LoadFailedException(
@@ -210,8 +210,8 @@ public final class ClaimLoop<V> {
   }
 
   /**
-   * Decodes another caller's value, or returns null. A decoding error is not thrown, because
-   * without Paddock this call would be a plain miss. After an error, the caller stops waiting for
+   * Decodes another caller's value, or returns null. Without Paddock this call would be a plain
+   * miss, so a decoding error must not fail the call. After an error, the caller stops waiting for
    * other loads, whose values would be unreadable too.
    */
   private AppKey.@Nullable Found<V> decode(byte[] bytes) {
@@ -371,7 +371,7 @@ public final class ClaimLoop<V> {
         .handle(
             (value, thrown) -> {
               Throwable failure = thrown == null ? null : FutureErrors.unwrap(thrown);
-              // Count a CancellationException as a failure unless the caller has stopped waiting.
+              // If the caller is still waiting, a CancellationException counts as a failed load.
               load.close(failure, left.isDone() && failure instanceof CancellationException);
               if (failure == null) {
                 return CompletableFuture.<@Nullable V>completedFuture(valueToReturn(load, value));

@@ -18,22 +18,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With
  * Paddock, one load's value is stored and the others are rejected. That is wrong if two loads see
- * different versions of a row, and nobody knows yet which will last. An empty key is right either
- * way, so a transaction that has evicted the key:
+ * different versions of a row, and nobody knows yet which version will last. An empty key is right
+ * either way, so a transaction that has evicted the key:
  *
  * <ol>
  *   <li>frees its lease, because nobody may wait for a row that can be rolled back. A put that
- *       waits for the commit keeps the lease, since its waiters get only committed values;
+ * waits for the commit keeps the lease, since its waiters get only committed values;
  *   <li>evicts again if its value is rejected. The stored value may be the old row, which would
- *       hide the change from the transaction and outlast the commit;
- *   <li>evicts at a rollback, because it has stopped the loads that would have repaired the key.
+ * hide the change from the transaction and outlast the commit;
+ *   <li>evicts at a rollback, because the transaction has stopped the loads that would have
+ * repaired the key.
  * </ol>
  *
  * <p>The load still takes the lease first, because an eviction can revoke a fill but not a plain
  * put. A plain put would also stop the loads of the committed row, which repair the key after a
  * rollback. Freeing the lease costs one more command. The value is stored so that a long
- * transaction does not repeat its query at every read. Any caller can read that value until it is
- * replaced, even one that is waiting for another load. Steps 2 and 3 can also remove another
+ * transaction does not repeat its query at every read. Until that value is replaced, any caller can
+ * read it, even a caller that is waiting for another load. Steps 2 and 3 can also remove another
  * caller's put, because the reply to a fill does not say whether a load or a put came first. None
  * of this is needed if the eviction and the put both wait for the commit.
  *
@@ -43,15 +44,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Step 2 applies only if the miss follows another client's delete, and a different value is
- *       stored. The eviction removes the receipt, so only another delete can trigger it again.
- *   <li>Step 3 applies only if no later load has begun, whose value would replace this one. That
- *       also holds for a confirming load, which runs in place of all later ones.
+ * stored. The eviction removes the receipt, so only another delete can repeat step 2.
+ *   <li>If a later load has begun, step 3 is skipped, because the later value will replace this
+ * load's value. The same rule holds for a confirming load, which runs in place of all later loads.
  * </ul>
  *
  * <p>If a transaction deletes a key through a template, another caller's old row can therefore
- * still win in two ways. A confirming load ends after the transaction's load, and replaces its
- * value. A load that begins later but stores first keeps its value, unless the deleted value still
- * had a receipt.
+ * still win in two ways. First, a confirming load may end after the transaction's load, and replace
+ * the transaction's value. Second, if the deleted value no longer had a receipt, a load that begins
+ * later but stores first keeps its own value.
  */
 public final class UncommittedLoad {
   private final AppKey<?> key;

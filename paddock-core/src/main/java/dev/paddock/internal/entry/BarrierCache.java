@@ -99,8 +99,8 @@ public final class BarrierCache {
     volatile long lastInvalidationNumber;
 
     /**
-     * Whether the store had an invalidation timestamp at the last check. This cannot be derived
-     * from {@code timestamp}, which keeps its value even after the store has lost it.
+     * Whether the store had an invalidation timestamp at the last check. The {@code timestamp}
+     * field cannot show this, because it keeps its value after the store has lost the record.
      */
     volatile boolean presentInStore;
   }
@@ -250,8 +250,8 @@ public final class BarrierCache {
   }
 
   /**
-   * Checks an entry against the cached invalidation timestamps. Returns {@code UNKNOWN} if they are
-   * too old for a call that began at {@code callNanos}.
+   * Checks an entry against the cached invalidation timestamps. Returns {@code UNKNOWN} if those
+   * timestamps were read too long ago for a call that began at {@code callNanos}.
    */
   public Verdict checkTimestamps(StoredEntry entry, long callNanos) {
     return checkTimestamps(entry.tags(), entry.loadStartMillis(), callNanos);

@@ -187,8 +187,8 @@ final class BatchedChangeLog {
     replyCount.incrementAndGet();
     ClockSample sample = new ClockSample(times.get(0), env.nanoTime());
     ClockSample best = updateClockSample(sample, sentNanos);
-    // If this batch changed the log, remember when its reply arrived. Even a read is a change
-    // if it creates the log, because a new log treats every key as changed at that time.
+    // If this batch changed the log, remember when its reply arrived. A read that creates the log
+    // also counts as a change, because a new log treats every key as changed at that time.
     if (times.lastIndexOf(sample.serverClockMicros) > 0
         || batch.stream().anyMatch(call -> call.request.records())) {
       ownChangeTimes.putIfAbsent(sample.serverClockMicros, sample.receivedNanos);
@@ -215,8 +215,8 @@ final class BatchedChangeLog {
       long nanos = known.toLatestLocalNanos(sample.serverClockMicros);
       // Allow 1,000 ns, because the server rounds its time down to microseconds.
       if (nanos + 1_000 - sentNanos < 0) {
-        // Forget this process's changes, because the server's clock has stepped back. The log then
-        // reuses its last timestamp, so a timestamp no longer identifies one change.
+        // The server's clock has stepped back, which makes the log reuse its last timestamp. A
+        // timestamp therefore no longer identifies one change, so forget this process's changes.
         ownChangeTimes.clear();
       } else if (nanos - sample.receivedNanos < 0) {
         return known;

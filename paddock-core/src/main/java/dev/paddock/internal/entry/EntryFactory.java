@@ -59,8 +59,8 @@ public final class EntryFactory {
     long soft = applyJitter(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Checks.millisRoundedUp(window);
-    // Without marker versions, nobody notices that an invalidation timestamp has expired. Make the
-    // value expire first, so that an invalidated value cannot become valid again.
+    // Without marker versions, an invalidated value would become valid again once its invalidation
+    // timestamp expired. Cap the TTL, so that the value expires before the timestamp does.
     return new Ttl(
         soft,
         barriers == null || usesMarkers() ? hard : Math.min(hard, barriers.retentionMillis()));
@@ -92,8 +92,8 @@ public final class EntryFactory {
         && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       all.addAll(replaced.tags());
     }
-    // If there are too many tags, drop the first of the inherited tags. The last ones are kept,
-    // because they come from the options of the call that loaded the replaced entry.
+    // If there are too many tags, drop inherited tags, starting with the first. The last inherited
+    // tags matter more: they come from the options of the call that loaded the replaced entry.
     List<String> tags = new ArrayList<>(all);
     while (tags.size() > 2 * Checks.MAX_TAGS) {
       tags.remove(ofLoader.size() + ofCall.size());

@@ -63,12 +63,12 @@ public final class EntryPolicy<V> {
   }
 
   /**
-   * Checks an entry against tag invalidations and clears. In a cache without tags, checks it
-   * against the key invalidations that were dropped because the replay queue was full.
+   * Checks whether an entry's tags or its whole cache were invalidated. If the cache has no tags,
+   * checks the key invalidations that were dropped because the replay queue was full.
    *
    * @param sinceNanos when the call began
-   * @param checked whether this call has already validated the entry, so that only a known
-   *     invalidation rejects it
+   * @param checked whether this call has already validated the entry. If true, only a known
+   *     invalidation rejects the entry
    */
   public BarrierCache.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {

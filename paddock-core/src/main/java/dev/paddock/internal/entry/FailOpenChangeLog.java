@@ -103,8 +103,8 @@ public final class FailOpenChangeLog implements ChangeLog {
 
   /**
    * Waits for the change log's reply to one request. If the reply is late or fails, pings the
-   * cached key's shard, and bypasses the log if two pings succeed before the log answers. One ping
-   * is not enough, because the log's shard and the key's may both be just recovering.
+   * cached key's shard. If two pings succeed before the log answers, bypasses the log. One ping is
+   * not enough, because the log's shard and the key's may both be just recovering.
    */
   private final class ReplyWatchdog {
     final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -160,8 +160,8 @@ public final class FailOpenChangeLog implements ChangeLog {
   }
 
   /**
-   * Schedules another request to a change log that has never answered, in case Redis denies access.
-   * Loads that check the log cannot store their values until the log answers or is bypassed.
+   * Schedules another request to a change log that has never answered, to find out whether Redis
+   * denies access. Until the log answers or is bypassed, loads that check it cannot store values.
    */
   private void scheduleProbe() {
     if (!store.isClosed() && probeScheduled.compareAndSet(false, true)) {

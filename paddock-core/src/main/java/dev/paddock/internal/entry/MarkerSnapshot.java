@@ -89,7 +89,7 @@ public final class MarkerSnapshot {
     List<String> doubtful = new ArrayList<>();
     replies.forEach(
         (label, reply) -> {
-          // Keep a marker that was read before the load, so that readers notice any later change.
+          // If a marker was read before the load, keep that version, so readers notice any change.
           if (knownMarkers.putIfAbsent(label, reply) == null
               && !predatesLoad(label, reply.marker())) {
             doubtful.add(label);
@@ -115,8 +115,8 @@ public final class MarkerSnapshot {
   }
 
   private boolean mayBeInvalidated(String label, TagLog log) {
-    // An incomplete log reports every tag as invalidated. Ignore such a log if the tag still has an
-    // invalidation timestamp, because readers check the entry against that timestamp anyway.
+    // An incomplete log reports every tag as invalidated. If the tag still has an invalidation
+    // timestamp, ignore an incomplete log: readers check the entry against that timestamp anyway.
     return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
   }
 
@@ -150,8 +150,8 @@ public final class MarkerSnapshot {
     long start = loadStartMillis;
     for (String label : BarrierCache.labelsOf(tags)) {
       Reply reply = initialMarkers.get(label);
-      // Do not move the start past an invalidation that was under 1 ms old. A second invalidation
-      // during the load could get the same timestamp, and would then be missed.
+      // If an invalidation was under 1 ms old when read, do not move the start past it. A second
+      // invalidation during the load could get the same timestamp, and would then be missed.
       if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
         start = Math.max(start, reply.marker().barrierMillis() + 1);
       }

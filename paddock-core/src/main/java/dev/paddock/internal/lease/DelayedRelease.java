@@ -85,9 +85,9 @@ final class DelayedRelease {
                 warnIfEarly(
                     engine.env().nanoTime(),
                     "the store has lost it, so another holder may already have run");
-                // After a successful extension, wait out the delay before releasing. On Redlock,
-                // the loss may mean that some servers have restarted and cannot vote yet. The lease
-                // on the remaining servers then still keeps other holders out.
+                // If an earlier extension succeeded, wait until the delay is over before releasing.
+                // On Redlock, the loss may just mean that some servers have restarted and cannot
+                // vote yet. The other servers still have the lease, and keep other holders out.
                 if (extensionConfirmed) {
                   scheduleExtendOrRelease(Long.MAX_VALUE);
                 } else {

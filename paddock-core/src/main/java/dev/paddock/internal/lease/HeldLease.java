@@ -194,8 +194,8 @@ final class HeldLease implements Lease {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // The renewFor option is only an upper bound, so the lease may fall short of it by 10% of a
-    // lease time. If the holder needs the full duration, allow only about 1%.
+    // If the holder needs the full duration, the lease may end early by about 1% of a lease time.
+    // Otherwise, allow 10%, because the renewFor option is only an upper bound.
     long leaseMillis = clampedLeaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
@@ -567,8 +567,8 @@ final class HeldLease implements Lease {
                               ? LeaseOutcome.RELEASED
                               : lockAndCheckExpired() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
                   leftNanos);
-      // Retry a failed release for at least the whole minimum hold, even if part of it has passed,
-      // because etcd restarts a lease's TTL after an outage.
+      // After an outage, etcd restarts a lease's TTL. A failed release is therefore retried for at
+      // least the whole minimum hold, even if part of the hold has already passed.
       long retryNanos =
           Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
               + engine.gateway().timeoutMillis() * 1_000_000L;

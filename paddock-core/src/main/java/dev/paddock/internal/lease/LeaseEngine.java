@@ -334,8 +334,8 @@ public final class LeaseEngine {
 
   /**
    * Makes the only attempt of a caller that does not wait. An empty result tells the caller that
-   * someone else is doing the work. So if the only obstacle may have been a lease that this process
-   * is still releasing, the attempt fails with an exception instead.
+   * someone else is doing the work. But a lease that this process is still releasing can also cause
+   * a refusal. If that may have happened, the attempt fails with an exception instead.
    */
   private void acquireWithoutWaiting(String name, LeaseOptions options, AcquireFuture result) {
     CompletionStage<Boolean> mayHaveReleased = flushBackgroundReleases(name);

@@ -211,13 +211,13 @@ final class LeaseQueue {
         handoversThisTurn++;
       }
       waitedForTurn = false;
-      // Send another request, so that the store learns of the remaining waiters. That is needless
-      // if the queue is about to subscribe or has a local holder: both lead to a request anyway.
+      // If the store does not know of the remaining waiters, tell it with another request. A queue
+      // that is about to subscribe or has a local holder will send a request later anyway.
       retryImmediately = !storeKnowsOfWaiters && subscription != null && localHolder == null;
     } else {
       storeKnowsOfWaiters = error == null;
-      // Retry after a failed handover, because the background release that follows may free the
-      // lock without notifying this process.
+      // If a handover failed, retry now. The previous holder's lease is released in the background,
+      // and that release may free the lock without notifying this process.
       retryImmediately |= handingOver && error != null;
       if (waiter.timedOut && waiters.contains(waiter)) {
         giveUp(waiter);

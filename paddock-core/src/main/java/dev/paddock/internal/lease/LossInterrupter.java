@@ -43,7 +43,10 @@ public final class LossInterrupter {
     }
   }
 
-  /** Call this when the work ends. Clears our interrupt, unless enclosing work must stop too. */
+  /**
+   * Call this when the work ends. It clears the interrupt that this object caused. If enclosing
+   * work has lost its lease and must stop too, the thread stays interrupted.
+   */
   public void end() {
     CURRENT.set(outer);
     lock.lock();

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks this process's waiting calls, and encodes them as short strings (tokens) for the other
- * processes that share a load limit. A load keeps its key's lease while it is queued for a permit,
- * which blocks callers in other processes. Their tokens tell the load's process to raise the load's
- * priority or give up the lease. Only the limiter's serialized tasks use this class.
+ * processes that share a load limit. A load that is queued for a permit keeps its key's lease, and
+ * so blocks callers in other processes. Those callers' tokens tell the load's process to raise the
+ * load's priority or give up the lease. Only the limiter's serialized tasks use this class.
  */
 final class BlockedCalls {
   /** Token prefix for a key that a caller waits for. A queued refresh of the key gets priority. */
@@ -29,8 +29,8 @@ final class BlockedCalls {
 
   /**
    * Sent while this process uses the permit that is reserved for loads with a database connection.
-   * It keeps this process reporting to Redis, so that processes that reserve no permit themselves
-   * continue to leave one free.
+   * The token keeps this process reporting to Redis. As long as it reports, even processes without
+   * a reservation of their own leave one permit free.
    */
   static final String RESERVED_PERMIT_TOKEN = "R";
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bulkhead that limits the concurrent loads of this process and of each of its caches. Loads
- * without a permit wait in a bounded FIFO queue, where those of a cache at its own limit are
- * skipped. Thread-safe.
+ * without a permit wait in a bounded FIFO queue. If a cache has reached its own limit, its queued
+ * loads are skipped. Thread-safe.
  */
 public final class Bulkhead {
   public static final int NO_LIMIT = Integer.MAX_VALUE;

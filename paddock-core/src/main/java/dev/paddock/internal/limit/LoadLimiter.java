@@ -363,8 +363,8 @@ public final class LoadLimiter {
 
   private void reportDemand() {
     int wanted = permitsInUse + queuedForeground.size() + queuedRefreshes.size();
-    // If callers are waiting for a maxConcurrentLoads permit, count refreshes as urgent too. A
-    // refresh keeps its own maxConcurrentLoads permit while queued here, and so can block callers.
+    // A refresh keeps its maxConcurrentLoads permit while it is queued here. If callers are waiting
+    // for a maxConcurrentLoads permit, refreshes may be blocking them, so refreshes are urgent too.
     int urgent =
         !foregroundAtBulkhead.isEmpty()
             ? wanted

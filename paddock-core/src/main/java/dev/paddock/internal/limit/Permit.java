@@ -106,7 +106,7 @@ public final class Permit {
     return null;
   }
 
-  /** Merges two lists, and drops released permits unless the second list is empty. */
+  /** Merges two lists without their released permits. If the second is empty, returns the first. */
   public static List<Permit> union(List<Permit> first, List<Permit> second) {
     if (second.isEmpty()) {
       return first;

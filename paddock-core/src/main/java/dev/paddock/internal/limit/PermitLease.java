@@ -342,8 +342,8 @@ final class PermitLease {
   }
 
   /**
-   * Retries a failed report immediately, unless the previous report or another recent command also
-   * failed. In that case it retries later, and loads meanwhile use {@link #localPermitShare}.
+   * Retries a failed report, normally immediately. If the previous report or another recent command
+   * also failed, the retry is delayed, and loads meanwhile use {@link #localPermitShare}.
    */
   private void onFailure(boolean lastTry) {
     lastReportFailed = !isIdle();
@@ -388,8 +388,8 @@ final class PermitLease {
   }
 
   /**
-   * Subscribes to permit notifications, which must wait until this process has registered. If a
-   * limit has subscribers but no record, the store concludes that it has lost the record.
+   * Subscribes to permit notifications. Call it only after this process has registered. If a limit
+   * has subscribers but no record of registrations, the store concludes that the record was lost.
    */
   private void subscribe() {
     long now = engine.env().nanoTime();

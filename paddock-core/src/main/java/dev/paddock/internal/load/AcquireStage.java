@@ -149,8 +149,8 @@ final class AcquireStage<K, V> {
   }
 
   /**
-   * Gives callers in read-write transactions their own loads if the key has come into {@linkplain
-   * KeysInDoubt doubt} since they joined. Returns whether there were any.
+   * If the key has come into {@linkplain KeysInDoubt doubt} since the callers joined, gives each
+   * caller in a read-write transaction its own load. Returns whether any caller was redirected.
    */
   private boolean redirectTransactionalCallers() {
     List<Call<K, V>> own = callers.all();

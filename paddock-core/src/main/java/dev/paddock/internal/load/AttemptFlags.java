@@ -78,8 +78,8 @@ public final class AttemptFlags {
   }
 
   /**
-   * Makes the call skip the store. If it later stops waiting for an overdue load, it uses the store
-   * again provided that {@code storeIsBack} returns true.
+   * Makes the call skip the store. If the call later stops waiting for an overdue load, {@code
+   * storeIsBack} decides whether the call uses the store again.
    */
   public void makeLocalOnly(BooleanSupplier storeIsBack) {
     this.skipStore = true;

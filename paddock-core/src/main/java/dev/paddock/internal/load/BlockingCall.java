@@ -141,8 +141,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
         LockSupport.park(this);
         if (Thread.interrupted()) {
           interrupted = true;
-          // Keep waiting if this caller's loader has returned. Only storing the value remains, and
-          // that has a timeout.
+          // If this caller's loader has returned, keep waiting. The only step left is to store the
+          // value, and that step has a timeout.
           if (!loaderReturned) {
             setOutcomeAndWake(
                 new Failed(

@@ -24,8 +24,8 @@ final class BypassCanceller<K, V> {
   }
 
   boolean leaveQueueIfUnneeded() {
-    // Stay queued if this load has joined a batch. Also stay if it holds the lease, because other
-    // callers then wait for its result.
+    // If this load has joined a batch, it stays queued. A load that holds the lease stays queued
+    // too, because other callers wait for the lease holder's result.
     if (parts.lease().getIfOwned() != null
         || flight.state() != FlightState.QUEUED
         || parts.callers().isEmpty()) {

@@ -221,8 +221,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /**
-   * Returns the loader for a background refresh of the key. For a bulk read, calling this makes the
-   * background batch wait for the key, so the flight must either run the loader or {@linkplain
+   * Returns the loader for a background refresh of the key. In a bulk read, this method makes the
+   * background batch wait for the key. The flight must then either run the loader or {@linkplain
    * BulkLoad#stopWaitingFor skip the key}.
    */
   public @Nullable Loader<K, V> backgroundLoader() {

@@ -89,8 +89,8 @@ public final class FailureClassifier {
           grpcOverloadRule("UNAVAILABLE"));
 
   /**
-   * Generic wrappers, which warnings omit. A user who copied one from a warning into the list of
-   * overload exceptions would make every failure count as an overload.
+   * Generic wrapper exceptions, which warnings omit. If a user copied a wrapper's name from a
+   * warning into the list of overload exceptions, every failure would count as an overload.
    */
   private static final List<String> WRAPPER_EXCEPTIONS =
       List.of(
@@ -136,9 +136,9 @@ public final class FailureClassifier {
   }
 
   /**
-   * Returns whether a load has timed out or found its source unavailable. A failure never counts if
-   * a security exception or a refused database login is among its causes, even if the application
-   * has added its type.
+   * Returns whether a load has timed out or found its source unavailable. If a security exception
+   * or a refused database login is among the failure's causes, the result is always false. That
+   * holds even for the types in {@code added}.
    *
    * @param added further exception types that the application counts as an overload
    */
@@ -204,8 +204,8 @@ public final class FailureClassifier {
 
   /**
    * Recognizes DBCP2's timeout, whose cause is a plain {@code NoSuchElementException}. Applications
-   * throw that type too, so this checks that the pool created it. Matching only the end of the
-   * pool's class name also covers Tomcat's repackaged copy.
+   * throw that type too, so this checks that the pool created the cause. Matching only the end of
+   * the pool's class name also covers Tomcat's repackaged copy.
    */
   private static boolean isFromCommonsPool(Throwable failure) {
     Throwable cause = failure.getCause();
@@ -241,8 +241,9 @@ public final class FailureClassifier {
   }
 
   /**
-   * Recognizes HikariCP's pool timeout, whose type MariaDB also uses for statement errors such as a
-   * SIGNAL. The timeout carries the cause and SQL state of the last failure to connect, if any.
+   * Recognizes HikariCP's pool timeout. The exception type is not enough, because MariaDB uses the
+   * same type for statement errors such as a SIGNAL. If an attempt to connect has failed, the pool
+   * timeout carries the last failure's cause and SQL state. Otherwise it has no SQL state.
    */
   private static boolean isHikariTimeout(Throwable failure) {
     return failure.getCause() != null || mayBeConnectionError(failure);

@@ -82,8 +82,9 @@ final class FallbackHandler<K, V> {
   }
 
   /**
-   * Serves a stale value if there is one. Otherwise fails the call with another call's timeout
-   * exception, provided that both calls have equal method arguments.
+   * Handles a call after another call's load has timed out. If the call has a stale value, it gets
+   * that value. Failing that, if both calls have equal method arguments, the call gets the result
+   * of its fallback function. If it has no such function, it fails with the timeout.
    *
    * @param ifNotShared runs if the arguments differ. It is unused for a {@link ClaimCall}, whose
    *     caller compares the arguments itself

@@ -201,7 +201,8 @@ public final class Flight<K, V> {
   }
 
   private void awaitAdmission(Bulkhead.CacheLimit limit) {
-    // Resume on the executor, so that a queue of flights that end immediately does not recurse.
+    // Resume on the executor. A flight that ends immediately admits the next queued flight, so
+    // resuming on the same thread would recurse through the whole queue.
     admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
     if (admission == null) {
       onNotAdmitted();
@@ -259,7 +260,7 @@ public final class Flight<K, V> {
         supervisor.addWaiter(call);
       }
       case BACKING_OFF -> {
-        // The store may have recovered, so skip it only if it has already failed for this call.
+        // The store may have recovered. Skip the store only if the new call itself has to skip it.
         acquireStage.setSkipStore(call.nextAttempt.skipsStore());
         addLateCaller(call);
         acquire();
@@ -275,8 +276,8 @@ public final class Flight<K, V> {
   }
 
   /**
-   * Returns whether a new caller could not use the running load's result. Without a lease, the
-   * store cannot confirm that the key was not invalidated before the caller arrived.
+   * Returns whether the running load's result may be outdated for a new caller. The key may have
+   * been invalidated before the caller arrived. Without a lease, the store cannot rule that out.
    */
   private boolean cannotUseResult(Call<K, V> call) {
     return state == FlightState.LOADING
@@ -321,7 +322,7 @@ public final class Flight<K, V> {
     }
   }
 
-  /** Keeps this call's loader for a background refresh, if no caller is left to run the load. */
+  /** If no caller is left to run the load, keeps this call's loader for a background refresh. */
   void keepLoaderForRefresh(Call<K, V> call) {
     if (callers.isEmpty() && backgroundLoad == null) {
       backgroundLoad = BackgroundLoad.of(call);
@@ -472,8 +473,9 @@ public final class Flight<K, V> {
   }
 
   /**
-   * Ends the flight because the engine is closing or nobody can run the load. Callers fail unless
-   * their value is already loaded or their thread is in the loader. Does not release the lease.
+   * Ends the flight because the engine is closing or nobody can run the load. If a caller's value
+   * is already loaded, or its thread is running the loader, the caller still gets the result. All
+   * other callers fail. Does not release the lease.
    */
   void abort() {
     lease.forget();
