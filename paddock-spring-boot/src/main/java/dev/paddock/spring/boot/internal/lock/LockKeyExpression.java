@@ -84,7 +84,7 @@ public final class LockKeyExpression {
         Stream.concat(
                 templateVariables(leased.value()),
                 bareVariables(leased.value()).filter(parameters::contains))
-            // Tolerate a parameter that the key uses too, as each value still gets its own lock.
+            // Accept a parameter that is also in the key, which gives each value its own lock.
             .filter(variable -> bareVariables(leased.key()).noneMatch(variable::equals));
     Stream<String> elsewhere =
         Stream.of(

@@ -15,9 +15,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquires the lease for one {@code @Leased} call, and retries while the store is failing. An
- * answer that the lock is taken is final. A retry could get the lock just after its holder has
- * finished the job, and so run the job twice.
+ * Acquires the lease for one {@code @Leased} call, and retries while the store is failing. If the
+ * store answers that the lock is taken, there is no retry. A retry could get the lock just after
+ * its holder has finished the job, and so run the job twice.
  */
 final class RetryingAcquisition {
   private final LeaseLock lock;

@@ -127,7 +127,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
 
   /**
    * Runs the listener at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
-   * it can be removed, so that a long-held lease does not accumulate one for each nested call.
+   * the listener can be removed. A long-held lease would otherwise gain a listener per nested call.
    */
   void addLossListener(Runnable listener) {
     lossListeners.add(listener);

@@ -33,9 +33,9 @@ final class CacheLoad {
   }
 
   /**
-   * Returns a copy of the loader's result for the engine to store. Caches nothing if the result
-   * can't be copied, or may predate a change of the key. It then returns {@code this} as a
-   * placeholder, which {@link #originalOrCopy} replaces with the result.
+   * Returns a copy of the loader's result for the engine to store. If the result can't be copied or
+   * may predate a change of the key, this method skips caching and returns {@code this} as a
+   * placeholder. {@link #originalOrCopy} later replaces the placeholder with the result.
    */
   @Nullable Object copyForStorage(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof VetoedResult) {

@@ -217,7 +217,10 @@ public final class MultiTypeCodec implements Codec<Object> {
     return treeEncoding.prependTypeName(treeEncoding.codec().encode(tree));
   }
 
-  /** Detects omitted fields. Decoding can hide one whose initializer yields the same value. */
+  /**
+   * Returns whether the JSON names every field. Decoding and comparing is not enough, because the
+   * initializer of an omitted field may happen to yield the original value.
+   */
   private static boolean containsAllFieldNames(byte[] payload, List<?> tree) {
     String json = new String(payload, UTF_8);
     return TreeWriter.fieldNames(tree)
@@ -331,8 +334,8 @@ public final class MultiTypeCodec implements Codec<Object> {
       warnings.warnOnce(message, message);
       throw new CodecException(message, null);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
-      // Omit the cause, which may quote the value. A payload with a set that contains itself causes
-      // a StackOverflowError.
+      // Omit the cause, because it may quote the value. StackOverflowError is caught because a
+      // payload may describe a set that contains itself.
       throw new CodecException("the payload is malformed: " + e.getClass().getName(), null);
     }
   }

@@ -168,7 +168,8 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
               "caching is off, because a custom keyFormat can't be combined with a computed"
                   + " prefix. Move the prefix into the key format, or remove the key format");
     }
-    // Tag values by prefix, unless the cache has its own loader, whose values would lack the tag.
+    // Tag values by prefix. A cache with its own loader gets no prefix tags, because the values
+    // from that loader would lack the tag.
     boolean tagged =
         standardKeys
             && spring.computesPrefix()

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Revokes a key's lease in one of Paddock's own caches, by invalidating the key. Skips a key with a
- * fresh value, because the method that evicted the key may have put that value afterwards.
+ * Revokes a key's lease in one of Paddock's own caches, by invalidating the key. A fresh value is
+ * left alone, because the evicting method may have put that value after its own eviction.
  */
 record NativeKeyRevoker(Cache<Object, Object> cache, Object key)
     implements CommitRevocations.Revoker {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tags every value with its computed prefix, so that one tenant can be cleared without the others.
- * It wraps the engine's cache, because applications also write through {@code getNativeCache()}.
+ * The proxy wraps the engine's cache, so that it also sees writes via {@code getNativeCache()}.
  */
 @SuppressWarnings("unchecked") // Spring's cache keys and values are plain objects.
 final class PrefixTagProxy implements InvocationHandler {

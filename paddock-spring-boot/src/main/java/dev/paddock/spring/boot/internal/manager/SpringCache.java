@@ -108,7 +108,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bindPrefix(key);
     ValueWrapper found = hasDeferredWrite(bound) ? null : getUnlessStale(bound);
-    // Report the miss as unprotected, unless the interceptor is reading and will protect the load.
+    // Report a miss outside the interceptor as unprotected. The interceptor protects its own loads.
     if (found == null && cache.isEnabled() && Caller.InterceptedCall.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
     }
@@ -482,8 +482,9 @@ public final class SpringCache implements Cache, NativeCacheMarker {
 
   /**
    * Records that the transaction has an outbox row for a key, or for the whole cache if the key is
-   * null. A cache that is not transaction-aware stores later puts immediately, and delivering the
-   * row evicts them. So {@link #put} repeats them after the commit, unless the key changes again.
+   * null. If the cache is not transaction-aware, a later put is stored immediately, and the row's
+   * delivery then evicts the new value. {@link #put} therefore repeats the put after the commit.
+   * Another change of the key cancels the repeat.
    *
    * <p>Two writes are not repeated, and so cost a miss: {@code putIfAbsent}, and a direct put of a
    * key that was evicted before the transaction began.
@@ -519,8 +520,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       cache.put(bound, copy, ttl == null ? settings.options : settings.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
-        // The interrupted put may still reach Redis and escape the check below, so evict the key. A
-        // put that fails in the store needs no such handling, because the engine evicts its key.
+        // Evict the key, because the interrupted put may still reach Redis and the check below will
+        // not run. If a put fails in the store instead, the engine evicts the key itself.
         invalidateInBackground(bound);
       }
       throw e;
@@ -597,8 +598,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /**
-   * Evicts immediately. If the transaction defers writes, it evicts again after the commit, since
-   * others may load the old value in between.
+   * Evicts the key immediately. If writes are deferred to the commit, also evicts the key after the
+   * commit, because other callers may load the old value in between.
    */
   @Override
   public boolean evictIfPresent(Object key) {

@@ -76,9 +76,9 @@ final class TransactionPolicy {
   }
 
   /**
-   * Returns whether a load may be stored if the outbox later confirms that its key is unchanged.
-   * The transaction must be read-only and without cache writes, and the load must run on this
-   * thread.
+   * Returns whether an outbox check is enough to make a loaded value safe to store. The check must
+   * later confirm that the key is unchanged. This requires a read-only transaction without cache
+   * writes, and a load that runs on this thread.
    */
   boolean mayStoreAfterOutboxCheck(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();

@@ -17,9 +17,9 @@ import org.apache.commons.logging.Log;
 
 /**
  * Tracks a method that clears a cache first, and then puts values in several transactions. If every
- * commit recorded the clear in the outbox, a relay could remove those values. So from the second
- * commit on, the clear is not recorded if the method has put values. Instead, the clear is repeated
- * once when the method ends, and skips those values.
+ * commit recorded the clear in the outbox, a relay could remove those values. Once the method has
+ * put values, its second and later commits therefore do not record the clear. Instead, one more
+ * clear runs when the method ends, and that clear skips the method's values.
  */
 final class CacheRebuild {
   private static final Log log = Logs.of(OutboxCall.class);
@@ -40,8 +40,8 @@ final class CacheRebuild {
   }
 
   /**
-   * Defers a clear until the method ends. Returns false instead if the method has put no values in
-   * this cache, or if the cache has a custom writer, which cannot skip values in a clear.
+   * Defers a clear until the annotated method ends. Returns false without deferring in two cases:
+   * the method has put nothing in this cache, or a custom writer's clear could not skip the puts.
    */
   boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().allowsDirectAccess() && hasPutsIn(writes.cache());

@@ -45,8 +45,8 @@ final class ChangeLogClient {
   private final boolean mayBeCluster;
 
   /**
-   * Deletes the keys of adopted caches. It is null for Paddock's own cache manager. If it is set,
-   * keys are logged without the engine's cache prefix, because adopted caches may share keys.
+   * Deletes the keys of adopted caches. Null for Paddock's own cache manager. Adopted caches may
+   * share keys, so their keys enter the change log without the engine's cache prefix.
    */
   private final @Nullable Deleter adoptedDeleter;
 
@@ -96,8 +96,8 @@ final class ChangeLogClient {
 
   /**
    * Sends the invalidation of an outbox row whose change has been logged. For an adopted cache,
-   * deletes the value and revokes its leases directly. Calls {@code byEngine} for any other cache,
-   * and also after a failed delete, so that the engine queues a retry.
+   * deletes the value and revokes its leases directly. If that fails, calls {@code byEngine}, so
+   * that the engine queues a retry. For any other cache, only calls {@code byEngine}.
    */
   CompletionStage<?> sendInvalidation(
       Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
@@ -105,8 +105,8 @@ final class ChangeLogClient {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
-    // If a cluster's change log is unavailable, its shard may be down. Avoid evict() then. It also
-    // revokes the lease on the signal key (used by custom writers), which may be on that shard.
+    // If a cluster's change log is unavailable, the log's shard may be down. Avoid evict(), because
+    // it also revokes the lease on the signal key (for custom writers), which may be on that shard.
     CompletionStage<?> evicted =
         mayBeCluster && !changeLog.isAvailable()
             ? adoptedDeleter
@@ -153,7 +153,8 @@ final class ChangeLogClient {
       public CompletableFuture<Boolean> isCurrent() {
         CompletableFuture<Boolean> unchanged =
             changeLog.isUnchanged(subjects, since, writer, target);
-        // Paddock's own cache manager stores a transaction's load only if the log could check it.
+        // If the log is unavailable, a value that a transaction has loaded cannot be checked.
+        // Paddock's own cache manager does not store such a value.
         return adoptedDeleter == null && writer == ChangeLog.ANONYMOUS_WRITER && valueMayPredatePut
             ? unchanged.thenApply(current -> current && changeLog.isAvailable())
             : unchanged;

@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Delays background puts until the outbox deliveries that could evict them have ended. Their
- * callers are not blocked. A later write of the key discards a delayed put. That costs only a miss,
- * because the key is evicted whenever a put is delayed.
+ * Delays background puts until the outbox deliveries that could evict their values have ended. The
+ * callers of the puts are not blocked. If the key is written again meanwhile, the delayed put is
+ * discarded. Discarding costs only a miss, because the key is evicted whenever a put is delayed.
  */
 final class DelayedPuts {
   private static final int MAX_DELAYED_PUTS = 10_000;

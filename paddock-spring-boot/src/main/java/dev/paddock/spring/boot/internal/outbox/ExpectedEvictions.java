@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the evictions that already have an outbox row, but that Spring will only perform after
- * this thread's commit. They must not enter the change log a second time, because values that were
- * read since the commit would then count as outdated.
+ * this thread's commit. These evictions must not enter the change log a second time. A second entry
+ * would make values that were read since the commit count as outdated.
  */
 final class ExpectedEvictions {
   private static final ThreadLocal<@Nullable Set<ByteBuffer>> CHANGE_LOG_SUBJECTS =

@@ -177,8 +177,8 @@ final class JdbcRecorder implements OutboxRecorder {
       began = TransactionStart.earlierNanos(began, call.startNanos);
     }
     // The check normally ignores this thread's own commits, because a put's value reflects them.
-    // But a loaded value may predate those commits, and so may that of a Cache.put call after an
-    // inner transaction. For these two, ANONYMOUS_WRITER makes the check count every commit.
+    // Two kinds of value may predate those commits: a loaded value, and a value passed to Cache.put
+    // after an inner transaction. For both, ANONYMOUS_WRITER makes the check count every commit.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.ANONYMOUS_WRITER

@@ -41,9 +41,9 @@ import org.springframework.util.ObjectUtils;
  * Spring evicts after the commit, too late to insert an outbox row. This class therefore evaluates
  * the annotations itself, just before the commit.
  *
- * <p>If several transactions commit inside one call, each records and delivers the evictions. From
- * the second commit on, clears wait for the method's end or for a relay, unless the method has a
- * {@code CachePut} annotation.
+ * <p>If several transactions commit inside one call, each records and delivers the evictions.
+ * Clears are an exception in a method without {@code CachePut}: from the second commit on, they are
+ * delivered when the method ends, or by a relay.
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
@@ -166,7 +166,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Delivers postponed clears now, or they would remove a {@link CacheRebuild}'s first put. */
+  /** Delivers postponed clears now, so they cannot remove a {@link CacheRebuild}'s first put. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
       CacheRebuild refill = frame.getOrCreateRebuild();

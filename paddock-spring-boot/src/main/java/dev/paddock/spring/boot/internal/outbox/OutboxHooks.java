@@ -148,7 +148,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
 
     static void requireReadableSpringCallbacks() {
       if (TransactionSynchronizationManager.isSynchronizationActive()) {
-        // Skip this startup check, or it would leave callbacks in the application's transaction.
+        // Skip the check in a transaction, because the probe would leave its callbacks there.
         return;
       }
       TransactionSynchronizationManager.initSynchronization();

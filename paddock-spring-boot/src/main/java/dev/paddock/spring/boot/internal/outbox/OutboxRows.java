@@ -222,7 +222,7 @@ final class OutboxRows extends UniqueSynchronization {
    *
    * <p>Inserting late has three benefits. The rows go in as one batch. They are still recent at the
    * commit, so relays leave their delivery to the transaction. And no savepoint rollback can undo
-   * an insert, which on MySQL would block every other writer.
+   * an insert. On MySQL, an insert that was undone this way would block every other writer.
    */
   void deferInserts() {
     defersInserts = true;
@@ -321,8 +321,8 @@ final class OutboxRows extends UniqueSynchronization {
   }
 
   /**
-   * Makes this callback run first. Otherwise its evictions could remove values that were put at the
-   * commit, and other callbacks could read old values.
+   * Makes this callback deliver its evictions first. If other callbacks ran earlier, they could
+   * read old values, and the evictions could remove the values that those callbacks had put.
    */
   @Override
   public int getOrder() {

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the values that a transaction or a {@link CacheRebuild} has put into adopted caches and
- * has not evicted since. Delivering its own evictions skips those values, which are newer. A
- * relay's delivery or a custom writer's clear still removes them. Loaded values are never skipped,
- * because they may have been read before the database changed.
+ * has not evicted since. When the transaction or rebuild delivers its own evictions, it skips those
+ * values, because they are newer than the evictions. A relay's delivery or a custom writer's clear
+ * still removes them. Loaded values are never skipped, because they may have been read before the
+ * database changed.
  *
  * <p>The values are skipped instead of being put again, because a second put could overwrite a
  * later write. Paddock's own cache manager cannot compare stored bytes, so it does put them again.
@@ -52,8 +53,8 @@ final class PutTracker {
   }
 
   /**
-   * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction is recorded at
-   * the commit, but actually ran before the transaction's puts, so those puts are kept.
+   * Forgets the puts that an eviction covers. For a {@code beforeInvocation} eviction, keeps the
+   * transaction's puts: the eviction ran before them, although it is recorded at the commit.
    */
   static void forgetEvicted(AdoptedCache cache, KeyRange range) {
     OutboxRows current = OutboxRows.currentIfWritable();

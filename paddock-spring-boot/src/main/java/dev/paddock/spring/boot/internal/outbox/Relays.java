@@ -274,8 +274,8 @@ final class Relays {
   }
 
   /**
-   * Starts a table's relay. Skips the table if it is unwritable, as on a replica, or if {@link
-   * #MAX_TABLES} is reached. A skipped table is retried only after a transaction tries to use it.
+   * Starts a table's relay. If the table is unwritable (as on a replica) or {@link #MAX_TABLES} is
+   * reached, skips the table. A skipped table is retried only after a transaction tries to use it.
    */
   private void startRelayIfWritable(
       Database database, TableLocation location, String table, String label) throws SQLException {

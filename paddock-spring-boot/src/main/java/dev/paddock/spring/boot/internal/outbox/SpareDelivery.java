@@ -96,8 +96,8 @@ final class SpareDelivery implements DeliveryRoute {
   boolean activateIfNeeded() {
     if (lock.tryLock()) {
       try {
-        // Use no spare connection with a custom writer. That writer uses the application's
-        // connection, so the relay must look for restarts and failovers on the same connection.
+        // A custom writer always deletes through the application's connection. The relay must watch
+        // that same connection for restarts and failovers, so it gets no spare.
         boolean needed =
             !closed
                 && !WriterRegistry.of(store).hasCustomWriter()

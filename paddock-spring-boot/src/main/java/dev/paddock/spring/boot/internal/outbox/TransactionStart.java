@@ -64,8 +64,8 @@ final class TransactionStart {
   }
 
   /**
-   * Returns whether the transaction uses only JDBC connections at READ COMMITTED. Any other
-   * resource may cache what it has read, as a MyBatis session does.
+   * Returns whether the transaction uses only JDBC connections at READ COMMITTED. Other resources,
+   * such as a MyBatis session, may cache what they have read and so miss a commit.
    */
   private boolean seesLatestCommits() {
     List<Object> resources =

@@ -14,9 +14,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * <p>Searching Spring's synchronizations is slow, because Spring copies and sorts them each time,
  * and a transaction-aware cache adds one per write. Instead, this class relies on Spring keeping
- * them in a set. The set calls {@link #equals} on a new instance, which thereby learns of the
- * registered one. Unlike a thread-local or a bound resource, this also works for a transaction that
- * begins in another's completion callback.
+ * them in a set. When a duplicate is added, the set passes the registered instance to the
+ * duplicate's {@link #equals}, which remembers that instance. Unlike a thread-local or a bound
+ * resource, this also works for a transaction that begins in another's completion callback.
  */
 abstract class UniqueSynchronization implements TransactionSynchronization {
   private UniqueSynchronization registeredInstance = this;

@@ -359,8 +359,8 @@ public final class CacheOptions {
   }
 
   /**
-   * Drops an invalid value that came from an environment variable or a Spring Cloud refresh, so
-   * that the value with the next lower precedence applies.
+   * If an invalid value came from an environment variable or a Spring Cloud refresh, drops the
+   * value. The value with the next lower precedence then applies.
    *
    * @throws InvalidPropertyException if the value came from any other source
    */

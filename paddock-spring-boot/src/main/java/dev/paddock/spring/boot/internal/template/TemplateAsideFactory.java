@@ -40,8 +40,8 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
   private final Supplier<CallTrace> traceSupplier;
 
   /**
-   * Whether engines may open during startup. It is false if opening one would create a bean too
-   * early. Calls during startup then run unprotected.
+   * Whether engines may open during startup. If opening an engine would create a bean too early,
+   * this field is false, and calls during startup run unprotected.
    */
   private final boolean mayOpenEnginesEarly;
 

@@ -65,7 +65,7 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
     }
     Deleter pipelined =
         new KeyDeleter(store, store.route()) {
-          /** Sends one DEL per lease. Redis may refuse a multi-key DEL, and no reply is checked. */
+          /** Sends one DEL per lease, because a refused multi-key DEL would go unnoticed here. */
           @Override
           protected CompletionStage<?> del(byte[]... leases) {
             for (byte[] lease : leases) {

@@ -62,8 +62,8 @@ public final class CacheTransaction implements TransactionSynchronization, Order
             instanceof CacheTransaction bound)) {
       return null;
     }
-    // Ignore the instance of a finished transaction. It can still be bound if one of that
-    // transaction's callbacks has begun the current transaction.
+    // If a finished transaction's callback began the current transaction, the finished
+    // transaction's instance may still be bound. Ignore that instance.
     return !bound.completionStarted
             || TransactionSynchronizationManager.getSynchronizations().contains(bound)
         ? bound
@@ -153,9 +153,10 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   }
 
   /**
-   * Revokes leases and runs the deferred writes. A later afterCommit callback that uses a cache
-   * gets a new CacheTransaction, on which Spring calls only {@link #afterCompletion}. That method
-   * revokes leases only after a cache-aside write, which may still be waiting for EXEC.
+   * Revokes leases and runs the deferred writes. If a later afterCommit callback uses a cache, the
+   * callback gets a new CacheTransaction. Spring calls only {@link #afterCompletion} on that new
+   * instance. There, leases are revoked only if the callback made a cache-aside write, because that
+   * write may still be waiting for EXEC.
    */
   @Override
   public void afterCommit() {

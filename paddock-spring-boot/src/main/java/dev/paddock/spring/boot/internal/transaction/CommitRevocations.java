@@ -91,8 +91,8 @@ public final class CommitRevocations {
   }
 
   /**
-   * Revokes a key's leases if this thread's transaction has evicted or cleared it, because running
-   * loads may have read the old row. Returns whether the key was evicted or cleared.
+   * If this thread's transaction has evicted or cleared the key, revokes the key's leases and
+   * returns true. The leases must go because running loads may have read the old database row.
    */
   public static boolean revokeIfEvicted(dev.paddock.Cache<?, ?> engine, byte[] engineKey) {
     CacheTransaction transaction = CacheTransaction.current();

@@ -31,9 +31,9 @@ public interface OutboxRecorder {
   }
 
   /**
-   * Registers a non-blocking step that evicts the value that this thread is storing. Does nothing
-   * unless the transaction has changed cached data. The step runs after a rollback, including one
-   * to an earlier savepoint, or if the commit's outcome is unknown.
+   * If the transaction has changed cached data, registers a non-blocking step to evict the value
+   * that this thread is storing. The step runs after a rollback, including a rollback to an earlier
+   * savepoint. It also runs after a commit whose outcome is unknown.
    */
   default void onRollback(Runnable step) {}
 
@@ -48,7 +48,7 @@ public interface OutboxRecorder {
   }
 
   /**
-   * Returns a staleness check for a put, or null if none is needed or possible. It looks for
+   * Returns a staleness check for a put, or null if none is needed or possible. The check looks for
    * changes since the start of the call, transaction or JPA session, whichever came first.
    */
   default @Nullable StalenessCheck newPutCheck(String name, Cache<Object, ?> engine, Object key) {

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 public interface StalenessCheck {
 
   /**
-   * Completes with false if a commit may have outdated the value, or if the check fails. Rely on
-   * true only if the value was already stored or its lease granted, because a later commit then
-   * removes the value or revokes the lease. Completes on a store's I/O thread.
+   * Completes with false if the check fails or a commit may have outdated the value. Rely on true
+   * only if you stored the value or got its lease before the check. In that case, any commit after
+   * the check removes the value or revokes the lease. Completes on a store's I/O thread.
    */
   CompletableFuture<Boolean> isCurrent();
 
@@ -25,7 +25,7 @@ public interface StalenessCheck {
     return valueMayPredatePut() ? isCurrent() : CompletableFuture.completedFuture(true);
   }
 
-  /** Evicts the key after a put, even a failed one, if a commit may have outdated the value. */
+  /** If a commit may have outdated the value, evicts it. Call after a put, even a failed one. */
   default void evictIfOutdated(Runnable evictInBackground) {
     var unused =
         isCurrent()

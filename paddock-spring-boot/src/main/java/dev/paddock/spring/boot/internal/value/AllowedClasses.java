@@ -55,8 +55,8 @@ public final class AllowedClasses {
       return;
     }
     if (type.getName().startsWith("com.google.common.collect.")) {
-      // A Guava collection is restored as a JDK collection, which would not fit a field or return
-      // type that is declared with a Guava type.
+      // Reject a Guava collection if a field or return type is declared with its Guava type. The
+      // value would be restored as a JDK collection, which does not fit that declaration.
       if (hasDeclaredSupertype(type)) {
         throw new UnsupportedValueException(type, "is declared by its Guava type");
       }
@@ -81,8 +81,8 @@ public final class AllowedClasses {
       }
       allowClassAndFields(raw);
     } else if (signature) {
-      // Resolve type variables only in method signatures. In a field such as Page<T>.content, the
-      // actual type is allowed through the type arguments of the field's owner.
+      // Resolve a type variable only in a method signature. A field such as Page<T>.content does
+      // not need this, because allowing Page<Post> already allows the type argument Post.
       allowTypeRecursively(ResolvableType.forType(type).toClass(), false);
     }
   }
@@ -131,8 +131,8 @@ public final class AllowedClasses {
     } catch (ClassNotFoundException | LinkageError e) {
       throw new UnsupportedValueException("it names a class that this application does not have");
     }
-    // Allow JDK classes, which a stored enum or array may name. A stored object cannot misuse them,
-    // because ClassLayout refuses to instantiate JDK classes.
+    // Allow JDK classes, because a stored enum or array may name one. This is safe, because
+    // ClassLayout refuses to instantiate a JDK class for a stored object.
     if (type.isArray()
         || (ClassLayout.isJdk(type) && (type.isPrimitive() || name.startsWith("java.")))) {
       return type;

@@ -114,7 +114,7 @@ final class ClassLayout {
     if (!field.trySetAccessible()) {
       throw new UnsupportedValueException(type, "is in a module that is not open");
     }
-    // Reject custom hash tables: their layout may depend on identity hashes, which a copy changes.
+    // Reject a custom hash table. It may depend on identity hash codes, and those differ in a copy.
     if (field.getType().isArray()
         && (Set.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type))) {
       throw new UnsupportedValueException(type, "has its own hash table");

@@ -113,8 +113,8 @@ public final class TreeReader {
   }
 
   /**
-   * Adds the items to a collection. Returns false if this is postponed until the whole tree is
-   * read, because keys in a reference cycle can't be hashed or compared yet.
+   * Adds the items to a collection. Keys in a reference cycle can't be hashed or compared yet. If
+   * there may be such keys, returns false, and adds the items once the whole tree has been read.
    */
   private boolean addItemsOrDefer(Object container, List<?> nodes) {
     List<@Nullable Object> items = new ArrayList<>(nodes.size());
@@ -144,7 +144,8 @@ public final class TreeReader {
     }
     Object instance = type.isRecord() ? null : layout.instantiate();
     objectsById.set(id, instance);
-    // Read even fields that the class lacks, because a "ref" node counts all objects before it.
+    // Also read the stored fields that the class lacks. A "ref" node identifies an object by its
+    // position in the tree, so skipping an object would shift all later positions.
     Map<Object, @Nullable Object> fields = new HashMap<>();
     stored.forEach((name, node) -> fields.put(name, readNode(node)));
     if (instance == null) {

@@ -29,8 +29,8 @@ public record AdoptedPut(
   }
 
   /**
-   * Handles the put of a loaded value: stores it under its lease, or drops it if it is superseded
-   * or the circuit breaker is open. Returns false if the caller must still send the put.
+   * Stores a loaded value under its lease. If the value is superseded or the circuit breaker is
+   * open, drops the value instead. Returns false if the caller must still send the put.
    */
   public boolean tryHandleAsFill() {
     WriterKey entry = new WriterKey(writes.writer(), writes.cache(), key);
@@ -50,9 +50,9 @@ public record AdoptedPut(
   }
 
   /**
-   * Sends the put if {@code mayPut} yields true, and otherwise evicts the key, so the old value is
-   * always removed. The command runs on this thread, which a custom writer may need. Leases are
-   * revoked before {@code mayPut} is awaited, so that in an outage the two timeouts overlap.
+   * If {@code mayPut} yields true, sends the put. Otherwise evicts the key, so that the old value
+   * never remains. The command runs on this thread, because a custom writer may rely on that.
+   * Leases are revoked before the wait for {@code mayPut}, so in an outage both timeouts overlap.
    */
   @SuppressWarnings("removal") // Only remove() exists in both Spring Data Redis 3 and 4.
   public void sendOrEvict(CompletableFuture<Boolean> mayPut) throws Throwable {

@@ -39,8 +39,8 @@ public class FactoryDeleter extends KeyDeleter {
 
   /**
    * Marks a clear that also deletes each value's <em>receipt</em>, the record that a finished load
-   * leaves under its lease key. Loads can finish during a long scan, and a receipt without a value
-   * would look as if another client had deleted that value.
+   * leaves under its lease key. A long scan may delete a value that was loaded during the scan. If
+   * the receipt remained, it would look as if another client had deleted the value.
    */
   private record ClearWithReceipts(ClearGuard delegate) implements ClearGuard {
     @Override
@@ -168,8 +168,8 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   /**
-   * Omits the key of the outbox's change log, which a clear without a prefix matches. Deleting the
-   * log would make all values that are about to be stored count as outdated.
+   * Omits the key of the outbox's change log, because clearing a cache with no prefix matches that
+   * key too. If the log were deleted, every value about to be stored would count as outdated.
    */
   private static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG_KEY)).toList();

@@ -146,9 +146,9 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns whether Paddock may run a SCAN-based clear itself, which lets it delete the values'
-   * lease keys too. The clear is left to the writer if the writer would take a lock, or if
-   * Paddock's clear could delete the caller's own lease.
+   * Returns whether Paddock may run a SCAN-based clear itself, in order to delete the values' lease
+   * keys too. Returns false if the application's writer would take a lock, or if Paddock's clear
+   * could delete the caller's own lease.
    */
   private boolean mayClearDirectly(KeyRange pattern) {
     return writer.allowsDirectAccess()
@@ -167,8 +167,8 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns non-null if a write may go straight to the application's writer, because protection is
-   * off. An outbox or a pending background put of these keys rules that out: both need ordering.
+   * Returns non-null if protection is off and a write may go straight to the application's writer.
+   * With an outbox or a pending background put of these keys, the engine must still order writes.
    */
   private @Nullable BypassMode bypassForWrite(KeyRange range) {
     BypassMode bypass = cache.bypass();
@@ -187,7 +187,7 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  /** Returns false if a write of the key is pending, which the deleter's EXISTS would not see. */
+  /** Returns false while a write of the key is pending, because EXISTS would miss that write. */
   private boolean mayUseProbingDeleter(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().usesSingleServer()
