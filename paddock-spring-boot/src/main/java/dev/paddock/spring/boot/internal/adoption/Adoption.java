@@ -240,9 +240,9 @@ public final class Adoption implements AutoCloseable {
 
   /**
    * Returns a factory's store, or null if a new store must be opened. If the factory's server or
-   * database has changed, this closes the store, so that its loads and replays do not reach the new
-   * database. An application may switch databases on every request, so at most one store per minute
-   * is replaced. For the rest of that minute, this returns the closed store.
+   * database has changed, closes the store to keep its loads and replays out of the new database.
+   * An application may switch databases on every request, so at most one store per minute is
+   * replaced. If a store was replaced in the last minute, returns the closed store instead of null.
    */
   private @Nullable AdoptedStore getOrRetireStore(RedisConnectionFactory factory) {
     AdoptedStore store = stores.get(factory);

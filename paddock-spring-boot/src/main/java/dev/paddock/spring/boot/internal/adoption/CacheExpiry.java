@@ -74,7 +74,8 @@ public final class CacheExpiry {
 
   public static @Nullable String whyNoEarlyRefresh(
       List<?> managers, String name, AdoptedOptions options) {
-    // The cache may belong to any of the managers, so return a reason only if each of them has one.
+    // The cache may belong to any of the Redis managers. Return a reason only if all of them rule
+    // out early refresh.
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);

@@ -44,7 +44,8 @@ public final class RenameDetector {
       Cache cache = resolved.next();
       boolean needed =
           CacheOptions.isConfigured(name, properties) || protectionSwitch.hasModeOverride(name);
-      // Looking behind a decorator is slow: it uses reflection, and each call may get a new one.
+      // Look behind a decorator only if needed, because doing so is slow. It uses reflection, and
+      // each call may get a new decorator.
       String actual = needed ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
         protectionSwitch.onRenamed(name, actual, needed);

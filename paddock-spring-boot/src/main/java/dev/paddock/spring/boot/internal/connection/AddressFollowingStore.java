@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A store proxy that handles a change of the connection factory's server or database. After the
- * change, it uses the factory's connections instead of Paddock's own. Other instances may cache in
- * the new database, so evictions, replays and the outbox must reach that database.
+ * A store proxy that follows the connection factory to a new server or database. Other instances
+ * may cache in the new database, so evictions, replays and the outbox must reach it. After the
+ * change, the proxy therefore uses the factory's connections instead of Paddock's own.
  */
 final class AddressFollowingStore {
   private final FillStore originalStore;
@@ -92,9 +92,9 @@ final class AddressFollowingStore {
     }
     FillStore store =
         latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
-    // A synchronous method cannot wait for the new store to open. Until it is open, call the
-    // interface's default method if there is one. The remaining methods only read the clock or
-    // subscribe, so the old store can serve them.
+    // A synchronous method cannot wait for the new store to open. Meanwhile, use the interface's
+    // default implementation. Methods that have no default only read the clock or subscribe, so the
+    // old store can serve them.
     return store.equals(originalStore) && method.isDefault()
         ? InvocationHandler.invokeDefault(proxy, method, args)
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);

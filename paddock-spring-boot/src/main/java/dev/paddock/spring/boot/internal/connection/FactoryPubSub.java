@@ -165,8 +165,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   /**
-   * Checks every second whether to give up the connection, because {@link #lingeringChannel} has
-   * expired or the factory has stopped. A Jedis factory leaves the connection open when it stops.
+   * Checks the connection every second. If {@link #lingeringChannel} has expired or the factory has
+   * stopped, gives up the connection. A Jedis factory leaves the connection open when it stops.
    */
   private void scheduleConnectionCheck(RedisConnection borrowed) {
     Runnable check =

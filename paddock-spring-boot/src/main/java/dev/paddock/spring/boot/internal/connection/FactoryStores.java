@@ -51,8 +51,8 @@ public final class FactoryStores {
    * Returns the store for Paddock's own caches. These caches send commands from any thread, so they
    * cannot support a factory that chooses a server or database for each calling thread.
    *
-   * @param forManager whether Paddock's cache manager uses the store. With such a factory, the
-   *     manager caches nothing.
+   * @param forManager whether Paddock's cache manager uses the store. If the factory may choose by
+   *     thread, the manager caches nothing.
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {

@@ -253,8 +253,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   }
 
   /**
-   * Converts a client's exception to Paddock's. Of the message, only Redis's error reply is kept,
-   * because Redisson appends the command's arguments, which may be sensitive.
+   * Converts a client's exception to Paddock's. Redisson's messages include the command's
+   * arguments, which may be sensitive, so only Redis's error reply is copied from a message.
    */
   static RuntimeException translateException(Throwable failure, boolean sent) {
     if (failure instanceof StoreException own) {

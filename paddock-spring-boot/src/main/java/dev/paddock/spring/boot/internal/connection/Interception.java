@@ -174,8 +174,8 @@ public final class Interception {
   }
 
   /**
-   * Returns the name of the class that keeps a type from being plain, or null. That is an untrusted
-   * subclass that overrides methods, or a type that extends none of {@link #PLAIN_CLASS_NAMES}.
+   * Returns the name of the class that keeps a type from being plain, or null. That class is an
+   * untrusted subclass with overrides, or a type that extends none of {@link #PLAIN_CLASS_NAMES}.
    */
   static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
     for (Class<?> each = type;

@@ -8,8 +8,9 @@
  * <ul>
  *   <li>{@code Interception} decides which factories and templates intercept commands. AOP advice
  *       for tracing looks like advice that selects a tenant's database, so anything unknown counts
- *       as intercepting. A wrong guess costs an extra read, but never exposes another tenant's
- *       value.
+ *       as intercepting. A wrong guess never exposes another tenant's value. It costs an extra read
+ *       per miss, and disables early refresh, replay, shared loads in an outage, and the protection
+ *       of non-blocking methods.
  *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
  *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store

@@ -39,10 +39,11 @@ public final class AdoptedStore {
   private static final Log log = Logs.of(AdoptedStore.class);
 
   /**
-   * Limits the number of engines, because cache names often contain a tenant. Beyond the limit,
-   * renamed caches share one engine per name in an annotation, and the rest share {@link
-   * #OVERFLOW_CACHE_NAME}. Up to the limit, each tenant has its own engine, because programs may
-   * rely on a tenant's meters, actuator route and protection switch.
+   * Limits the number of engines, because cache names often contain a tenant. Up to the limit, each
+   * tenant has its own engine, because programs may rely on a tenant's meters, actuator route and
+   * protection switch. Beyond the limit, only a cache with its own properties or mode gets its own
+   * engine. Other renamed caches share one engine per name in an annotation, and all remaining
+   * caches share {@link #OVERFLOW_CACHE_NAME}.
    */
   private static final int MAX_CACHE_NAMES = 256;
 

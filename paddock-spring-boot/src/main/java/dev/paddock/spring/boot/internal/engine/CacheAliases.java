@@ -24,9 +24,8 @@ public final class CacheAliases {
 
   /**
    * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
-   *
-   * @param configuredName the cache's actual name if it has properties, or else the first declared
-   *     name that has any; null if no name has properties
+   * @param configuredName the first name that has properties, or null if none has. The cache's
+   *     actual name is tried before the declared names
    */
   private record Aliases(List<String> declaredNames, @Nullable String configuredName) {}
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one of the application's reads through the engine's circuit breaker. A read might succeed
- * even while the breaker is open, so it is rejected only if callers are known to tolerate failed
- * reads. Reads through a custom writer or factory are never rejected, because they may reach a
- * different server for each caller.
+ * even while the breaker is open, so the read is rejected only if callers are known to tolerate
+ * failed reads. A custom writer or factory may reach a different server for each caller, so its
+ * reads are never rejected.
  */
 public final class GuardedRead {
   private final Coordinator coordinator;

@@ -282,8 +282,8 @@ public final class ProtectionSwitch
       enginesByStore.forEach(
           (store, byName) ->
               byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
-      // Release waiters last, because they may go on to load a key of another cache whose mode is
-      // changing too.
+      // Apply all modes before releasing waiters. A released waiter may go on to load a key of
+      // another cache, and must see that cache's new mode.
       enginesByStore
           .values()
           .forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));

@@ -94,9 +94,9 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   /**
-   * Returns whether to skip reads that only Paddock needs, because they could time out. They are
-   * skipped shortly after a failed read. They are also skipped while Redis is unreachable, unless
-   * the cache has a load limit: Paddock must see a miss to apply the limit.
+   * Returns whether to skip reads that only Paddock needs. They could time out shortly after a
+   * failed read, or while Redis is unreachable. A cache with a load limit skips them only after a
+   * failed read, because Paddock must see a miss to apply the limit.
    */
   public boolean shouldSkipExtraRead() {
     return health().hasRecentReadFailure()
@@ -180,9 +180,9 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   }
 
   /**
-   * Revokes the leases of a key, or of all keys if it is null, and then runs the application's
-   * write. A running load either finds its lease revoked, or has already stored its value, which
-   * the write then replaces.
+   * Revokes a key's leases, and then runs the application's write. A null key means all keys. If a
+   * running load has already stored its value, the write replaces that value. Otherwise the load
+   * finds its lease revoked.
    */
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     BypassMode bypass = bypass();

@@ -34,8 +34,8 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Finds the <em>foreign</em> caches: those with {@code coordinate=true} that have no adopted writer
- * behind them. Their loads are coordinated through the application's connection factory.
+ * Finds the <em>foreign</em> caches: those with {@code coordinate=true}, except adopted, native and
+ * in-process caches. Foreign caches coordinate loads through the application's connection factory.
  */
 public final class ForeignCaches {
   private static final String SPRING_CACHE_PACKAGE = "org.springframework.cache.";

@@ -80,8 +80,8 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
       foreignCache.suspectOutage();
       return false;
     }
-    // Skip the second read if Redis granted the lease right after the miss. Had another load ended
-    // in between, this caller would have got that load's signal instead of the lease.
+    // If Redis granted the lease right after the miss, skip the second read. No other load ended in
+    // between, or this caller would have received that load's signal instead of the lease.
     return sharingScope != SharingScope.FLEET
         || sawLoadEnd
         || claim.whenWaitStarts().isDone()
@@ -191,7 +191,7 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
 
   /**
    * Runs a put that Spring defers until the commit, and ends the load once the value is stored.
-   * Spring's synchronization stores it, and runs before ours because it is registered first.
+   * Spring registers its synchronization first, so the value is stored before ours runs.
    */
   private void putAtCommit(Runnable put) {
     put.run();

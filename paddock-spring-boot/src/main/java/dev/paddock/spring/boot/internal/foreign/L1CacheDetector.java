@@ -36,8 +36,8 @@ final class L1CacheDetector {
   }
 
   /**
-   * Returns whether a cache appears to be the L1 of a two-level cache. It does if it has no Redis
-   * client, and annotated methods use a cache with the same name but another class.
+   * Returns whether a cache appears to be the L1 of a two-level cache. An L1 has no Redis client,
+   * and annotated methods use a cache with the same name but another class.
    */
   boolean isL1Cache(String name, Cache cache) {
     Class<?> type = unwrappedClassOf(cache);

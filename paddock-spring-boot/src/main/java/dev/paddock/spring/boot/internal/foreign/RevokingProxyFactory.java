@@ -65,8 +65,8 @@ public final class RevokingProxyFactory {
   }
 
   /**
-   * Returns whether a cache needs a proxy. During startup it has to guess, because a bean may store
-   * a reference to the cache before Paddock knows which caches are coordinated.
+   * Returns whether a cache needs a proxy. During startup, a bean may store a reference to the
+   * cache before Paddock knows which caches are coordinated, so the answer is then a guess.
    */
   private boolean mayBeForeign(Cache cache) {
     ForeignCaches foreign = caches.get();
@@ -117,7 +117,7 @@ public final class RevokingProxyFactory {
         factory.setProxyTargetClass(true);
         factory.addAdvice(advice);
         T proxy = (T) factory.getProxy(type.getClassLoader());
-        // Copy the fields, because the final getters of Spring's base classes run on the proxy.
+        // Copy the fields, because final getters in Spring's base classes read the proxy's fields.
         SpringInternals.copyFields(SpringInternals.unproxied(target), proxy);
         return proxy;
       }

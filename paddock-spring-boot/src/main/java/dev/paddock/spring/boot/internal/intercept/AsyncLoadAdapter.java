@@ -122,8 +122,8 @@ final class AsyncLoadAdapter {
 
   /**
    * Returns a Flux for the load. As in Spring, the caller that runs the method gets each element as
-   * it is emitted. Paddock's own caches buffer the elements instead. So does a refresh, because its
-   * caller must get the cached value if the method fails partway.
+   * it is emitted. For Paddock's own caches and for a refresh, the elements are buffered instead.
+   * If a refresh fails partway, its caller must still get the cached value.
    */
   private Flux<Object> loadAsFlux(Supplier<Flux<Object>> body, boolean refresh) {
     if (mayOutliveTransaction || refresh) {

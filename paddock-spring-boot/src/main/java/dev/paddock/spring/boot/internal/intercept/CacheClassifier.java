@@ -71,8 +71,8 @@ record CacheClassifier(
         return classify(cache, own, name);
       }
     }
-    // Only a non-Redis cache has this name. A composite or simple manager returns it unchanged. Any
-    // other manager may put it in front of a Redis cache that does not exist yet.
+    // Only a non-Redis cache has this name. A composite or simple manager returns that cache as is.
+    // Any other manager may combine that cache with a Redis cache that does not exist yet.
     return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
         ? classify(existing.get(0), new CacheGraph(existing.get(0)), name)
         : Verdict.UNKNOWN;

@@ -201,8 +201,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     Operation operation = requireNonNull(currentOperation);
     if (ProtectionContext.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
       addNativeTarget(cache, engine, key);
-      // Where possible, report a miss to Spring without reading. Paddock's load then reads the key
-      // itself, and so can also serve and refresh a stale value.
+      // Where possible, report a miss to Spring without reading. Paddock's load will read the key
+      // itself. Unlike Spring's lookup, the load can serve and refresh a stale value.
       return async || (operations.size() == 1 && operation.caches().size() == 1)
           ? null
           : lookup.get();
@@ -276,8 +276,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   }
 
   /**
-   * Reads a {@link ForeignCache}, and on a miss adds it to {@link #loadTargets}. After a failed
-   * read, the caller does not wait for another caller's load, whose value it could not read either.
+   * Reads a {@link ForeignCache}, and on a miss adds it to {@link #loadTargets}. If the read fails,
+   * the caller does not wait for another load, because reading that load's value would fail too.
    */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
     BypassMode bypass = foreign.bypass();
@@ -325,7 +325,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       return cacheGet.get();
     }
     if (hit != null) {
-      // Call get(key, Callable) even on a hit if it may refresh the value or extend its TTL.
+      // If get(key, Callable) may refresh the value or extend its TTL, call it even on a hit.
       return foreign.hasSideEffectFreeHits() ? (T) hit.get() : cacheGet.get();
     }
     ProtectedEntry entry = foreign.entryForMiss(key, true);
@@ -421,8 +421,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     if (takenOverFromSpring) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {
-        // The load limit rejected this call, and the error handler swallowed that. Throw again, or
-        // the method would run without a permit.
+        // The load limit rejected this call, but the error handler swallowed the exception. Throw
+        // it again, so that the method does not run without a permit.
         throw refused;
       }
       return runMethod();
@@ -497,7 +497,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   private @Nullable Object callUnprotected() {
     for (MethodLoad.Target target : loadTargets) {
-      // A native cache is normally read by the protected load. That is skipped, so read it here.
+      // Normally the protected load reads a native cache. This call skips that load, so read here.
       Cache.ValueWrapper hit =
           target.entry() instanceof NativeEntry
               ? interceptor.read(target.cache(), target.key())

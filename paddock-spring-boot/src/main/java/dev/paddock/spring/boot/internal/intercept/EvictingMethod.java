@@ -16,9 +16,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs a method that has {@code beforeInvocation} evictions, and revokes the evicted keys' leases
- * again when its result is complete. This stops a load that began after the eviction, but read the
- * source before the method changed it.
+ * Runs a method that has {@code beforeInvocation} evictions. A load may begin after an eviction,
+ * and read the source before the method changes it. To keep that load from storing its outdated
+ * value, the evicted keys' leases are revoked again when the method's result is complete.
  */
 record EvictingMethod(Method method, CommitRevocations evictions) {
   private static final boolean HAS_REACTOR =

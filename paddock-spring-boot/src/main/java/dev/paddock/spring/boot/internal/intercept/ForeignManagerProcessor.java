@@ -52,8 +52,8 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   }
 
   /**
-   * Binds a copy of the properties. Invalid values are ignored, because the properties bean already
-   * reports them, and they must not make a Spring Cloud refresh fail here.
+   * Binds a copy of the properties. Ignores invalid values, so that a Spring Cloud refresh does not
+   * fail here. The properties bean already reports those values.
    */
   private PaddockProperties properties() {
     return PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());

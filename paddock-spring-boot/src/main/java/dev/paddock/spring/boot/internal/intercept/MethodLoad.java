@@ -32,8 +32,8 @@ import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
  * Runs a cacheable method after a miss. Each of the method's protected caches gets its own {@link
- * SharedLoad}, so that an eviction from that cache keeps the result out of it. The method's other
- * caches get an ordinary put.
+ * SharedLoad}. If the key is evicted from one of them during the load, that cache does not store
+ * the result. The method's unprotected caches get an ordinary put.
  */
 final class MethodLoad {
   /** A protected cache that the method's result goes to. */
@@ -80,8 +80,8 @@ final class MethodLoad {
   }
 
   /**
-   * Handles the caller's cancellation. The load continues while others wait for it, unless it runs
-   * in the caller's transaction.
+   * Handles the caller's cancellation. If the load runs in the caller's transaction, the load stops
+   * now. Any other load continues as long as it has waiters.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // The futures from whenNoWaiters never fail.
   void cancel() {
@@ -89,7 +89,7 @@ final class MethodLoad {
     Executor executor = Runnable::run;
     for (SharedLoad load : sharedLoads) {
       ActiveLoad own = load.grantedLoad();
-      // Cancelling ends the caller's reactive transaction, so a load inside it must stop now.
+      // A load in the caller's reactive transaction must stop now: cancelling ends the transaction.
       if (own != null && !caller.claimant().holdsDbConnection()) {
         unawaited.add(own.grant().whenNoWaiters());
         executor = Coordinator.of(own.engine()).executor();
@@ -208,8 +208,8 @@ final class MethodLoad {
   }
 
   /**
-   * Puts another caller's result into the method's local (non-Redis) caches, which that caller
-   * cannot fill if it runs in another process. Returns whether anything was put.
+   * Puts another caller's result into the method's local (non-Redis) caches. A caller in another
+   * process cannot fill these caches itself. Returns whether anything was put.
    */
   private boolean fillLocalCaches(@Nullable Object value) {
     storingOperations =
@@ -258,8 +258,8 @@ final class MethodLoad {
   }
 
   /**
-   * Returns whether a protected cache refused to store the result, as after an eviction. The result
-   * must then be evicted from the method's unprotected caches. If there are none, returns false.
+   * Returns whether to evict the result from the method's unprotected caches. True if the method
+   * has unprotected caches and a protected cache refused to store the result, as after an eviction.
    */
   private CompletableFuture<Boolean> wasAnyFillRefused() {
     CompletableFuture<Boolean> any = completedFuture(false);

@@ -201,7 +201,8 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
     try {
       return cache.getNativeCache();
     } catch (RuntimeException e) {
-      // A working cache may throw here, because Spring's interceptor never calls getNativeCache().
+      // Ignore the failure. Spring's interceptor never calls getNativeCache(), so even a cache that
+      // works with Spring may throw here.
       return null;
     }
   }

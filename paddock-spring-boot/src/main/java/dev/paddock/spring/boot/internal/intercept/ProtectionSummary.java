@@ -65,9 +65,8 @@ public final class ProtectionSummary {
   private final Set<String> annotatedCacheNames = new HashSet<>();
 
   /**
-   * For an annotation that lists several caches, maps each cache after the first protected one to
-   * that protected cache. A cache maps to itself if, in any annotation, no protected cache precedes
-   * it.
+   * Maps a cache to the first protected cache that an annotation lists before it. If at least one
+   * annotation lists the cache with no protected cache before it, the cache maps to itself.
    */
   private final Map<String, String> firstProtectedCacheByName = new HashMap<>();
 
@@ -345,8 +344,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Like {@link #recordMiss}, but does nothing if the cache is normally protected. This miss may
-   * then have gone unprotected only because of an outage.
+   * Like {@link #recordMiss}, but ignores a cache that is normally protected. An unprotected miss
+   * in that cache might be just the result of an outage.
    */
   void recordMissIfNeverProtected(Method method, Object target, Cache cache) {
     if (!methodsWithRecordedMiss.containsKey(new MethodClassKey(method, target.getClass()))
@@ -385,8 +384,8 @@ public final class ProtectionSummary {
   }
 
   /**
-   * Returns a method's cache names. If it names none, returns the placeholder "", which has the
-   * default protection mode. The placeholder is left out if the application uses native caches.
+   * Returns a method's cache names. If the method names no cache and the application has no native
+   * caches, returns the placeholder "", which has the default protection mode.
    */
   private Set<String> cachesOf(String method) {
     Set<String> names = cacheNamesByMethod.getOrDefault(method, Set.of());

@@ -16,10 +16,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Passes the engine's warnings on to the application's log during a shutdown, such as those about
- * lost evictions. The engine logs through {@code java.util.logging}, whose handlers both Spring
- * Boot and the JVM's shutdown remove before any bean is destroyed.
- *
+ * Passes the engine's warnings, such as those about lost evictions, to the application's log during
+ * shutdown. The engine logs through {@code java.util.logging}. Both Spring Boot and the JVM's
+ * shutdown remove that library's handlers before any bean is destroyed, so the warnings would be
+ * lost.
  * <p>This bean is a post-processor only so that it is created before the engines and destroyed
  * after them.
  */
@@ -32,8 +32,8 @@ public final class ShutdownLogRelay
   private static final class Relay extends Handler {
     @Override
     public void publish(LogRecord line) {
-      // Skip this module's own lines, which would loop if the application logs through
-      // java.util.logging.
+      // Skip this module's own lines. If the application logs through java.util.logging, each
+      // relayed line comes back to this handler and would be relayed forever.
       if (line.getLevel().intValue() >= Level.WARNING.intValue()
           && !line.getLoggerName().startsWith(Logs.LOGGER_NAME_PREFIX)
           && Logger.getLogger("").getHandlers().length == 0) {

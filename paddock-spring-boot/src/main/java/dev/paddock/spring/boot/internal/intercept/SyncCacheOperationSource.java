@@ -19,9 +19,9 @@ import org.springframework.core.MethodClassKey;
 import org.springframework.util.StringUtils;
 
 /**
- * Sets {@code sync=true} on cacheable methods where Spring allows it. This protects Paddock's own
- * caches when the application subclasses the cache interceptor, which Paddock then cannot replace.
- * For reactive methods, {@code ReactorContextInterceptor} then preserves the subscriber's context.
+ * Sets {@code sync=true} on cacheable methods where Spring allows it. If the application subclasses
+ * the cache interceptor, Paddock cannot replace it, and relies on {@code sync} to protect its own
+ * caches. For reactive methods, {@code ReactorContextInterceptor} keeps the subscriber's context.
  */
 final class SyncCacheOperationSource implements CacheOperationSource {
   private final CacheOperationSource source;

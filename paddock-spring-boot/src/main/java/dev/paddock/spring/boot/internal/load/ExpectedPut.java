@@ -76,8 +76,8 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * Stores a loaded value under its lease, or drops it if the transaction has since reloaded the
-   * key. Returns false if the put belongs to no load, in which case the caller must send it.
+   * Stores a loaded value under its lease. If the transaction has since reloaded the key, drops the
+   * value instead. If the put belongs to no load, returns false, and the caller must send the put.
    */
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();

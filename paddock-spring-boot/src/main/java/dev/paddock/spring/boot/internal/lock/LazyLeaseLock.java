@@ -51,7 +51,7 @@ public final class LazyLeaseLock implements AutoCloseable {
     }
   }
 
-  /** Closes the lock, because Spring will not if startup fails before the lock becomes a bean. */
+  /** Closes the lock. If startup fails before the lock becomes a bean, Spring cannot close it. */
   @Override
   public void close() {
     LeaseLock lock = instance;

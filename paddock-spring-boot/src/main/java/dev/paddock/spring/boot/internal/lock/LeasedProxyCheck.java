@@ -145,7 +145,8 @@ public final class LeasedProxyCheck
             LeasedMethod.messagePrefix(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
-      // matches() validates a method, but Spring calls it only until a bean's first method matches.
+      // Call matches() to validate the method. Spring calls it only until one of the bean's methods
+      // matches, and so leaves the others unchecked.
       var unused = interceptor.matches(method, type);
     }
   }
