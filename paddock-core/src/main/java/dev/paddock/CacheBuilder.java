@@ -126,8 +126,8 @@ public final class CacheBuilder<K, V> {
    * still has its own lease. This option cannot be combined with {@link #loader(Loader)}.
    *
    * <p>The loader may read other keys of its cache. If such a key is already being loaded, the
-   * nested read loads it separately and does not store it. If it waited instead, two batches could
-   * deadlock. A real cycle throws {@link RecursiveLoadException}.
+   * nested read loads it separately and does not store it. Waiting for the other load could
+   * deadlock two batches. A real cycle throws {@link RecursiveLoadException}.
    *
    * @param function reads up to {@link #maxBulkSize} keys from the source
    */
@@ -378,10 +378,10 @@ public final class CacheBuilder<K, V> {
    * block a key. Slower loads keep their lease by {@linkplain #renewal renewal}.
    *
    * @param duration 1 ms to 1 day. The default is two fifths of {@link #maxWait}, so that waiters
-   *     have time to take over after a crash. It is clamped between {@link #leaseFloor} and 5
-   *     minutes. The default is 5 minutes if {@link #leaseTime} is set, renewal is off, or {@code
-   *     maxWait} does not exceed the floor. In the last case, no waiter could outlast even the
-   *     shortest lease.
+   *     have time to take over after a crash. That default is clamped between {@link #leaseFloor}
+   *     and 5 minutes. If {@link #leaseTime} is set, renewal is off, or {@code maxWait} does not
+   *     exceed the floor, the default is 5 minutes instead. In the last case, no waiter could
+   *     outlast even the shortest lease.
    */
   public CacheBuilder<K, V> leaseCap(Duration duration) {
     leaseCap = setOnce("leaseCap", leaseCap, Checks.checkPositiveUpToOneDay(duration, "leaseCap"));
@@ -737,8 +737,8 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets whether each caller that shares a load gets its own decoded copy of the value, as a hit
-   * does. By default it does, and callers get the same object only if the codec can't copy the
-   * value. Near cache hits are always shared.
+   * does. By default, callers get the same object only if the codec can't copy the value. Near
+   * cache hits are always shared.
    *
    * @param on false to give all callers of a load the same object. Passing true is stricter than
    *     leaving the option unset. With true, a waiter runs its own loader if the value can't be

@@ -92,9 +92,9 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
    * Merges this report with one for the same lease from another server, such as a former primary
    * that still responds after a failover.
    *
-   * @return a report with the nodes of both. Its verdict is {@code TWO_HOLDERS} if either report
-   *     says so, or if both say {@code HELD} and the owners differ. Otherwise it is {@code UNKNOWN}
-   *     if either verdict is unknown.
+   * @return a report with the nodes of both. If either report says {@code TWO_HOLDERS}, or both say
+   *     {@code HELD} with different owners, the verdict is {@code TWO_HOLDERS}. Otherwise, if
+   *     either report says {@code UNKNOWN}, the verdict is {@code UNKNOWN}.
    * @throws IllegalArgumentException if the other report is for a different lease
    */
   public LeaseInspection beside(LeaseInspection other) {

@@ -67,10 +67,10 @@ public final class LeaseOptions {
   }
 
   /**
-   * Sets how long the lease lasts unless it is renewed or extended. Acquiring fails if the store
-   * does not support this duration; {@link #portableLeaseTime} avoids that. Keep it above the time
-   * of the store's slowest reply, because acquiring also fails if the lease has run out when the
-   * reply arrives. The stores support:
+   * Sets how long the lease lasts unless it is renewed or extended. If the lease runs out before
+   * the store's reply arrives, acquiring fails, so allow for the slowest reply. If the store does
+   * not support the duration, acquiring fails too; {@link #portableLeaseTime} avoids that. The
+   * stores support:
    *
    * <ul>
    *   <li>Redis: 10 ms to 1 day.
@@ -134,8 +134,9 @@ public final class LeaseOptions {
   /**
    * Interrupts the work when the lease is {@linkplain Lease#onLost lost}. This applies to {@link
    * LeaseLock#runIfAcquired} and the other methods that run work, but not to {@link
-   * LeaseLock#tryAcquire}. The interrupt is cleared when the work ends, unless enclosing work has
-   * this option and has lost its lease too. Asynchronous work is cancelled instead.
+   * LeaseLock#tryAcquire}. Asynchronous work is cancelled instead. The interrupt is normally
+   * cleared when the work ends. However, if the work is nested in other work that has this option
+   * and has also lost its lease, the thread stays interrupted.
    */
   public LeaseOptions interruptOnLoss() {
     return new LeaseOptions(
@@ -197,9 +198,10 @@ public final class LeaseOptions {
    * Keeps others out for at least this long after acquiring, even if the lease is released sooner.
    * Releasing does not wait.
    *
-   * <p>Once the lease is released, Redis, Redlock and etcd keep it for the rest of this time even
-   * if this process exits. On ZooKeeper, the {@link LeaseLock} must stay open. If the process
-   * crashes before releasing, others are kept out for at most the store's maximum lease time.
+   * <p>Once the lease is released, Redis, Redlock and etcd keep others out for the rest of this
+   * time even if this process exits. On ZooKeeper, the {@link LeaseLock} must stay open. If the
+   * process crashes before releasing, others are kept out for at most the store's maximum lease
+   * time.
    *
    * @param duration 0 to 365 days; 0 by default
    * @throws IllegalArgumentException if it is out of range

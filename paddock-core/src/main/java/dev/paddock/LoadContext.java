@@ -49,10 +49,10 @@ public interface LoadContext<K, V> {
   boolean isLeased();
 
   /**
-   * Returns whether the lease has been lost, because it expired or a renewal found it gone, as
-   * after an invalidation. Expiry is checked against the clock, so the result is correct even right
-   * after a pause. The load may continue, and its value can still be stored unless the key was
-   * written or invalidated in the meantime.
+   * Returns whether the lease has been lost. A lease is lost when it expires, or when a renewal
+   * finds it gone, as after an invalidation. Expiry is checked against the clock, so the result is
+   * correct even right after a pause. The load may continue, and its value can still be stored
+   * unless the key was written or invalidated in the meantime.
    *
    * @return true if another process may hold the lease now; always false if the load started
    *     without one

@@ -18,14 +18,14 @@ import java.util.concurrent.Executor;
  * permit holder waits for a cache without this limit, whose loader in turn needs a permit. If that
  * wait lasts over a second and no queued load starts, each process may run one extra nested load.
  *
- * <p>A Spring application may reserve one permit for calls that hold a database connection. To
- * processes that reserve none, such as plain Java ones, that application's limit looks one smaller,
- * so they warn of conflicting sizes. Until their running loads end, the limit can be exceeded by
- * one.
+ * <p>A Spring application may reserve one permit for calls that hold a database connection.
+ * Processes that reserve no permit, as in plain Java, then see a limit that is one smaller than
+ * their own, and warn of conflicting sizes. Until their running loads end, the limit can be
+ * exceeded by one.
  *
- * <p>If Redis loses the limit's state, it grants no permit until all processes have reported the
- * permits they hold, for up to 1.5 seconds. After a restart or failover, the limit can be exceeded
- * briefly.
+ * <p>If Redis loses the limit's state, it waits up to 1.5 seconds for all processes to report the
+ * permits they hold, and grants none meanwhile. After a restart or failover, the limit can be
+ * exceeded briefly.
  *
  * @param name 1 to 100 ASCII letters, digits, dots, colons, underscores or hyphens
  * @param permits 1 to 1,000,000; if loading processes disagree, the smallest number applies

@@ -66,7 +66,7 @@ final class WarmUpStore implements FillStore {
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {
-        // Never complete: the waiter would then poll, and could miss the one hint sent above.
+        // Never report ready, or the waiter would poll and could miss the only hint, sent above.
         return new CompletableFuture<>();
       }
 

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
  *
  * <p>Keys are striped over several queues, each with its own lock and timer, to reduce contention.
  *
- * <p>A deadline is extended while the store makes progress, and after a pause of this JVM, when
- * replies may be waiting unread in the socket.
+ * <p>A deadline is extended while the store makes progress. It is also extended after a pause of
+ * this JVM, because replies may be waiting unread in the socket.
  */
 public final class DeadlineTimer {
   /** The number of queues, which must be a power of two. */

@@ -79,8 +79,8 @@ public final class RetryingStoreOpener<S> {
   }
 
   /**
-   * Opens the store in the background, and retries without logging. This is meant for one server
-   * among several, whose failure is already reported by the operations that need it.
+   * Opens the store in the background, and retries without logging. Use this for one server among
+   * several, because the operations that need the server already report its failure.
    */
   public void openQuietly() {
     firstAttempt = new CompletableFuture<>();

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Runs tasks one at a time, without a lock or a dedicated thread. A thread that submits a task runs
- * it, unless a task is already running. The new task is then queued for the running task's thread.
+ * Runs tasks one at a time, without a lock or a dedicated thread. If no task is running, the
+ * submitting thread runs the new task. Otherwise the new task is queued for the busy thread.
  */
 public final class SerialExecutor {
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();

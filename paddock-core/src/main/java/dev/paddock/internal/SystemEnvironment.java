@@ -83,7 +83,7 @@ public final class SystemEnvironment implements Environment {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
-      // After close(), a task fails if it submits more work, so failures are no longer reported.
+      // Report no failures after close(), because any task that submits more work then fails.
       if (!timers.isShutdown()) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);

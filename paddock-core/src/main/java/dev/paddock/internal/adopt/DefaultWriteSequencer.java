@@ -51,7 +51,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   private final UnconfirmedWrites unconfirmedWrites;
   private final LoadRevoker loadRevoker;
 
-  /** Twice {@code maxLoadTime}, as a load that exceeds that limit can still store its result. */
+  /** Twice {@code maxLoadTime}, because an overdue load can still store its result. */
   private final Duration maxTimeUntilFill;
 
   DefaultWriteSequencer(CacheContext<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
@@ -242,8 +242,9 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   /**
-   * Records a clear. A key with an unconfirmed put gets its own eviction, because the put may reach
-   * Redis after the clear. In a background clear, so does each key that the caller is loading.
+   * Records a clear. An unconfirmed put may reach Redis after the clear, so the put's key is
+   * evicted separately. A background clear also separately evicts each key that the caller is
+   * loading.
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
@@ -279,13 +280,14 @@ final class DefaultWriteSequencer implements WriteSequencer {
     List<GrantedLoad<?, ?>> own = loadRevoker.callerLoadsOfKey(change);
     own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
     CompletableFuture<?> revoked = loadRevoker.revoke(change);
-    // Sending a put may block to connect, so move it off the I/O thread that ends the revocation.
+    // Send a put from the executor, because connecting could block the revocation's I/O thread.
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // A failed revocation fails an eviction, or a put by the key's own loader. Any other put
-          // is still sent, because a fill never overwrites a put. However, a load whose result the
-          // application stores itself can then overwrite the put.
+          // If the revocation failed, fail the write when it is an eviction or comes from the key's
+          // own loader. Send any other put anyway, because a fill never overwrites a put. One risk
+          // remains: if the application stores a load's result itself, that result can overwrite
+          // the put.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             sendUnlessSuperseded(write, change.value(), command);
           } else {

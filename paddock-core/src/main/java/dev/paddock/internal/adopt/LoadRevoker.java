@@ -58,8 +58,9 @@ final class LoadRevoker {
   }
 
   /**
-   * Returns the revocation that a reader of the key must wait for, if any. Revoking by pattern
-   * needs a slow scan, so a key that such a scan covers gets its own revocation here.
+   * Returns the revocation that a reader of the key must wait for, or null. Revoking by pattern
+   * needs a slow scan. If a running scan covers the key, this method revokes the key's leases
+   * separately, so that the reader need not wait for the scan.
    */
   @Nullable WriteAttempt revocationToAwait(KeyRange key) {
     Runnable own =
@@ -78,8 +79,8 @@ final class LoadRevoker {
 
   /**
    * Keeps later callers from joining loads that run without the store. Only a write's first attempt
-   * calls this, because detaching on every retry would keep callers from sharing loads for the
-   * whole outage.
+   * calls this method. Retries go on for the whole outage, so if each retry detached the loads too,
+   * callers could not share them.
    */
   void detachInProcessLoads(KeyRange changed) {
     if (flights.localOnlyFlightKeys().isEmpty()) {
@@ -196,7 +197,7 @@ final class LoadRevoker {
     flights.detachLoads(unconfirmedWrites.toStoreKey(key.toggleSignalPrefix()));
   }
 
-  /** Detaches loads before the command, and again after it for those that began meanwhile. */
+  /** Detaches loads before the command and again afterwards, as new loads may begin meanwhile. */
   private static CompletableFuture<?> detachLoadsAround(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();

@@ -84,8 +84,8 @@ final class PendingClear {
   }
 
   /**
-   * Adds a write that will not be replayed to this {@code DROPPED} clear. If that write is itself a
-   * clear, this clear covers its whole {@link #range} from now on.
+   * Makes this {@code DROPPED} clear cover the keys of a write that will not be replayed. If {@code
+   * dropped} is a pattern, this clear covers its whole {@link #range} from now on.
    */
   void coverDroppedWrite(KeyRange dropped, long asOf) {
     sequenceNumber = asOf;

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a hit asks the store for an early refresh. Values in an adopted cache carry no
- * timestamp, so a process learns their expiry from its own fills and from the store's replies. Each
- * request names the expected expiry, and the store grants the refresh only if that matches. A value
- * that was just put or refreshed is therefore left alone, whatever its TTL. Thread-safe.
+ * timestamp, so a process learns their expiry from its own fills and from the store's replies. The
+ * store grants a refresh only if the value has the expiry that the request names. A value that was
+ * just put or refreshed has a new expiry, so it is left alone, whatever its TTL. Thread-safe.
  */
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
@@ -137,8 +137,9 @@ final class RefreshSchedule {
   }
 
   /**
-   * Returns the range of remaining TTLs for which the store should grant a refresh, or null if none
-   * is due. If the expiry is unknown, the range is empty, so the store only reports the TTL.
+   * Returns the range of remaining TTLs for which the store should grant a refresh. If no refresh
+   * is due, returns null. If the expiry is unknown, returns an empty range, so that the store
+   * grants nothing and only reports the TTL.
    *
    * @param ttlNanos the TTL that the refreshed value would get; 0 for no expiry
    */

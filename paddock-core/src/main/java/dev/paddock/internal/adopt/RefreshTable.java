@@ -95,7 +95,7 @@ final class RefreshTable {
     return added;
   }
 
-  /** Ranks a key by its hits, or as 0 if a long overdue refresh check shows that it is idle. */
+  /** Ranks a key by its hits. If its refresh check is long overdue, the key is idle and gets 0. */
   private static int hotness(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT_KEY_MIN_HITS + 1;

@@ -43,9 +43,9 @@ final class SelfReadDetector {
   }
 
   /**
-   * Returns whether a refresh with an unchanged result seems to have read it from the cache. Once
-   * true, the answer stays true until the value expires. If each refresh were judged separately,
-   * one would eventually be slow by chance, and would store the old value again.
+   * Returns whether a refresh seems to have read its unchanged result from the cache. Once true,
+   * the answer stays true until the value expires. If each refresh were judged separately, some
+   * refresh would eventually be slow enough by chance to pass, and would store the old value again.
    */
   boolean seemsReadFromCache(KeyState key, long loadNanos, long nowNanos) {
     KnownExpiry suspectedSelfRead = key.selfReadSuspectedUntil;
@@ -58,8 +58,8 @@ final class SelfReadDetector {
   }
 
   private boolean isSuspiciouslyFast(KeyState key, long loadNanos) {
-    // The baseline is the key's last load after a miss. If even that load was as fast as a cache
-    // read, it may have been one, so use the usual load time of all keys instead.
+    // Compare with the key's last load after a miss. If that load was as fast as a cache read, it
+    // may have read the cache too, so compare with the usual load time of all keys instead.
     long missNanos =
         key.lastMissLoadNanos > maxCacheReadNanos
             ? key.lastMissLoadNanos

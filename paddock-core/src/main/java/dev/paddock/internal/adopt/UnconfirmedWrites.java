@@ -184,8 +184,8 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * If a pending clear has yet to delete a key, registers an eviction of that key and returns it.
-   * The reader sends this eviction instead of waiting for the whole clear.
+   * If a pending clear has yet to delete a key, registers and returns an eviction of that key. The
+   * reader sends this eviction instead of waiting for the whole clear.
    */
   @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
     return withLock(
@@ -206,9 +206,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Makes the running scans that revoke leases by pattern skip a key. The caller revokes that key's
-   * leases itself, instead of waiting for a scan. Returns the deleter to use, or null if no scan
-   * covers the key.
+   * Excludes a key from the running scans that revoke leases by pattern. The caller then revokes
+   * the key's leases with the returned deleter, instead of waiting for a scan. If no scan covers
+   * the key, returns null.
    */
   @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
     return withLock(
@@ -241,8 +241,8 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Decides whether a write may be sent now. A ready eviction is sent even if a newer eviction has
-   * begun, because otherwise a steady stream of evictions would never delete the key.
+   * Decides whether a write may be sent now. An eviction that is ready is sent even if a newer
+   * eviction has begun. If each eviction gave way to the next, the key might never be deleted.
    */
   SendDecision decideSend(KeyWrite write) {
     return withLock(
@@ -403,7 +403,8 @@ final class UnconfirmedWrites {
 
   /**
    * Begins a clear whose cache writer cannot skip keys. If a matching key has been put since the
-   * clear was requested, drops the clear to keep that value, and returns false.
+   * clear was requested, the clear would delete the new value. In that case, this method drops the
+   * clear and returns false.
    */
   boolean tryBeginUnfilteredClear(PendingClear clear) {
     return withLock(
@@ -518,9 +519,9 @@ final class UnconfirmedWrites {
   }
 
   /**
-   * Queues a clear of the whole cache when a failed write does not fit into the replay queue.
-   * Returns false if the clear might delete data outside this cache, or cannot be queued. This
-   * process then treats the failed write's keys as misses.
+   * Handles a failed write that does not fit into the replay queue, by queueing a clear of the
+   * whole cache. If the clear cannot be queued or might delete data outside this cache, returns
+   * false, and this process treats the failed write's keys as misses instead.
    */
   boolean onReplayOverflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {

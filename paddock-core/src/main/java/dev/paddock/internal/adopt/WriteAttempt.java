@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * A write or lease revocation in progress. Callers stop waiting for it half a command timeout after
- * {@code startNanos}, but each allows it at least 50 ms.
+ * {@code startNanos}, but no caller times out in less than 50 ms.
  *
  * @param outcome completes with false if the command fails
  * @param trustValueOnTimeout whether a reader whose wait times out may trust the stored value

@@ -9,16 +9,16 @@
  * <ul>
  *   <li>{@code CacheCoordinator} decides whether a caller that missed loads or waits.
  *   <li>{@code DefaultWriteSequencer} sends and replays writes, {@code UnconfirmedWrites} tracks
- *       the unconfirmed ones, and {@code LoadRevoker} revokes leases.
+ * the unconfirmed ones, and {@code LoadRevoker} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- *       AdoptedRefresher} runs the refreshes. {@code SelfReadDetector} detects a refresh that read
- *       its result from the cache.
+ * AdoptedRefresher} runs the refreshes. {@code SelfReadDetector} detects a refresh that read its
+ * result from the cache.
  * </ul>
  *
- * <p>A caller whose own read has failed shares a load only with other such callers. If it joined an
- * ordinary load, it would wait for a lease request that is about to time out. It could also get a
- * stored value whose eviction has failed. Finally, every attempt to replay a failed clear revokes
- * all ordinary loads, so callers could not share those during an outage.
+ * <p>Callers whose reads have failed share loads only with each other. They avoid ordinary loads
+ * for three reasons. An ordinary load would wait for a lease request that is about to time out. It
+ * could return a stored value whose eviction has failed. And it could not be shared during an
+ * outage, because every attempt to replay a failed clear revokes all ordinary loads.
  */
 @NullMarked
 package dev.paddock.internal.adopt;

@@ -178,7 +178,7 @@ final class AsideRead<V, E extends Exception> {
     } else if (key.engineStoresValue()) {
       fill(load, result);
     } else {
-      // Keep an existing value, unless the caller's transaction may have made it outdated.
+      // Overwrite a stored value only if the caller's transaction may have outdated that value.
       load.writeAndNotify(load.grant().isInDoubt() ? result::tryOverwrite : result::writeIfAbsent);
     }
     return value;

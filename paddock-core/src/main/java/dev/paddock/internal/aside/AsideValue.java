@@ -70,8 +70,8 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   }
 
   /**
-   * Runs a write, and returns false if it failed in the serializer. Serializers throw all kinds of
-   * exceptions, so this method tests the serializer separately after any failure.
+   * Runs a write, and returns false if the value cannot be serialized. An exception's type does not
+   * show whether the serializer threw it, so after a failure this method tries serializing alone.
    */
   private boolean writeIfSerializable(BooleanSupplier write) {
     try {

@@ -48,7 +48,7 @@ final class BatchDelete<V> {
       try {
         deleteTracked(batch, writes);
       } catch (RuntimeException | Error e) {
-        // Fail the remaining batches unsent, so that the caller waits for only one timeout.
+        // Fail the remaining keys without sending them, so the caller waits for only one timeout.
         keys.subList(from + writes.size(), keys.size())
             .forEach(key -> writes.add(registerDelete(key, writer.deleter())));
         boolean queued = true;

@@ -37,8 +37,8 @@ public interface KeyWriter<V> {
   }
 
   /**
-   * Revokes the ranges' leases and returns true if the caller's next write must never be replayed.
-   * A replay is unsafe if it could reach another tenant's key, or repeat a rolled-back change.
+   * If replaying the caller's next write would be unsafe, revokes the ranges' leases and returns
+   * true. A replay is unsafe if it could reach another tenant's key or repeat a rolled-back change.
    *
    * @param revokes false to skip the revocation, for a put that needs none
    */

@@ -30,7 +30,7 @@ record UnprotectedGet<V, E extends Exception>(
     }
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
-      // Sampling rereads the key, which would add a reply to the caller's own pipeline or MULTI.
+      // Do not sample in the caller's pipeline or MULTI, where the extra read would add a reply.
       if (stats != null && key.writeTiming() != WriteTiming.UNKNOWN) {
         stats.sampleAvoidableLoad(this::readCachedValue);
       }

@@ -11,11 +11,11 @@
  * UnprotectedGet} reads instead. Each Redis client implements {@code AsideKey} and {@code
  * KeyWriter}.
  *
- * <p>If Redis fails, {@code get} runs the loader, because cache-aside has no error handler. If it
- * threw, each caller would load separately in its own catch block. If a value is unreadable, {@code
- * get} throws and leaves it alone. The value may be valid for other code, and replacing it would
- * hide a wrong serializer or a key collision. After an incompatible class change, calls therefore
- * fail until the old values expire.
+ * <p>If Redis fails, {@code get} runs the loader, because cache-aside has no error handler. If
+ * {@code get} threw instead, each caller would load separately in its own catch block. If a value
+ * is unreadable, {@code get} throws and leaves the value in Redis. The value may be valid for other
+ * code, and replacing it would hide a wrong serializer or a key collision. After an incompatible
+ * class change, calls therefore fail until the old values expire.
  */
 @NullMarked
 package dev.paddock.internal.aside;

@@ -64,8 +64,8 @@ public final class CallerContext {
   }
 
   /**
-   * Runs a task in this context and returns its result. If the thread already has the context,
-   * skips the decorator, which would usually remove the context from the thread afterwards.
+   * Runs a task in this context and returns its result. If the thread already has the context, the
+   * task runs undecorated, because most decorators would clear the thread's context afterwards.
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();

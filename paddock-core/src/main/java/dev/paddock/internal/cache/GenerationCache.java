@@ -82,7 +82,8 @@ final class GenerationCache {
 
   private static CompletableFuture<Generation> joinReadOrRetry(
       Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
-    // If another caller's read fails, try this caller's key. An ACL may deny only the other key.
+    // If the shared read fails, retry with this caller's key. The shared read used another caller's
+    // key, and an ACL may deny only that key.
     return latest
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)

@@ -179,8 +179,8 @@ final class InvalidationSender {
   }
 
   /**
-   * Queues an invalidation for replay when its caller is interrupted, so that later reads can't see
-   * the old value. Ignores a full queue, because the original command is still in progress.
+   * Queues an interrupted caller's invalidation for replay, so that later reads can't see the old
+   * value. A full queue is not an error, because the original command is still in progress.
    */
   void queueInterruptedKey(StoreKey key, boolean hard) {
     offerKeyForReplay(key, hard);

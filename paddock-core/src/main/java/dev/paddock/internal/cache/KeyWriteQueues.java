@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the writes to a key in order. The connection alone does not guarantee that: a script that
- * has to be loaded first, a redirect or a retry lets a later command overtake an earlier one.
+ * Keeps the writes to a key in order. Even on one connection, a command can be overtaken if it is
+ * redirected, is retried, or has to load its script first.
  */
 final class KeyWriteQueues {
   enum Kind {
@@ -92,8 +92,8 @@ final class KeyWriteQueues {
   }
 
   /**
-   * Queues an action behind the key's pending writes, if there are any. To keep the queue bounded,
-   * drops the action if the queue already ends with one.
+   * If the key has pending writes, queues an action behind them. If the last queue entry is already
+   * an action, drops the new action to keep the queue bounded.
    */
   void queueAfterPendingWrites(StoreKey key, Runnable action) {
     Sender run =

@@ -129,8 +129,8 @@ final class ReadCoalescer<K, V> {
   private void sendGet(WaitingCalls<K, V> slot, Call<K, V> first, boolean mayBlock) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
-    // Only the caller's thread may block for the reply, so remember that thread. The GET may be
-    // sent later by an I/O thread, if a failed invalidation has to be replayed first.
+    // Remember the caller's thread, because no other thread may block for the reply. If a failed
+    // invalidation has to be replayed first, an I/O thread may send the GET instead.
     Thread caller = mayBlock ? Thread.currentThread() : null;
     gateway.callIfAvailable(
         cacheName,
@@ -143,7 +143,7 @@ final class ReadCoalescer<K, V> {
         (@Nullable ReadReply reply, @Nullable StoreException error) -> {
           if (reply instanceof ReadReply.Missing) {
             // Handle a miss on this thread, because no user code runs. The calls can share one
-            // lease request, whose reply cannot predate any of them.
+            // lease request: it is sent after they all began, so its reply is recent enough.
             List<Call<K, V>> calls = unlinkIntoList(first);
             shareMissWithQueuedCalls(calls, slot);
             sendNextGet(slot, key);
@@ -186,8 +186,8 @@ final class ReadCoalescer<K, V> {
   }
 
   /**
-   * Passes a miss on to the queued calls that have a loader, which saves a GET. If a value has been
-   * stored meanwhile, they still get it, because their lease request reads the key again.
+   * Passes a miss on to the queued calls that have a loader, which saves a GET. Their lease request
+   * reads the key again, so the calls still get any value that was stored after the miss.
    */
   private void shareMissWithQueuedCalls(List<Call<K, V>> calls, WaitingCalls<K, V> slot) {
     Call<K, V> next = slot.takeAll();

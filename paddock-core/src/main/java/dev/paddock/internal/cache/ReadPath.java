@@ -135,8 +135,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Restarts calls that could not use the result they waited for. All are for the same key, so
-   * those that need no new read join one load as a group.
+   * Restarts calls that could not use the result they waited for. The calls all have the same key.
+   * Those that need no new read therefore join one load as a group.
    */
   @Override
   public void startOver(List<Call<K, V>> calls) {
@@ -303,10 +303,11 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   /**
-   * Returns true if an entry's schema version and tags are known to be valid. Otherwise handles the
-   * call as a miss, or first reads the tags' invalidation timestamps if they are unknown.
+   * Returns true if an entry's schema version and tags are known to be valid. If the entry is
+   * invalid, handles the call as a miss. If the tags' invalidation timestamps are unknown, returns
+   * false and finishes the check once they have been read.
    *
-   * @param onValid runs if the entry turns out to be valid once those timestamps have been read
+   * @param onValid runs if that delayed check finds the entry valid
    */
   private boolean validateSchemaAndTags(Call<K, V> call, StoredEntry entry, Runnable onValid) {
     String mismatch = policy.schemaMismatch(entry);
