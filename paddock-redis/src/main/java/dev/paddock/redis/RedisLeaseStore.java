@@ -75,8 +75,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /**
-   * The greatest fencing token seen. Each acquire asks for a greater one, because a promoted
-   * replica may have an outdated counter and a clock that is behind.
+   * The greatest fencing token seen. Each acquire asks for a greater one. After a failover, the new
+   * primary could otherwise issue a lower token, because its counter and clock may be behind.
    */
   private final AtomicLong greatestToken = new AtomicLong();
 
@@ -225,7 +225,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
           if (error != null) {
             Throwable cause = FutureErrors.unwrapAll(error);
             String message = StoreErrors.of(operation, "the lease " + name, cause).getMessage();
-            // The lease has been written even if Redis rejected WAIT, so it needs a release.
+            // Even if WAIT failed, the lease was written. Flag the error as mayHaveHappened, so
+            // that the engine releases a newly acquired lease.
             result.completeExceptionally(new StoreException(String.valueOf(message), cause, true));
           } else if (count >= requiredReplicaAcks && server.equals(transport.nodeOf(key))) {
             result.complete(reply);
@@ -322,8 +323,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               }
               long left =
                   validForMillis - TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - asked);
-              // Retry once. The request's deadline came from our estimate of the server's clock,
-              // which may have been wrong until this reply updated it.
+              // Retry once, because the deadline may have come from a wrong estimate of the
+              // server's clock. This reply has updated that estimate.
               if (reply.status() == LeaseReply.Status.TOO_LATE && mayRetry && left > 0) {
                 acquire(request, waiters, left, false, result);
               } else {

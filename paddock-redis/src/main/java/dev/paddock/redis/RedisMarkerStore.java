@@ -84,8 +84,8 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   private static TagLog parseTagLog(Marker marker, long from, String entries) {
-    // If Redis has evicted the log, the entries are too few, or a later append has filled the gap
-    // with zero bytes.
+    // Check whether Redis has evicted the log. After an eviction, the log is either too short or,
+    // if it was appended to since, padded with zero bytes.
     boolean complete =
         entries.length() == (marker.logLength() - from) * LOG_ENTRY_LENGTH
             && entries.chars().allMatch(HexFormat::isHexDigit);
@@ -98,7 +98,8 @@ final class RedisMarkerStore implements MarkerStore {
 
   /**
    * Returns the key of the log of tag invalidations. One script uses both the log and the {@link
-   * Marker}, so a hash tag after or before the marker's key puts them in the same cluster slot.
+   * Marker}, so they must share a cluster slot. The log's key is therefore the marker's key, with a
+   * hash tag for that slot appended or prepended.
    */
   private static byte[] tagLogKey(byte[] marker) {
     byte[] inFront = ValueFormat.NATIVE.leaseKey(marker);

@@ -78,9 +78,9 @@ public interface RedisTransport {
   }
 
   /**
-   * Like {@link #get}, but may block the calling thread, which would have to wait for the reply
-   * anyway. An implementation that blocks must return a completed stage within one command timeout.
-   * The default calls {@code get}.
+   * Like {@link #get}, but may block, because the caller has to wait for the reply anyway. An
+   * implementation that blocks must return a completed stage within one command timeout. The
+   * default calls {@code get}.
    *
    * @return the value, or null if there is none
    */

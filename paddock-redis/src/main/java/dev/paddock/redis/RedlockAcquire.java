@@ -33,8 +33,8 @@ final class RedlockAcquire {
    * greatest one, and needs an OK from a majority. A server that voted a greater token answers
    * BEHIND, and the commit is repeated with that token.
    *
-   * Without a majority, the lease is released on every server that may hold it. The attempt is
-   * refused if another owner has a majority, and fails if too few servers voted. Otherwise the vote
+   * Without a majority, the lease is released on every server that may hold it. If another owner
+   * has a majority, the attempt is refused. If too few servers voted, it fails. Otherwise the vote
    * is split, and SplitVoteResolver decides.
    *
    * Why tokens increase: take two granted attempts A and B, and a server n in both their final
@@ -169,8 +169,8 @@ final class RedlockAcquire {
               if (error != null) {
                 result.completeExceptionally(error);
               } else if (vote.status() == VoteStatus.TOO_LATE && mayRetry && left > 0) {
-                // Retry once. The request's deadline came from our estimate of the server's clock,
-                // which may have been wrong until this reply updated it.
+                // Retry once, because the deadline may have come from a wrong estimate of the
+                // server's clock. This reply has updated that estimate.
                 requestVote(server, left, false, result);
               } else {
                 result.complete(vote);

@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
 /** Enables voting on Redlock servers that are new, or after a majority has lost its data. */
 final class RedlockBootstrapper {
   /*
-   * For MEMORY_LOST, this class waits until all leases that the reachable servers may have
-   * forgotten have expired. It then raises each token counter to the maximum over all servers, and
-   * at least to the latest server time in microseconds. That exceeds any forgotten token, because
-   * counters start from the clock and grow more slowly than it does. NEW_SERVERS skips the wait,
+   * For MEMORY_LOST, the reachable servers may have forgotten leases, so this class waits for those
+   * leases to expire. It then raises each token counter to the maximum over all servers, and at
+   * least to the latest server time in microseconds. That time exceeds any forgotten token, because
+   * counters start from the clock and grow more slowly than the clock. NEW_SERVERS skips the wait,
    * but requires that all servers answer and that none has a counter.
    *
-   * If a majority already votes, nothing is done, because the others are readmitted automatically.
+   * If a majority already votes, nothing is done. The other servers are readmitted automatically.
    */
   private static final long MAX_POLL_INTERVAL_MILLIS = 5_000;
 

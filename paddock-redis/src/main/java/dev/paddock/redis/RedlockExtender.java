@@ -20,14 +20,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Extends leases on a majority, and then restores them on servers that lack them, so that a renewed
- * lease survives a rolling restart. A restored lease counts toward the majority of later extensions
- * once its server may vote again.
+ * Extends a lease on a majority, and then restores it on the servers that lack it. This lets a
+ * renewed lease survive a rolling restart. Once a restarted server may vote again, its restored
+ * lease counts toward the majority of later extensions.
  */
 final class RedlockExtender {
   private final RedlockGroup group;
 
-  /** Extensions in progress. A release removes its entry, so no late reply restores the lease. */
+  /** Extensions in progress. Removed on release, so that a late reply cannot restore the lease. */
   private final Map<String, Extension> extensionsByOwner = new ConcurrentHashMap<>();
 
   private volatile String holderName = "";

@@ -323,8 +323,9 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Rejects a lease time above the group's maximum. A restarted server forgets its leases and votes
-   * again after that maximum, so a longer lease could overlap with a new holder's.
+   * Rejects a lease time above the group's maximum. A restarted server forgets its leases, and
+   * waits only that maximum before it votes again. A longer lease could still be valid when the
+   * server votes for a new holder.
    */
   private void checkLeaseTime(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.maxLeaseMillis()) {

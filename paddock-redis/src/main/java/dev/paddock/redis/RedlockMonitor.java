@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class RedlockMonitor {
   /*
    * A restarted server answers AMNESIA until it is readmitted. A server is checked periodically,
-   * on such an answer, and when the leases that it may have forgotten expire. Many clients can do
-   * this concurrently, because each step is one script that verifies the run ID, the time and the
-   * voting status on the server.
+   * after each AMNESIA, and when the leases that it may have forgotten expire. Many clients can
+   * readmit a server concurrently, because each step is one script that verifies the run ID, the
+   * time and the voting status on the server.
    *
    * To readmit a server X:
    *   1. ASK X for its run ID, and for when all leases that it may have forgotten will expire.
@@ -37,8 +37,8 @@ final class RedlockMonitor {
    * Why a majority is enough: take a granted token T that X has forgotten. The voting servers whose
    * counter is below T are always a minority. That was so when T was granted, and a server only
    * starts voting with the counters of a majority, at least one of which remembers T. So the
-   * counters collected for X cover T too. T was granted before they were collected, because X has
-   * not voted since its restart.
+   * counters collected for X cover T too. T was granted before the collection, because X has not
+   * voted since its restart.
    *
    * If no majority votes, a token may be forgotten everywhere, so no server can be readmitted. An
    * operator must then bootstrap the group.

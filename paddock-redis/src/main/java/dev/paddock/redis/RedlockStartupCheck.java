@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the servers of a Redlock at startup, waiting up to the connect timeout. Unless {@code
- * waitForAll} is set, it ends early once a majority has answered and a command timeout has passed.
+ * waitForAll} is set, answers from a majority are enough after one command timeout.
  */
 final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   private final RedlockGroup group;
@@ -45,8 +45,8 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   }
 
   /**
-   * Returns the servers that answered. Fails and closes the group if they are not a majority, or if
-   * one is misconfigured.
+   * Returns the servers that answered. If they are not a majority, or one of them is misconfigured,
+   * the group is closed and the stage fails.
    */
   CompletionStage<List<RedlockServer>> start() {
     RedlockRound<ServerStatus> round =

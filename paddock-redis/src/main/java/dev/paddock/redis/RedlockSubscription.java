@@ -16,10 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the release notifications of all servers into one callback per release. The callback runs
- * within 4 ms once a majority has sent a notification. A server that knows of no waiter sends
- * nothing, so without a majority the callback runs 10 to 30 ms after the first notification. Both
- * delays are random, so that waiting processes do not ask together and split the vote.
+ * Merges the release notifications of all servers into one callback per release. Once a majority
+ * has sent a notification, the callback runs within 4 ms. A majority may never send one, because a
+ * server that knows of no waiter sends nothing. Without a majority, the callback runs 10 to 30 ms
+ * after the first notification. Both delays are random, so that waiting processes do not ask
+ * together and split the vote.
  */
 final class RedlockSubscription implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -116,8 +117,8 @@ final class RedlockSubscription implements HintSubscription {
       return;
     }
     reportedReleases = Arrays.stream(notificationsByServer).max().orElse(0);
-    // Raise the notification count of any server that has missed releases. Otherwise it would lag
-    // behind reportedReleases forever, and that server's notifications would look like duplicates.
+    // If a server has missed releases, raise its notification count. Otherwise the count would lag
+    // behind reportedReleases forever, and the server's notifications would look like duplicates.
     for (int i = 0; i < notificationsByServer.length; i++) {
       notificationsByServer[i] = Math.max(notificationsByServer[i], reportedReleases - 1);
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Releases leases in the background on servers that may still hold them. It retries until the
- * server answers or the lease has expired, but tries only once if too many releases are pending.
+ * Releases leases in the background on servers that may still hold them. A release is retried until
+ * the server answers or the lease expires. If too many are pending, a new one is sent only once.
  */
 final class ReleaseRetrier {
   private static final int MAX_PENDING_RELEASES = 256;

@@ -15,8 +15,8 @@ public interface ReplicaAcks {
    * Sends WAIT. Later commands on the same connection get their replies only after WAIT ends.
    *
    * <p>The result applies to an earlier write only if {@link RedisTransport#nodeOf} is the same
-   * before that write and after the reply. A new connection has no writes to wait for, so WAIT
-   * would also count replicas that lack the write.
+   * before that write and after the reply. WAIT covers only the writes of its own connection, so
+   * after a reconnect it would also count replicas that lack the write.
    *
    * @param replicas the number of replicas to wait for; at least 1
    * @param millis how long to wait for them; at least 1

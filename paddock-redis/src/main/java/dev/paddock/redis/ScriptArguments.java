@@ -45,8 +45,8 @@ final class ScriptArguments {
 
   /**
    * Encodes the load status to store with a lease ({@link dev.paddock.spi.AcquireRequest#note}). If
-   * the request takes over a lease, {@code epoch} and {@code seq} identify it. Otherwise {@code
-   * epoch} is 0.
+   * the request takes over a lease, {@code epoch} and {@code seq} identify that lease. Otherwise
+   * {@code epoch} is 0.
    */
   static byte[] encodeLoadStatus(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];

@@ -26,8 +26,8 @@ final class ScriptCaller {
   }
 
   /**
-   * Publishes any notification that is appended to a reply, and returns the rest of the reply. A
-   * script appends its notification if its own PUBLISH has failed.
+   * Returns a reply without any appended notification. If PUBLISH fails inside a script, the script
+   * appends the notification to its reply, and this method publishes it instead.
    */
   @Nullable List<byte[]> relayNotification(@Nullable List<byte[]> reply) {
     if (reply == null || reply.size() != 3) {

@@ -25,8 +25,8 @@ final class ServerClocks {
    * If a request is sent at t0 and its reply arrives at t1 with the server time S, the server's
    * clock at t1 is between S and S + (t1 - t0) (F. Cristian, Probabilistic clock synchronization,
    * 1989). The narrowest such interval is kept, and widens with age to allow for drift. The
-   * estimate is its midpoint. The kept interval is also replaced if it is old, or if a new interval
-   * does not overlap it, which means that a clock was adjusted.
+   * estimate is its midpoint. If the kept interval is old, or does not overlap a new interval, the
+   * new one is kept even if it is wider. A lack of overlap means that a clock was adjusted.
    *
    * Most script replies carry the time. TIME is sent only to servers that are in use but have not
    * reported it lately. One timer serves all servers. It stops after an idle period, and the next

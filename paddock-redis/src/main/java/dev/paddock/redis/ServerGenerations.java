@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 
 /**
  * Reads a server's generation, a number that changes with a restart or failover. It is a hash of
- * the run ID and the replication ID. If scripts may not call INFO, it falls back to an identifier
- * of the server process.
+ * the run ID and the replication ID. If scripts may not call INFO, an identifier of the server
+ * process is hashed instead.
  */
 final class ServerGenerations {
   private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
@@ -105,8 +105,8 @@ final class ServerGenerations {
   }
 
   /**
-   * Combines the generations of the shards that own these slots. Each request is routed by a dummy
-   * key that is named like a lease record, so that the ACL permits it.
+   * Combines the generations of the shards that own these slots. A dummy key routes each request to
+   * its shard. The key is named like a lease record, so that the ACL permits the request.
    */
   private CompletionStage<Generation> combinedGeneration(byte[] valueKey, List<Integer> slots) {
     Set<Long> ids = ConcurrentHashMap.newKeySet();

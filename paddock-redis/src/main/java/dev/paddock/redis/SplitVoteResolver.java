@@ -22,19 +22,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unless another owner appears to hold the lock, the acquire's reply is marked {@code
  * contested}, and the engine retries. A plain HELD would make a scheduled job skip its run although
- * the lock is free. A server does not know whether the owner that it voted for has won, because
- * telling it would cost every acquire another round trip.
+ * the lock is free. The servers cannot say whether an owner has won, because they are never told
+ * the result of a vote. Telling them would cost every acquire another round trip.
  */
 final class SplitVoteResolver {
   /*
-   * The other owners that got votes are usually contenders, which release them as this attempt
-   * does. The lock is then free, and they retry one at a time, ordered by owner ID.
+   * The other owners that got votes are usually contenders, which also release their votes. The
+   * lock is then free, and the contenders retry one at a time, ordered by owner ID.
    *
    * But another owner may really hold the lock, through servers that did not vote this time. A
-   * holder keeps its votes. So this attempt releases its own votes first, and is refused if the
-   * other owner may still have a majority. A slow contender can be mistaken for a holder, but the
-   * last contender to release finds no others, and retries. A refused attempt could not have won
-   * anyway: without the other owner's servers, too few voting servers remain for a majority.
+   * holder keeps its votes. So this attempt releases its own votes first, and then recounts the
+   * other owner's. If that owner may still have a majority, the attempt is refused. A slow
+   * contender can be mistaken for a holder, but the last contender to release finds no other votes,
+   * and retries. A refused attempt could not have won anyway: without the other owner's servers,
+   * too few voting servers remain for a majority.
    *
    * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
    * could delete a vote of the next one.
@@ -75,8 +76,8 @@ final class SplitVoteResolver {
    * Releases this attempt's votes, and then checks whether another owner holds the lock.
    *
    * @param roundTripNanos how long the slowest vote took
-   * @return true if another owner appears to hold the lock. If none does or a release failed, the
-   *     stage completes with false after the retry delay. It never fails.
+   * @return true if another owner appears to hold the lock. If no holder is found, or a release
+   *     failed, the result is false and arrives after the retry delay. The stage never fails.
    */
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);

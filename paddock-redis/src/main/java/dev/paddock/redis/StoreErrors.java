@@ -18,9 +18,9 @@ final class StoreErrors {
               + "|CLUSTERDOWN|CROSSSLOT|MASTERDOWN|NOAUTH|WRONGPASS|BUSY");
 
   /**
-   * When a command in a script fails, the script prefixes the error with UNDONE if it has written
-   * nothing yet, and otherwise with PARTIAL. The error code alone does not show this, because an
-   * ACL may allow one write and reject the next.
+   * When a command in a script fails, the script adds a prefix to the error. UNDONE means that the
+   * script has written nothing, and PARTIAL that it has written something. The error code alone
+   * does not show which, because an ACL may allow one write and reject the next.
    */
   private static final Pattern NOTHING_WRITTEN_CODE = errorCodePattern("UNDONE");
 

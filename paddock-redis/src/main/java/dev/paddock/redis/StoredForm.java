@@ -185,8 +185,8 @@ public final class StoredForm {
       @Nullable String degradedOwner) {
 
     /**
-     * Returns whether the lease keeps others from loading, by the same rule as the scripts. A lease
-     * ends early if the clock jumps back to before its latest grant or extension. The record is
+     * Returns whether the lease keeps others from loading, by the same rule as the scripts. If the
+     * clock jumps back to before the latest grant or extension, the lease ends early. The record is
      * also live during the backoff after a failed load, although it has no owner then.
      *
      * @param nowMillis the time on the server's clock

@@ -93,8 +93,8 @@ enum ValueFormat {
 
     @Override
     byte[] entryFingerprint(StoredEntry entry) {
-      // Identify an entry by the hash of its bytes. RawValues.placeholderWithTtlRange is the
-      // exception: it stands for any value whose remaining TTL is in a range, so send that range.
+      // Identify an entry by the hash of its bytes. An entry from RawValues.placeholderWithTtlRange
+      // stands for any value whose remaining TTL is in a range, so identify it by that range.
       long longest = RawValues.ttlMillis(entry.payload());
       return (longest > 0
               ? String.format(Locale.ROOT, "<%016d%d", entry.softExpiryMillis(), longest)

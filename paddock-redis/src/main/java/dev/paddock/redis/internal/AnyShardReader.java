@@ -40,8 +40,8 @@ public final class AnyShardReader {
   }
 
   /**
-   * Returns the first successful reply. An error reply fails the read immediately, unless it is
-   * about cluster routing. If every shard fails, the read fails with the last error.
+   * Returns the first successful reply. An error reply that is unrelated to cluster routing fails
+   * the read immediately. If every shard fails, the read fails with the last error.
    */
   public <T> CompletionStage<T> send(Function<byte[], CompletionStage<T>> command) {
     HedgedRead<T> request = new HedgedRead<>(command);

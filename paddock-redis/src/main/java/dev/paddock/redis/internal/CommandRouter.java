@@ -85,7 +85,7 @@ public final class CommandRouter<N> {
     /**
      * Preceded by ASKING, and with the script's second key moved from KEYS to the end of ARGV.
      * During a slot migration, the new primary rejects a two-key command unless both keys exist.
-     * Hiding a key is safe, because the old primary's ASK means that it has neither key.
+     * Leaving a key undeclared is safe, because ASK means that neither key is on the old primary.
      */
     ASKING_ONE_KEY
   }
@@ -113,8 +113,8 @@ public final class CommandRouter<N> {
   }
 
   /**
-   * Sends a keyless command, such as SCAN, to the primary that owns {@code key}. Keyless commands
-   * are never redirected, so on a cluster it first reads the key to detect a moved slot.
+   * Sends a keyless command, such as SCAN, to the primary that owns {@code key}. A cluster never
+   * redirects keyless commands, so this method first reads the key there to detect a moved slot.
    */
   public <T> CompletionStage<T> sendKeyless(
       byte[] key, Command<N, byte @Nullable []> read, Command<N, T> command) {
@@ -263,8 +263,8 @@ public final class CommandRouter<N> {
         }
         case ASK -> followRedirect(server, reply, SendMode.ASKING, error);
         case TRY_AGAIN -> {
-          // After an ASK redirect on Redis 7 or later, resend with only the first key declared.
-          // Otherwise back off, because one of the keys may still be on the old primary.
+          // If Redis 7 or later redirected with ASK, neither key is on the old primary, so resend
+          // with only the first key declared. Otherwise a key may still be there, so back off.
           if (mode == SendMode.ASKING && servers.isAtLeastVersion7()) {
             send(server, SendMode.ASKING_ONE_KEY);
           } else {
@@ -280,8 +280,8 @@ public final class CommandRouter<N> {
           }
         }
         case OTHER -> {
-          // Report NOSCRIPT even if an earlier try had an unknown outcome, so that the caller sends
-          // the whole script.
+          // Report NOSCRIPT even if an earlier try had an unknown outcome. The caller needs to see
+          // NOSCRIPT to fall back to EVAL.
           if (String.valueOf(error.getMessage()).startsWith("NOSCRIPT")) {
             unknownOutcomeError = null;
           }

@@ -14,8 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps passwords out of error messages. A server or proxy that does not know HELLO or AUTH echoes
- * the arguments, and the client puts that reply in a message, cause or suppressed exception.
+ * Keeps passwords out of error messages. If a server or proxy does not know HELLO or AUTH, its
+ * error reply repeats the command's arguments, including the password. The client then puts that
+ * reply in a message, cause or suppressed exception.
  *
  * <p>Passwords that a credentials provider supplies later are not known here.
  */

@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed Redis URI, the same for every client. Errors never quote the URI: a character that
- * should have been encoded can move part of a password anywhere in it.
+ * A parsed Redis URI, the same for every client. Errors never quote the URI. If a password has an
+ * unencoded special character, part of the password can be parsed as any other component.
  *
  * @param hosts a server, Sentinels, cluster seed nodes or Redlock servers
  * @param primaryName the name that Sentinels know the primary by; null without Sentinels

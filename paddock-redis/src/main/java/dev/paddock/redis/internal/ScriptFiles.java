@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 /**
  * Reads Lua files from the jar, and replaces the field names that {@code lease_record.lua} defines
  * with their byte positions. For example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code
- * sub(text, 217, 232)}. Redis's Lua has no compile-time constants, so the server would otherwise
- * define the names on every call.
+ * sub(text, 217, 232)}. Redis's Lua has no compile-time constants, so names left in a script would
+ * have to be defined again on every call.
  */
 public final class ScriptFiles {
   private static final Pattern FIELD_DEFINITION =

@@ -40,7 +40,7 @@ public final class SentinelWatch {
 
   /**
    * How long a Sentinel's last answer stays valid after the Sentinel starts failing. This gives the
-   * other Sentinels time to learn of the primary that it named.
+   * other Sentinels time to learn of the primary in that answer.
    */
   private static final long ANSWER_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -238,9 +238,9 @@ public final class SentinelWatch {
     }
 
     /**
-     * Pairs the primary with its configuration epoch, which is read with SENTINEL MASTER unless
-     * {@code known} names the same primary. The address in that command's reply is ignored, because
-     * it is stale during a failover.
+     * Pairs the primary with its configuration epoch. If {@code known} names the same primary, its
+     * epoch is reused. Otherwise the epoch is read with SENTINEL MASTER. That command's reply also
+     * has an address, which is ignored because it is stale during a failover.
      */
     private CompletionStage<@Nullable Answer> withConfigEpoch(
         @Nullable HostPort primary, @Nullable Answer known) {

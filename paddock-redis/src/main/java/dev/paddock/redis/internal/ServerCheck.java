@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks at startup that a server is suitable, and holds the result. Features are probed, because
- * Redis-compatible servers report arbitrary versions. A check is skipped if the ACL forbids its
- * INFO, HELLO or EVAL.
+ * Redis-compatible servers report arbitrary versions. If the ACL forbids INFO, HELLO or EVAL, the
+ * check that needs the command is skipped.
  *
  * @param version null if the server does not report one
  */

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks how long one server has been silent. Thread-safe.
  *
- * <p>Redis builds the replies to everything that it has read before it sends any of them. While
- * very large replies are expected, it may therefore stay silent for up to three extra timeouts.
+ * <p>Redis sends nothing until it has built the replies to all commands that it has read. While
+ * very large replies are expected, this class therefore allows up to three extra timeouts.
  */
 public final class SilenceTracker {
   private static final long BYTES_PER_EXTRA_TIMEOUT = 128L << 20;

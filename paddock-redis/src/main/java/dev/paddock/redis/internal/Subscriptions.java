@@ -27,10 +27,10 @@ public final class Subscriptions {
    * compares the wanted state with the confirmed one, and keeps at most one command per topic in
    * flight. So threads need not order their commands, and the latest wanted state wins.
    *
-   * A lost connection is replaced after a backoff, which only a long-lived connection resets. The
-   * new connection subscribes to every channel again. When the server confirms a channel, listeners
-   * whose ready() has already completed get an empty message, meaning that they may have missed
-   * some.
+   * A lost connection is replaced after a backoff. Only a long-lived connection resets the backoff.
+   * The new connection subscribes to every channel again. When the server confirms a channel,
+   * listeners whose ready() has already completed get an empty message, meaning that they may have
+   * missed messages.
    *
    * Client calls, listeners and stage completions run outside the lock. The lock is a monitor
    * because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
@@ -365,7 +365,7 @@ public final class Subscriptions {
           // Treat a rejected UNSUBSCRIBE as done, because staying subscribed is harmless.
           topic.state = TopicState.UNSUBSCRIBED;
         } else if (state == TopicState.SUBSCRIBING) {
-          // Drop the channel after a cluster routing error, or if the ACL has never allowed it.
+          // After a cluster routing error, or if the ACL never allowed the channel, drop the topic.
           // Retry after any other error, because the listeners will not resubscribe by themselves.
           if (routingError || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
             ended = removeTopic(topic);

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Coalesces requests to read the topology. One read runs at a time, followed by a short pause;
- * requests during either cause one more read. Thread-safe.
+ * Coalesces requests to read the topology. One read runs at a time, followed by a short pause.
+ * Requests that arrive during a read or its pause share one further read. Thread-safe.
  */
 public final class TopologyRefresh {
   private static final long MIN_READ_INTERVAL_NANOS = 100_000_000;

@@ -82,8 +82,9 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * and does not happen if {@code paddock-spring-boot-adopt} is the only Paddock dependency.
  *
  * <p>The {@link Paddock} and {@link LeaseLock} beans connect on first use, and the application can
- * replace them with its own. Protected caches connect at startup, which waits for them for at most
- * a second, or for {@code paddock.connect-timeout} if it is set.
+ * replace them with its own. Protected caches connect at startup. If {@code
+ * paddock.connect-timeout} is set, startup waits up to that long for them, and otherwise up to a
+ * second.
  */
 @AutoConfiguration(
     afterName = {

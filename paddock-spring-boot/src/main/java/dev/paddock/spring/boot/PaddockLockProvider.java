@@ -40,8 +40,9 @@ import org.apache.commons.logging.LogFactory;
  * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
  * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
  * crashed job keeps its lock until its current lease expires. That can be sooner than {@code
- * lockAtMostFor} or {@code lockAtLeastFor}, or take 2 seconds if {@code lockAtMostFor} is shorter
- * than that. A name with control characters or more than 200 characters is stored as its first 100
+ * lockAtMostFor} or {@code lockAtLeastFor}. If {@code lockAtMostFor} is under 2 seconds, the lease
+ * can still last 2 seconds. A name with control characters or more than 200 characters is stored as
+ * its first 100
  * characters, a {@code #} and a hash.
  *
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
@@ -128,8 +129,8 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
         LogFactory.getLog(PaddockLockProvider.class)
             .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
       }
-      // Use ShedLock's end times if possible. Count from now if lockAtMostUntil has passed, or if
-      // lockAtMostFor was capped, because ShedLock's end time overflows for ChronoUnit.FOREVER.
+      // If lockAtMostUntil has passed or lockAtMostFor was capped, count from now. Otherwise use
+      // ShedLock's end times. The cap matters because those times overflow for ChronoUnit.FOREVER.
       if (atMost.equals(configuration.getLockAtMostFor())
           && !timeUntil(configuration.getLockAtMostUntil()).isZero()) {
         return new LockPeriod(

@@ -16,9 +16,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Delivers cache or lock events to listener beans, and buffers them until those beans exist. The
- * beans are not created eagerly, because they or their meter registry may depend on a bean that
- * uses a cache or lock while it initializes.
+ * Delivers cache or lock events to listener beans, and buffers them until those beans exist.
+ * Creating the listeners eagerly could cause a dependency cycle. A bean may use a cache or lock
+ * during its initialization, and a listener or its meter registry may depend on that bean.
  */
 public final class ListenerBeans<L> {
   private static final int MAX_BUFFERED_EVENTS = 10_000;

@@ -231,7 +231,7 @@ public final class PaddockEndpoint {
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Invalidates a key that is already formatted. As bytes, it is not formatted a second time. */
+  /** Invalidates a formatted key. Passing bytes keeps the cache from formatting it again. */
   @SuppressWarnings("unchecked")
   private static void invalidate(Cache<?, ?> cache, String key) {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));
