@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  *     store uses it to recognize a resent request
  * @param leaseMillis how long the lease lasts if it is granted; at least 1
  * @param graceMillis how long the store keeps the lease record; more than {@code leaseMillis}
- * @param newEpoch 64 random bits, of which the lower 32 are not all 0. The store derives the epoch
- *     from them if this grant is the first since the last invalidation or stored fill. If the same
- *     request arrives again after that epoch has ended, the store must derive a different one.
- *     Otherwise it would accept a fill that an invalidation has ruled out.
+ * @param newEpoch 64 random bits, of which the lower 32 are not all 0. If this grant is the first
+ *     since the last invalidation or stored fill, the store derives the epoch from these bits. If
+ *     the same request arrives again after that epoch has ended, the store must derive a different
+ *     epoch. Reusing the epoch would let the store accept a fill that an invalidation has ruled
+ *     out.
  * @param mode which values are fresh enough to be returned
  * @param degraded whether the caller has waited long enough to ask for the one extra load that each
  *     lease allows besides its holder's

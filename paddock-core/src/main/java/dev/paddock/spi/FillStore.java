@@ -211,9 +211,10 @@ public interface FillStore {
   /**
    * Subscribes to notifications about one key. They only shorten waits, because Paddock also polls.
    *
-   * @param onHint runs for each notification, on any thread, and must not block or throw. It
-   *     receives the entry that a fill has just stored, if the store includes it. Otherwise it
-   *     receives null, which means that the key or its lease may have changed in any way.
+   * @param onHint runs for each notification, on any thread, and must not block or throw. If the
+   *     notification includes the entry that a fill has just stored, the callback receives that
+   *     entry. Otherwise it receives null, which means that the key or its lease may have changed
+   *     in any way.
    */
   HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint);
 

@@ -44,7 +44,7 @@ public interface MarkerStore {
    * @param hashes the {@linkplain #hash hashes} of the requested entries
    */
   record TagLog(long version, long length, boolean complete, Set<Integer> hashes) {
-    /** Returns a tag's log entry, which is the CRC-32 of its {@link BarrierRequest#label()}. */
+    /** Returns the log entry for a tag: the CRC-32 of the given {@link BarrierRequest#label()}. */
     public static int hash(String label) {
       CRC32 crc = new CRC32();
       crc.update(label.getBytes(UTF_8));
@@ -58,8 +58,8 @@ public interface MarkerStore {
   }
 
   /**
-   * Returns the version of a marker that was read as an entry. That is its epoch, or its timestamp
-   * if it has no epoch.
+   * Returns the version of a marker that was read as an entry. If the entry has an epoch, the
+   * version is that epoch. Otherwise the version is the marker's invalidation timestamp.
    */
   static long versionOf(StoredEntry marker) {
     return marker.epoch() == StoredEntry.NO_EPOCH ? marker.loadStartMillis() : marker.epoch();
@@ -69,9 +69,9 @@ public interface MarkerStore {
   CompletionStage<Marker> read(StoreKey key);
 
   /**
-   * Creates a marker if it is missing, and extends its lifetime if that is too short. If the key
-   * holds unreadable data, the new marker also records an invalidation, because that data may have
-   * overwritten one. Idempotent.
+   * Creates a missing marker, or extends a marker that would expire too soon. If the key holds
+   * unreadable data, that data may have overwritten an invalidation. In that case, the new marker
+   * also records an invalidation. Idempotent.
    *
    * @param request the marker and its minimum lifetime
    * @return the marker's state afterwards

@@ -40,8 +40,8 @@ public final class ReplayQueue<T> {
   private static final long RETRY_INTERVAL_NANOS = 500_000_000L;
 
   /**
-   * A queued command. Each {@code add} creates a new entry, so that the success of an earlier
-   * attempt cannot remove it.
+   * A queued command. Each {@code add} creates a new instance. If an attempt of the target's
+   * previous command then succeeds, the new command stays queued.
    */
   private final class QueuedCommand {
     final T target;

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends commands with a deadline. A command whose etcd member is unavailable or slow is also sent
- * to the next member, and the first answer wins, so every command must be safe to execute twice.
+ * Sends commands with a deadline. If an etcd member is unavailable or slow, the command also goes
+ * to the next member, and the first answer wins. Every command must be safe to execute twice.
  */
 final class CommandSender {
   private static final int MAX_HEDGED_ATTEMPTS = 5;

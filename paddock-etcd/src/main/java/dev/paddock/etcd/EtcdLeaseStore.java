@@ -456,7 +456,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .commit();
             })
         // If the delete was resent, another copy may have removed the key, so report success. If
-        // the lease had been lost instead, the holder's watch on the key reports the loss.
+        // the key is missing because the lease was lost, the holder's watch reports the loss.
         .thenApply(answer -> answer.isSucceeded() || copies.get() > 1);
   }
 

@@ -82,7 +82,8 @@ final class KeyLeaseTracker {
 
   /**
    * Begins moving the key to a new etcd lease, or returns null after {@link #forbidMoves}. The
-   * caller must already have read the key, so that this move cannot undo one that begins later.
+   * caller must read the key first. The move applies only if the key is unchanged since that read,
+   * so it cannot undo a move that begins later.
    */
   @Nullable LeaseMove beginMove(long leaseMillis) {
     lock.lock();

@@ -46,8 +46,8 @@ final class VersionChecker {
   }
 
   /**
-   * Checks each member's etcd version. The future never fails, and waits only for the preferred
-   * member, so that an unreachable member does not delay connecting.
+   * Checks each member's etcd version. The future waits only for the preferred member, so that
+   * other, unreachable members do not delay connecting. The future never fails.
    */
   CompletableFuture<Boolean> warnIfUnsafe() {
     int preferred = members.preferredIndex();

@@ -80,8 +80,9 @@ final class StrictMapper {
   }
 
   /**
-   * Makes record components and constructor parameters required, except for Optionals. Properties
-   * that an annotation may omit are exempt too, or the mapper could not read its own JSON.
+   * Makes record components and constructor parameters required, except for Optionals. If an
+   * annotation may omit a property from the JSON, that property stays optional too. Requiring it
+   * would keep the mapper from reading its own output.
    */
   private static final class RequiredParameters extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;

@@ -74,8 +74,8 @@ final class CustomHandlerExecutor {
   }
 
   /**
-   * Queues the call and returns it, or returns a waiting call with equal arguments. Returns null if
-   * the queue has no room for the call.
+   * Queues the call and returns it. If a call with equal arguments is already queued, returns that
+   * call instead. If there is no such call and the queue is full, returns null.
    */
   private @Nullable Call enqueue(Call call) {
     lock.lock();

@@ -180,7 +180,7 @@ public final class FenceTable {
     // Use an id that no lease has, so that a token equal to the floor is rejected too.
     String nobody = "-".repeat(32);
     if (!pass(connection, resource, floor, nobody).accepted()) {
-      // If the stored token equals the floor, its lease could still write.
+      // If the stored token equals the floor, its lease could still write, so replace the owner.
       String sql = "UPDATE " + table + " SET owner = ? WHERE resource = ? AND token = ?";
       try (PreparedStatement update = connection.prepareStatement(sql)) {
         update.setString(1, nobody);

@@ -192,15 +192,15 @@ public final class FencedRow {
    *     constraint
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
-    // If the row is missing, this inserts it to hold the token. Otherwise a stale holder could
-    // still insert the row, and so win over the current holder, whose write would also have to
-    // remember that the claim found no row. NOT NULL columns get no
-    // made-up values, because the application would read them as data.
+    // If the row is missing, insert it to hold the token. Without the row, a stale holder could
+    // still insert its own, and so win over the current holder. The current holder's write would
+    // also have to remember that the claim found no row. NOT NULL columns get no made-up values,
+    // because the application would read them as data.
     //
-    // A gap lock cannot replace the insert, because it needs InnoDB and ends at the commit. Nor can
-    // a second table for tokens, which older Paddock versions would ignore. That table would also
-    // need a migration, because DDL at runtime commits the transaction on MySQL and H2.
-    // Every insert would have to check that table atomically, too.
+    // A gap lock cannot replace the insert, because it needs InnoDB and ends at the commit. A
+    // second table for tokens would not work either. Older Paddock versions would ignore that
+    // table, and every insert would have to check it atomically. Users would also have to create
+    // the table in a migration, because DDL at runtime commits the transaction on MySQL and H2.
     try {
       return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The callers that share a flight, and their timeouts. Confined to the flight's serialized tasks.
  *
- * <p>A caller is <em>early</em> if it arrived before the latest lease request or load began, so the
- * result is new enough for it. Any other caller is <em>late</em>.
+ * <p>A caller is <em>early</em> if it arrived before the latest lease request or load began, and
+ * <em>late</em> otherwise. The result of that request or load is new enough for early callers.
  */
 final class FlightCallers<K, V> {
   private static final long NOT_WAITING = Long.MIN_VALUE;
@@ -104,7 +104,7 @@ final class FlightCallers<K, V> {
 
   /**
    * Reports these callers as waiters to the fleet-wide load limit. If the lease holder's load is
-   * queued for a permit, its process can then give that load priority.
+   * queued for a permit, the report lets the holder's process give that load priority.
    */
   void reportWaitToLimiter() {
     if (limiter != null) {

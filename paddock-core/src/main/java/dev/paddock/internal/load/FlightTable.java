@@ -185,8 +185,8 @@ public final class FlightTable<K, V> {
   /** Submits a bulk load as one background refresh. Returns false if it is rejected. */
   public boolean trySubmitRefreshBatch(Call.Step step) {
     if (cache.limiter() != null) {
-      // Skip the refresh queue, where the batch could deadlock: it already holds a fleet-wide
-      // permit, which the refreshes ahead of it may be waiting for.
+      // Skip the refresh queue to avoid a deadlock. The batch already holds a fleet-wide permit,
+      // and the refreshes in the queue may be waiting for that permit.
       return cache.engine().execute(step::run);
     }
     return refreshBulkhead.submit(

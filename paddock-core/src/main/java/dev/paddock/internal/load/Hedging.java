@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * Starts a second load, a <em>hedge</em>, when the {@link WaitPolicy} finds a load overdue.
  * Confined to the flight's serialized tasks.
  *
- * <p>A hedge takes over the lease, so only one waiter in the fleet can start it. The store treats
- * the earlier load as if its lease had expired. Either load may end first, so the waiters move to
- * another flight, which watches the store for the first value. This flight remembers them as
- * <em>former</em> waiters, so that they get its result even if the fill fails.
+ * <p>A hedge takes over the lease, so only one waiter in the fleet can start a hedge. The store
+ * treats the earlier load as if its lease had expired. Either load may end first, so the waiters
+ * move to another flight, which watches the store for the first value. This flight remembers these
+ * <em>former</em> waiters, and can give them its result even if the fill fails.
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */
@@ -41,8 +41,8 @@ final class Hedging<K, V> {
   private record FormerWaiter<K, V>(Call<K, V> call, boolean arrivedBeforeLoad) {}
 
   /**
-   * The delay before waiters are notified that a value awaits a commit. Most commits come sooner,
-   * so no notification is sent and no waiter leaves to load for itself.
+   * The delay before waiters are notified that a value awaits a commit. Most commits come sooner.
+   * In that case, no notification is sent and no waiter leaves to load for itself.
    */
   private static final long COMMIT_NOTIFICATION_DELAY_NANOS = 20_000_000L;
 
@@ -124,9 +124,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Makes the next lease request take over the given lease. Returns false if this flight has tried
-   * a takeover before. The current holder's load then began after this flight's caller arrived, so
-   * the caller can borrow that lease instead.
+   * Makes the next lease request take over the given lease. If this flight has already tried a
+   * takeover, returns false. In that case the current holder began loading after this flight's
+   * caller arrived, so the caller can borrow the holder's lease instead.
    */
   boolean tryScheduleTakeover(AcquireReply held) {
     boolean first = leaseToTakeOver == null;
@@ -193,9 +193,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Notifies waiters that the loaded value awaits a commit, unless the commit comes quickly. Also
-   * extends the lease once to cover {@code waitNanos}, so that a large transaction need not keep
-   * renewing thousands of leases.
+   * Handles a loaded value that awaits a commit. If the commit does not come quickly, notifies the
+   * waiters and extends the lease to cover {@code waitNanos}. That single extension saves a large
+   * transaction from repeatedly renewing thousands of leases.
    */
   void onCommitPending(@Nullable FillLease lease, long waitNanos) {
     LoadAttempt<K, V> deferred = runningLoad;
@@ -221,9 +221,9 @@ final class Hedging<K, V> {
   }
 
   /**
-   * Lets a caller run its method instead of waiting for another transaction's commit. This applies
-   * if the caller's own puts await a commit too, because the two transactions could wait for each
-   * other. Returns whether the caller has left the flight.
+   * Keeps two transactions from waiting for each other's commit. If both the loaded value and the
+   * caller's own puts await a commit, the caller stops waiting and runs its method. Returns whether
+   * the caller has left the flight.
    */
   private boolean trySkipCommitWait(Call<K, V> call, LoadStatus awaited) {
     boolean leaves =
@@ -272,7 +272,7 @@ final class Hedging<K, V> {
     handOffWaiters(callers.isEmpty() ? null : callers.all().get(0));
   }
 
-  /** Marks the load as queued for a permit. Nobody hedges it then, as a hedge would queue too. */
+  /** Marks the load as queued for a permit. This prevents a hedge, which would only queue too. */
   void onQueuedForPermit(@Nullable FillLease lease) {
     publishLoadStatus(lease, new LoadStatus(0, hedgeCount, Phase.QUEUED), 0);
   }
@@ -324,9 +324,9 @@ final class Hedging<K, V> {
 
   private long nanosUntilOverdue(Call<K, V> waiter) {
     LoadStatus running = requireNonNull(loadStatus);
-    // A waiter that holds a database connection hedges sooner. If this load owns the lease, another
-    // process may have such a waiter, so apply that shorter delay to local waiters too. They are
-    // then already watching the store when the other process starts its hedge.
+    // A waiter that holds a database connection hedges sooner. If this load owns the lease, such a
+    // waiter may exist in another process. Use the shorter delay for all local waiters too, so that
+    // they are already watching the store when the other process starts its hedge.
     boolean early =
         ownedLease != null
             ? policy.waitersMayHoldDbConnections()
@@ -362,7 +362,8 @@ final class Hedging<K, V> {
     List<Call<K, V>> nested = due.stream().filter(this::mayBeNestedCall).toList();
     if (!nested.isEmpty()) {
       // The running loader may have made these calls on other threads and be waiting for them, so
-      // give them a separate load. Do not store its result, which could displace the loader's.
+      // give them a separate load. That load stores nothing, because its result could displace the
+      // running loader's result.
       nestedLoadCount++;
       loadOverdue = true;
       nested.forEach(this::removeWaiter);
@@ -423,8 +424,8 @@ final class Hedging<K, V> {
       return;
     }
     boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
-    // Do not record the duration if a hedge or a nested load may have finished first. This load may
-    // have been blocked by the other load, and would look slower than it is.
+    // If a hedge or a nested load may have finished first, do not record the duration. That other
+    // load may have blocked this load, which would then look slower than it is.
     if (nestedLoadCount == 0 && (first || (outcome == null && !loadOverdue))) {
       policy.recordLoadTime(
           requireNonNull(ended.loadingCall),

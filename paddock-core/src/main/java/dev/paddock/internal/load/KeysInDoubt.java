@@ -79,8 +79,8 @@ public final class KeysInDoubt {
   }
 
   /**
-   * Returns whether a caller must not share a load. Its transaction may have changed the key's
-   * database row and deleted the key without Paddock noticing.
+   * Returns whether a caller must not share a load. If the key is in doubt, the caller's
+   * transaction may have changed the database row and deleted the key without Paddock noticing.
    */
   public boolean needsOwnLoad(StoreKey key, Claimant caller) {
     return caller.mayWrite() && isInDoubt(key);

@@ -190,8 +190,9 @@ final class LeaseRequests<K, V> {
    */
   long takeUnstoredCounterDelta(AcquireReply reply) {
     long before = lastUnstoredCounter;
-    // Take no first reading of the counter while this process is adding its own load to it. That
-    // load is already recorded locally, and would be counted again as growth of the counter.
+    // If this process is still adding the outcome of its own load to the counter, postpone the
+    // first reading. That outcome is already recorded locally. If it reached the counter after the
+    // first reading, it would be counted twice.
     boolean reporting = before < 0 && table.fillWriter.isReportingOutcome(key);
     lastUnstoredCounter = isHeldByAnother(reply) && !reporting ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.

@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
 /**
  * Chooses the duration of one cache's fill leases, and reports if they are too short. Thread-safe.
  *
- * <p>Unless it is fixed, a lease lasts twice as long as the slowest of the last 100 loads, within
- * the floor and the cap. That approximates a 99th percentile, however rarely the cache loads. The
- * default cap is two fifths of {@code maxWait}, because a lease that outlasts the wait would turn
- * one crash into a failure of every waiter. The price is a duplicate load if a process pauses for
- * about half its lease. Shortening only the first lease would not be enough, because one slow load
+ * <p>An adaptive lease lasts twice as long as the slowest of the last 100 loads, within the floor
+ * and the cap. That approximates a 99th percentile, however rarely the cache loads. The default cap
+ * is two fifths of {@code maxWait}. If a lease outlasted the wait and its holder crashed, every
+ * waiter would fail. Short leases have a price: if a process pauses for about half its lease, the
+ * key is loaded twice. Shortening only the first lease would not be enough, because one slow load
  * would make the next leases outlast the wait again.
  */
 final class LeaseSizing {

@@ -292,9 +292,9 @@ final class LoadAttempt<K, V> {
 
   /**
    * Returns whether a caller that joined mid-load may use the result, although the store has not
-   * ruled out an invalidation. That is allowed if the call began before the load. It is also
-   * allowed if the call and the load both skip the store, because such callers would otherwise wait
-   * for one load after another.
+   * ruled out an invalidation. A call that began before the load may use the result. If the call
+   * and the load both skip the store, the call may use the result too. Without this second rule,
+   * callers that skip the store would wait for one load after another.
    */
   boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0

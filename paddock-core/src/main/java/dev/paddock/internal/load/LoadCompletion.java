@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * decides who is served, who retries and who loads alone. Runs in the flight's serialized tasks.
  *
  * <p>The value is new enough for callers that arrived before the load began. A later caller may
- * have arrived after an invalidation. It normally needs the store to confirm that there was none,
- * in reply to a command that was sent after the caller arrived. Callers for whom the value is new
- * enough get it even if the store fails to write it.
+ * have arrived after an invalidation. Such a caller normally needs the store to confirm that the
+ * key was not invalidated. Only the reply to a command sent after the caller arrived can confirm
+ * that. If the value is new enough for a caller, the caller gets it even if the fill fails.
  */
 final class LoadCompletion<K, V> {
   private static final long MIN_REFRESH_BACKOFF_MILLIS = 1_000;
@@ -191,8 +191,8 @@ final class LoadCompletion<K, V> {
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
     FlightMode mode = parts.mode();
-    // Skip the failure backoff if access was denied, because other callers may have access. Also
-    // skip it after an adopted cache's early refresh, because the backoff could outlast the cached
+    // If access was denied, skip the failure backoff, because other callers may have access. Also
+    // skip the backoff after an adopted cache's early refresh, where it could outlast the cached
     // value and make later misses fail. RefreshSchedule delays the next refresh instead.
     Duration coolDown =
         mode == FlightMode.REFRESH || (loadingCall.hasClaimant() && classified.accessDenied())

@@ -110,8 +110,8 @@ public final class LoadWarnings {
 
   void warnMaxWaitExceeded(Call<?, ?> call) {
     Duration maxWait = call.options.maxWait();
-    // Do not warn if maxWait is 0, which asks to fail fast. If maxWait is at least maxLoadTime, the
-    // warning about maxLoadTime already covers the slow load.
+    // If maxWait is 0, the caller asked to fail fast, so do not warn. If maxWait is at least
+    // maxLoadTime, the warning about maxLoadTime already covers the slow load.
     if (!maxWait.isZero() && maxWait.compareTo(cache.config().maxLoadTime()) < 0) {
       warn(
           call,

@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * Applies {@link ConfirmLoads} to one cache's fills. A <em>receipt</em> is a small key that expires
  * just before its value, so a receipt without a value reveals a delete. Thread-safe.
  *
- * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch the
- * receipt, so Redis may evict it, and it may expire while hits keep its value alive (time to idle).
+ * <p>A put leaves no receipt, and an eviction through Paddock removes the receipt. Hits do not
+ * touch the receipt, so Redis may evict it as unused. If hits keep the value alive (time to idle),
+ * the receipt may also expire long before the value.
  *
  * <p>A value with a TTL of 100 ms or less gets no receipt. A receipt is also gone a minute after a
  * load that stored nothing. If a transaction evicts a key and the key is reloaded before the

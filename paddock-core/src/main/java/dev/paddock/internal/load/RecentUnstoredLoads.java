@@ -139,7 +139,7 @@ public final class RecentUnstoredLoads {
           key.bypassed = ending == UnstoredOutcome.NOT_CACHEABLE || again || follows;
           key.bypassUntilNanos =
               now + Math.max(key.bypassUntilNanos - now, BYPASS_LOAD_TIME_MULTIPLE * loadNanos);
-          // Keep the history beyond the bypass, because a running load may store nothing too.
+          // Keep the history after the bypass ends, in case a running load also stores nothing.
           extendExpiryTo(now + EXPIRY_LOAD_TIME_MULTIPLE * loadNanos);
           if (ending == UnstoredOutcome.NOT_CACHEABLE) {
             key.failureTypes = null;
@@ -187,8 +187,9 @@ public final class RecentUnstoredLoads {
     return update(
             call.storeKey,
             key ->
-                // A caller without a database connection may have timed out waiting for the pool.
-                // Do not share its failure with a caller that already has a connection.
+                // If the failed caller had no database connection, it may have timed out waiting
+                // for the pool. Do not share that failure with a caller that already has a
+                // connection.
                 Optional.ofNullable(key.failure)
                     .filter(
                         any -> key.failedCaller.holdsDbConnection() || !caller.holdsDbConnection())

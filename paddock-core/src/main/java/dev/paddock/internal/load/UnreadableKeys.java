@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An unreadable value may just predate a deployment, so callers share the first load that
  * replaces it. If the key is still unreadable soon afterwards, waiting is useless, so each caller
- * runs its own method. This class has a separate {@link RecentUnstoredLoads}, because the cache's
- * instance would make callers wait again after each hit or fill. Thread-safe.
+ * runs its own method. The cache's {@link RecentUnstoredLoads} makes callers wait again after each
+ * hit or fill, so this class uses a separate instance. Thread-safe.
  */
 public final class UnreadableKeys {
   private final RecentUnstoredLoads recentlyReplaced;
@@ -47,8 +47,8 @@ public final class UnreadableKeys {
 
       @Override
       public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-        // Loads that bypass waiting overlap, so most of their results are not stored. Count them as
-        // replacements anyway, so that the key's callers keep bypassing.
+        // When callers bypass waiting, their loads overlap and most results are not stored. Count
+        // those results as replacements anyway, so that the key's callers keep bypassing.
         if (stored || (bypassed && loaded)) {
           onReplaced(key, loadNanos);
         }

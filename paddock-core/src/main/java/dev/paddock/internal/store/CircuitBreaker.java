@@ -82,7 +82,7 @@ final class CircuitBreaker {
 
   /**
    * The state of a shard's circuit. A circuit becomes {@code REMOVED} when it leaves {@link
-   * #failingShards}. It must not open after that, because no reply could find it to close it.
+   * #failingShards}. Replies cannot find and close a removed circuit, so it must never open.
    */
   private enum State {
     FAILING,

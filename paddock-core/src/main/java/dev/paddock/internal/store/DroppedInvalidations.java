@@ -75,8 +75,8 @@ public final class DroppedInvalidations {
       return false;
     }
     if (entry.loadStartMillis() == 0) {
-      // Values in adopted caches do not record when they were loaded. Treat the value as outdated,
-      // and queue one new invalidation of its key. Calls that begin after that can trust the key.
+      // Values in adopted caches have no load timestamp, so treat this value as outdated. Queue one
+      // new invalidation of the key. Calls that begin after it is queued can trust the key again.
       Long requeuedAt = current.requeuedAtNanos.get(key);
       if (requeuedAt != null && requeuedAt > droppedAt) {
         return sinceNanos - originNanos <= requeuedAt;

@@ -87,8 +87,8 @@ public final class PendingInvalidations {
   }
 
   /**
-   * Returns whether an open circuit blocks a tag invalidation, which writes to both the tag's shard
-   * and the shard of the cache's invalidation timestamp.
+   * Returns whether an open circuit blocks a tag invalidation. The invalidation writes to two
+   * shards: the tag's shard, and the shard that holds the cache's invalidation timestamp.
    */
   private boolean isUnreachable(Target tag) {
     return gateway.isCircuitOpen(tag.key)
@@ -109,8 +109,8 @@ public final class PendingInvalidations {
 
   private List<Target> queuedTags(List<String> tags) {
     List<Target> queued = new ArrayList<>();
-    // Check for a queued clear last. If the queue overflows meanwhile, it adds a clear before it
-    // removes the tags. This loop therefore finds either the tags or the clear.
+    // Check for a queued clear last. If the queue overflows during this loop, a clear is added
+    // before the tags are removed. The loop therefore finds either the tags or the clear.
     for (int i = 0; i <= tags.size(); i++) {
       Target target =
           new Target(BarrierRequest.keyOf(keyPrefix, i < tags.size() ? tags.get(i) : null), true);
@@ -123,8 +123,8 @@ public final class PendingInvalidations {
 
   /**
    * Creates the exception for a command that was not sent because a queued invalidation failed
-   * again. For a write, it copies the invalidation's {@code mayHaveHappened}, because the
-   * invalidation may have changed the same key.
+   * again. The failed invalidation may still have changed the key. If the command is a write, the
+   * exception therefore copies the invalidation's {@code mayHaveHappened}.
    */
   private static StoreException toStoreException(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();

@@ -35,8 +35,8 @@ public final class ProblemTracker {
           Kind.INVALIDATIONS_OVERFLOWED);
 
   /**
-   * How long a long-lived problem stays listed after it was last reported, unless it is resolved
-   * first. {@code INVALIDATIONS_QUEUED} always stays until it is resolved.
+   * How long an unresolved, long-lived problem stays listed after its last report. The exception is
+   * {@code INVALIDATIONS_QUEUED}, which stays listed until it is resolved.
    */
   private static final long LONG_LIVED_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 

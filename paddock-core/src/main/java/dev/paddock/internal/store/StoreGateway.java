@@ -294,8 +294,9 @@ public final class StoreGateway {
       if (extraTimeoutPeriods == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
-      // Count a large batch as making progress until its extra time has passed. That time starts at
-      // the send, so that it is not added to any extension that the store itself grants.
+      // A large batch gets extra time, during which it counts as making progress. The store can
+      // postpone the timeout too. Measure the extra time from when the batch was sent, so that the
+      // two extensions overlap instead of adding up.
       long allowance = extraTimeoutPeriods * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }

@@ -57,8 +57,8 @@ final class StoreHealth {
     if (stored) {
       problems.resolve(cache, Kind.STORE_FULL, shard);
     }
-    // Writes that fail as an outage begins can be reported as WRITES_REJECTED, so the end of the
-    // outage resolves that problem too.
+    // When an outage begins, failed writes can be reported as WRITES_REJECTED. When the outage
+    // ends, resolve that problem too.
     if (problems.resolve(cache, Kind.STORE_UNAVAILABLE, shard) || stored) {
       problems.resolve(cache, Kind.WRITES_REJECTED, shard);
     }
