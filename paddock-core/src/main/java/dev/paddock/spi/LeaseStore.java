@@ -48,8 +48,8 @@ public interface LeaseStore {
 
   /**
    * Returns whether the store executes operations on a lock in the order in which this process
-   * calls them. If one fails, the order need not hold. If this method returns true, Paddock
-   * sends the next acquire without waiting for the reply to a release. The default is false.
+   * calls them. If one fails, the order need not hold. If this method returns true, Paddock sends
+   * the next acquire without waiting for the reply to a release. The default is false.
    */
   default boolean inOrder() {
     return false;

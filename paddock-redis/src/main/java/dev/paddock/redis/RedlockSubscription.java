@@ -36,7 +36,7 @@ final class RedlockSubscription implements HintSubscription {
   private final long[] notificationsByServer;
   private long reportedReleases;
   private Environment.@Nullable Timer timer;
-  private boolean timerAwaitsMajority;
+  private boolean onlyMinorityReleased;
   private boolean closed;
   private int subscribedCount;
   private int failedSubscriptions;
@@ -94,7 +94,7 @@ final class RedlockSubscription implements HintSubscription {
     long[] sorted = notificationsByServer.clone();
     Arrays.sort(sorted);
     boolean majority = sorted[sorted.length - group.majority()] > reportedReleases;
-    if (majority && (timer == null || timerAwaitsMajority)) {
+    if (majority && (timer == null || onlyMinorityReleased)) {
       notifyWaiterAfter((long) (MAX_JITTER_NANOS * group.randomFraction()), false);
     } else if (timer == null) {
       notifyWaiterAfter(
@@ -107,7 +107,7 @@ final class RedlockSubscription implements HintSubscription {
     if (timer != null) {
       timer.cancel();
     }
-    timerAwaitsMajority = onlyMinority;
+    onlyMinorityReleased = onlyMinority;
     timer = group.schedule(() -> serial.execute(this::notifyWaiter), nanos);
   }
 

@@ -38,10 +38,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
         prefix.replaceAll("[*?\\[\\]\\\\]", "\\\\$0").replaceAll("[\\p{Cntrl} \"']", "?"));
   }
 
-  /**
-   * Returns the ACL SETUSER command. It sets no password, so running it does not yet let anyone log
-   * in.
-   */
+  /** Returns the ACL SETUSER command. It sets no password, so that nobody deploys a placeholder. */
   String command() {
     List<String> rules =
         ruleTemplates().stream()

@@ -359,8 +359,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     revoked
         .thenCompose(
             ignored ->
-                clear.deleter.storesUnderEngineKeys()
-                        || unconfirmedWrites.tryBeginUnfilteredClear(clear)
+                clear.deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
                     ? WriteAttempt.startCommand(
                             () -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
                         .thenApply(deleted -> true)

@@ -184,7 +184,7 @@ final class LoadRevoker {
   }
 
   boolean canEvictInOneCommand(Change change) {
-    return change.deleter().storesUnderEngineKeys() && callerLoadsOfKey(change).isEmpty();
+    return change.deleter().knowsValueKeys() && callerLoadsOfKey(change).isEmpty();
   }
 
   CompletableFuture<?> evictInOneCommand(Change change) {

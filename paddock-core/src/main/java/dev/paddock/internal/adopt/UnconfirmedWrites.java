@@ -117,8 +117,7 @@ final class UnconfirmedWrites {
             latestWrites.values().stream()
                 .filter(
                     write ->
-                        write.readPolicy != ReadPolicy.NO_WAIT
-                            && write.deleter.storesUnderEngineKeys())
+                        write.readPolicy != ReadPolicy.NO_WAIT && write.deleter.knowsValueKeys())
                 .toList());
   }
 
@@ -130,7 +129,7 @@ final class UnconfirmedWrites {
                 .filter(
                     clear ->
                         clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
-                .filter(clear -> clear.deleter.storesUnderEngineKeys())
+                .filter(clear -> clear.deleter.knowsValueKeys())
                 .toList());
   }
 

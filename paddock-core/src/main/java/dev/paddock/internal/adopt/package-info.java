@@ -9,10 +9,10 @@
  * <ul>
  *   <li>{@code CacheCoordinator} decides whether a caller that missed loads or waits.
  *   <li>{@code DefaultWriteSequencer} sends and replays writes, {@code UnconfirmedWrites} tracks
- * the unconfirmed ones, and {@code LoadRevoker} revokes leases.
+ *       the unconfirmed ones, and {@code LoadRevoker} revokes leases.
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
- * AdoptedRefresher} runs the refreshes. {@code SelfReadDetector} detects a refresh that read its
- * result from the cache.
+ *       AdoptedRefresher} runs the refreshes. {@code SelfReadDetector} detects a refresh that read
+ *       its result from the cache.
  * </ul>
  *
  * <p>Callers whose reads have failed share loads only with each other. They avoid ordinary loads

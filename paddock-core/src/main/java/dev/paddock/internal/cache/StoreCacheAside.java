@@ -100,7 +100,7 @@ public final class StoreCacheAside<V> implements Deleter {
   }
 
   @Override
-  public boolean storesUnderEngineKeys() {
+  public boolean knowsValueKeys() {
     return true;
   }
 

@@ -38,14 +38,14 @@ public interface Deleter {
    * Returns whether values are stored under the engine's own keys. If not, {@link #deleteAll}
    * ignores its {@link ClearGuard}.
    */
-  boolean storesUnderEngineKeys();
+  boolean knowsValueKeys();
 
   /**
    * Returns whether this process takes leases on {@linkplain KeyRange#SIGNAL_PREFIX signal keys}. A
    * put does not touch the signal key, so it has to revoke those leases explicitly.
    */
   default boolean usesSignalKeys() {
-    return !storesUnderEngineKeys();
+    return !knowsValueKeys();
   }
 
   /** Returns a deleter for replays, whose commands to a dead shard do not delay other commands. */

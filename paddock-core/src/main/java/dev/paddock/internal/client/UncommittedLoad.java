@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>frees its lease, because nobody may wait for a row that can be rolled back. A put that
- * waits for the commit keeps the lease, since its waiters get only committed values;
+ *       waits for the commit keeps the lease, since its waiters get only committed values;
  *   <li>evicts again if its value is rejected. The stored value may be the old row, which would
- * hide the change from the transaction and outlast the commit;
+ *       hide the change from the transaction and outlast the commit;
  *   <li>evicts at a rollback, because the transaction has stopped the loads that would have
- * repaired the key.
+ *       repaired the key.
  * </ol>
  *
  * <p>The load still takes the lease first, because an eviction can revoke a fill but not a plain
@@ -44,9 +44,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Step 2 applies only if the miss follows another client's delete, and a different value is
- * stored. The eviction removes the receipt, so only another delete can repeat step 2.
+ *       stored. The eviction removes the receipt, so only another delete can repeat step 2.
  *   <li>If a later load has begun, step 3 is skipped, because the later value will replace this
- * load's value. The same rule holds for a confirming load, which runs in place of all later loads.
+ *       load's value. The same rule holds for a confirming load, which runs in place of all later
+ *       loads.
  * </ul>
  *
  * <p>If a transaction deletes a key through a template, another caller's old row can therefore

@@ -249,6 +249,7 @@ public final class FailureClassifier {
     return failure.getCause() != null || mayBeConnectionError(failure);
   }
 
+  /** SQL states of class 08 mean a connection error. */
   private static boolean mayBeConnectionError(Throwable sqlFailure) {
     return !(sqlState(sqlFailure) instanceof String state) || state.startsWith("08");
   }

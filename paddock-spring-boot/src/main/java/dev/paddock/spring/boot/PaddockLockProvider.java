@@ -42,8 +42,7 @@ import org.apache.commons.logging.LogFactory;
  * crashed job keeps its lock until its current lease expires. That can be sooner than {@code
  * lockAtMostFor} or {@code lockAtLeastFor}. If {@code lockAtMostFor} is under 2 seconds, the lease
  * can still last 2 seconds. A name with control characters or more than 200 characters is stored as
- * its first 100
- * characters, a {@code #} and a hash.
+ * its first 100 characters, a {@code #} and a hash.
  *
  * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
  * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the

@@ -113,7 +113,7 @@ final class AdoptedWritesTest {
     }
 
     @Override
-    public boolean storesUnderEngineKeys() {
+    public boolean knowsValueKeys() {
       return direct;
     }
 

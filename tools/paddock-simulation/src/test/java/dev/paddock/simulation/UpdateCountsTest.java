@@ -37,7 +37,7 @@ final class UpdateCountsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"EVICTS", "DELETES"})
-  void transactions_thatReadTheirChangeBack_areNoLessFreshThanWithPlainCaching(Change change) {
+  void readingBack_givesNoMoreOldReadsAndFewerWrongKeysThanPlainCaching(Change change) {
     Count paddock = report.updates.totalFor(change);
     Count control = report.updatesOfControl.totalFor(change);
 

@@ -24,6 +24,7 @@ public final class CacheAliases {
 
   /**
    * The names in annotations that lead to one cache, such as {@code plans#1h} and {@code plans#5m}.
+   *
    * @param configuredName the first name that has properties, or null if none has. The cache's
    *     actual name is tried before the declared names
    */

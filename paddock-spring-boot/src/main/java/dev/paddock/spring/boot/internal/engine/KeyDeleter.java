@@ -32,7 +32,7 @@ public class KeyDeleter extends RedisDeleter {
 
   @Override
   public Deleter forReplay() {
-    return storesUnderEngineKeys() ? new KeyDeleter(route.serverState(), route, true) : this;
+    return knowsValueKeys() ? new KeyDeleter(route.serverState(), route, true) : this;
   }
 
   @Override
@@ -52,7 +52,7 @@ public class KeyDeleter extends RedisDeleter {
 
   /** Returns whether the key may be on another shard than the one the application writes to. */
   protected final boolean isOffShard(byte[] key) {
-    return (storesUnderEngineKeys() && !isForReplay)
+    return (knowsValueKeys() && !isForReplay)
         ? route.serverState().mayBeOnOtherShard(key)
         : !route.serverState().isCrossSlotAtomic();
   }

@@ -99,6 +99,7 @@ final class CacheHealth {
    * Returns whether to poll for a value that is still missing after its load has ended. The put may
    * be delayed, but more often the value belongs to another tenant or was evicted. So once polling
    * has found nothing, this method returns false for a while.
+   *
    * @param outdated whether the load ended before the caller's miss
    */
   boolean shouldAwaitLatePut(boolean outdated) {

@@ -76,7 +76,7 @@ final class LeaseRevoker extends KeyDeleter {
   }
 
   @Override
-  public boolean storesUnderEngineKeys() {
+  public boolean knowsValueKeys() {
     return false;
   }
 

@@ -186,7 +186,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
         return false;
       }
     }
-    return (interceptor.protection().protectsAllMethods()
+    return (interceptor.protection().protectsNonSyncMethods()
             || requireNonNull(currentOperation).isSync())
         && ReturnKind.of(method) != ReturnKind.UNSUPPORTED;
   }

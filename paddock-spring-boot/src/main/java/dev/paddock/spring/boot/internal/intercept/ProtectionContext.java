@@ -102,7 +102,7 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
     if (properties.isRequireRedis() && adoption.stores().isEmpty()) {
       beans.getBeansOfType(Paddock.class);
     }
-    if (protectsAllMethods()
+    if (protectsNonSyncMethods()
         && adoption.stores().stream().allMatch(store -> WriterRegistry.of(store).isEmpty())
         && !Beans.existingSingletons(beans, CacheMethods.class).isEmpty()) {
       aspects.stream()
@@ -156,7 +156,7 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
     return summary;
   }
 
-  boolean protectsAllMethods() {
+  boolean protectsNonSyncMethods() {
     return properties.isProtectAll();
   }
 

@@ -20,6 +20,7 @@ import org.springframework.context.SmartLifecycle;
  * shutdown. The engine logs through {@code java.util.logging}. Both Spring Boot and the JVM's
  * shutdown remove that library's handlers before any bean is destroyed, so the warnings would be
  * lost.
+ *
  * <p>This bean is a post-processor only so that it is created before the engines and destroyed
  * after them.
  */

@@ -29,7 +29,7 @@ class TemplateDeleter extends KeyDeleter {
   }
 
   @Override
-  public boolean storesUnderEngineKeys() {
+  public boolean knowsValueKeys() {
     return plainTemplateAndFactory;
   }
 

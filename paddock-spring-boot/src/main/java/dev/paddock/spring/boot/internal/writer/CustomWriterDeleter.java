@@ -17,7 +17,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   }
 
   @Override
-  public boolean storesUnderEngineKeys() {
+  public boolean knowsValueKeys() {
     return false;
   }
 
