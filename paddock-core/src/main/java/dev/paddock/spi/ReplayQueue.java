@@ -328,7 +328,7 @@ public final class ReplayQueue<T> {
     return shards;
   }
 
-  private void sendBatch(List<T> targets, int from, long pauseNanos, Runnable done) {
+  private void sendBatch(List<T> targets, int from, long pauseNanos, Runnable onDone) {
     int to = Math.min(targets.size(), from + BATCH_SIZE);
     List<CompletableFuture<?>> batch = new ArrayList<>();
     targets.subList(from, to).forEach(target -> batch.add(replay(target)));
@@ -337,8 +337,8 @@ public final class ReplayQueue<T> {
         (nothing, error) -> {
           if (to == targets.size()
               || batch.stream().allMatch(CompletableFuture::isCompletedExceptionally)
-              || schedule(() -> sendBatch(targets, to, pauseNanos, done), pauseNanos) == null) {
-            done.run();
+              || schedule(() -> sendBatch(targets, to, pauseNanos, onDone), pauseNanos) == null) {
+            onDone.run();
           }
         });
   }

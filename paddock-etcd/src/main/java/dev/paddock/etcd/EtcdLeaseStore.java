@@ -78,12 +78,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   EtcdLeaseStore(
-      List<Client> clients,
+      List<Client> clientList,
       boolean ownsClients,
       String address,
       Environment environment,
       StoreOptions options) {
-    this.members = new EtcdClients(clients, environment);
+    this.members = new EtcdClients(clientList, environment);
     this.operationTimeoutMillis = options.commandTimeout().toMillis() * MAX_ROUND_TRIPS;
     this.ownsClients = ownsClients;
     this.address = address;
@@ -134,9 +134,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       return CompletableFuture.failedFuture(EtcdErrors.closed("ACQUIRE", request.name()));
     }
     long askedNanos = environment.nanoTime();
-    LockAttempt own = new LockAttempt(request.holder());
-    attempts.putIfAbsent(request.owner(), own);
-    scheduleRemoval(request.owner(), own, request.leaseMillis());
+    LockAttempt attempt = new LockAttempt(request.holder());
+    attempts.putIfAbsent(request.owner(), attempt);
+    scheduleRemoval(request.owner(), attempt, request.leaseMillis());
     CompletableFuture<LeaseReply> reply =
         grantEtcdLease("ACQUIRE", request.name(), request.leaseMillis())
             .thenApply(
@@ -144,7 +144,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     new GrantedLease(
                         answer.getID(),
                         answer.getTTL(),
-                        own.tryBeginKeyWrite(
+                        attempt.tryBeginKeyWrite(
                             new KeyLeaseTracker(environment, answer.getID(), request.leaseMillis()),
                             answer.getTTL())))
             .thenCompose(
@@ -155,11 +155,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   }
                   long waited = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - askedNanos);
                   if (waited > request.validForMillis()) {
-                    removeAndRevoke(request.owner(), own, lease.id());
+                    removeAndRevoke(request.owner(), attempt, lease.id());
                     return CompletableFuture.completedFuture(
                         new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0));
                   }
-                  return putKeyIfAbsent(request, own, lease);
+                  return putKeyIfAbsent(request, attempt, lease);
                 });
     CompletionStage<LeaseReply> watched = reply;
     watched.whenComplete(
@@ -168,12 +168,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             return;
           }
           boolean notWritten =
-              own.abandonIfUnsent() == LockAttempt.State.AWAITING_LEASE
+              attempt.abandonIfUnsent() == LockAttempt.State.AWAITING_LEASE
                   || !EtcdErrors.of("ACQUIRE", request.name(), error).mayHaveHappened();
           // If the key may have been written, keep the attempt. LeaseLock then sends a release,
           // which needs the attempt to find the etcd lease to revoke.
           if (notWritten) {
-            removeAndRevoke(request.owner(), own, own.etcdLeaseId());
+            removeAndRevoke(request.owner(), attempt, attempt.etcdLeaseId());
           }
         });
     return reply;
@@ -182,7 +182,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private record GrantedLease(long id, long ttlSeconds, boolean stillNeeded) {}
 
   private CompletableFuture<LeaseReply> putKeyIfAbsent(
-      LeaseRequest request, LockAttempt own, GrantedLease lease) {
+      LeaseRequest request, LockAttempt attempt, GrantedLease lease) {
     ByteSequence key = LeaseRecord.key(request.name());
     ByteSequence value =
         new LeaseRecord(request.owner(), lease.ttlSeconds(), request.holder()).value();
@@ -205,9 +205,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             answer -> {
               KeyValue found = firstOrNull(answer.getGetResponses().get(0));
               if (found != null && found.getLease() == lease.id()) {
-                attempts.put(request.owner(), own);
+                attempts.put(request.owner(), attempt);
                 return CompletableFuture.completedFuture(
-                    own.markHeld(found.getCreateRevision(), validMillis));
+                    attempt.markHeld(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
                 // This owner already holds the lock. Extend it, and revoke the unused etcd lease.
@@ -217,7 +217,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     .thenApply(extension -> toAcquireReply(token, extension))
                     .toCompletableFuture();
               }
-              removeAndRevoke(request.owner(), own, lease.id());
+              removeAndRevoke(request.owner(), attempt, lease.id());
               return CompletableFuture.completedFuture(
                   new LeaseReply(LeaseReply.Status.HELD, 0, 0));
             });
@@ -234,8 +234,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return found.isEmpty() ? null : found.get(0);
   }
 
-  private static boolean owns(String owner, KeyValue found) {
-    return LeaseRecord.parseOwner(found.getValue()).equals(owner);
+  private static boolean owns(String owner, KeyValue lockKey) {
+    return LeaseRecord.parseOwner(lockKey.getValue()).equals(owner);
   }
 
   private CompletableFuture<LeaseGrantResponse> grantEtcdLease(
@@ -248,26 +248,26 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   /** Schedules the attempt to be removed from memory once its lease has expired. */
-  private void scheduleRemoval(String owner, LockAttempt own, long leaseMillis) {
+  private void scheduleRemoval(String owner, LockAttempt attempt, long leaseMillis) {
     try {
-      own.replaceRemovalTimer(
+      attempt.replaceRemovalTimer(
           environment.schedule(
-              () -> removeAttempt(owner, own),
+              () -> removeAttempt(owner, attempt),
               TimeUnit.MILLISECONDS.toNanos(leaseMillis + operationTimeoutMillis)));
     } catch (RejectedExecutionException e) {
-      removeAttempt(owner, own);
+      removeAttempt(owner, attempt);
     }
   }
 
-  private void removeAttempt(String owner, @Nullable LockAttempt own) {
-    if (own != null) {
-      own.replaceRemovalTimer(() -> {});
-      attempts.remove(owner, own);
+  private void removeAttempt(String owner, @Nullable LockAttempt attempt) {
+    if (attempt != null) {
+      attempt.replaceRemovalTimer(() -> {});
+      attempts.remove(owner, attempt);
     }
   }
 
-  private void removeAndRevoke(String owner, LockAttempt own, long etcdLease) {
-    removeAttempt(owner, own);
+  private void removeAndRevoke(String owner, LockAttempt attempt, long etcdLease) {
+    removeAttempt(owner, attempt);
     revokeInBackground(etcdLease);
   }
 
@@ -284,13 +284,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (closed.get()) {
       return CompletableFuture.failedFuture(EtcdErrors.closed("EXTEND", name));
     }
-    LockAttempt own = attempts.get(owner);
-    KeyLeaseTracker ttl = own == null ? null : own.leaseTracker();
-    if (own != null && ttl != null) {
-      scheduleRemoval(owner, own, ttl.recordExtension(leaseMillis));
-      long etcdLease = ttl.leaseToKeepAlive(leaseMillis);
+    LockAttempt attempt = attempts.get(owner);
+    KeyLeaseTracker tracker = attempt == null ? null : attempt.leaseTracker();
+    if (attempt != null && tracker != null) {
+      scheduleRemoval(owner, attempt, tracker.recordExtension(leaseMillis));
+      long etcdLease = tracker.leaseToKeepAlive(leaseMillis);
       return etcdLease == 0
-          ? extendWithNewEtcdLease(name, owner, token, leaseMillis, ttl)
+          ? extendWithNewEtcdLease(name, owner, token, leaseMillis, tracker)
           : extend(name, owner, token, leaseMillis, etcdLease);
     }
     return readLockKey("EXTEND", name)
@@ -304,14 +304,14 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   }
 
   private CompletableFuture<LeaseExtension> extendWithNewEtcdLease(
-      String name, String owner, long token, long leaseMillis, KeyLeaseTracker ttl) {
+      String name, String owner, long token, long leaseMillis, KeyLeaseTracker tracker) {
     return readLockKey("EXTEND", name)
         .thenCompose(
             response -> {
               KeyValue found = firstOrNull(response);
               KeyLeaseTracker.LeaseMove move =
                   found != null && isSameLease(owner, token, found)
-                      ? ttl.beginMove(leaseMillis)
+                      ? tracker.beginMove(leaseMillis)
                       : null;
               if (found == null || move == null) {
                 removeAttempt(owner, attempts.get(owner));
@@ -321,9 +321,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .thenCompose(
                       lease -> {
                         if (lease.isEmpty()) {
-                          return extendWithNewEtcdLease(name, owner, token, leaseMillis, ttl);
+                          return extendWithNewEtcdLease(name, owner, token, leaseMillis, tracker);
                         }
-                        ttl.completeMove(move, lease.get().getID());
+                        tracker.completeMove(move, lease.get().getID());
                         return CompletableFuture.completedFuture(
                             new LeaseExtension(
                                 true, validMillis(leaseMillis, lease.get().getTTL())));
@@ -331,8 +331,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  private static boolean isSameLease(String owner, long token, KeyValue found) {
-    return found.getCreateRevision() == token && owns(owner, found);
+  private static boolean isSameLease(String owner, long token, KeyValue lockKey) {
+    return lockKey.getCreateRevision() == token && owns(owner, lockKey);
   }
 
   private CompletableFuture<GetResponse> readLockKey(String operation, String name) {
@@ -395,28 +395,28 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (closed.get()) {
       return CompletableFuture.failedFuture(EtcdErrors.closed("RELEASE", name));
     }
-    LockAttempt own = attempts.get(owner);
-    if (own == null) {
+    LockAttempt attempt = attempts.get(owner);
+    if (attempt == null) {
       return releaseUntracked(name, owner);
     }
-    LockAttempt.State before = own.abandonIfUnsent();
+    LockAttempt.State before = attempt.abandonIfUnsent();
     if (before == LockAttempt.State.AWAITING_LEASE || before == LockAttempt.State.ABANDONED) {
-      removeAttempt(owner, own);
+      removeAttempt(owner, attempt);
       return CompletableFuture.completedFuture(false);
     }
-    ByteSequence value = new LeaseRecord(owner, own.initialTtlSeconds(), own.holderLabel()).value();
+    ByteSequence value = new LeaseRecord(owner, attempt.initialTtlSeconds(), attempt.holderLabel()).value();
     return deleteIfValueMatches(name, value)
         .thenCompose(
             deleted -> {
               if (before == LockAttempt.State.HELD) {
-                removeAndRevoke(owner, own, own.etcdLeaseId());
+                removeAndRevoke(owner, attempt, attempt.etcdLeaseId());
                 return CompletableFuture.completedFuture(deleted);
               }
               // Wait for the etcd lease to be revoked, so that a put still in transit fails.
-              return revokeEtcdLease(name, own.etcdLeaseId())
+              return revokeEtcdLease(name, attempt.etcdLeaseId())
                   .thenApply(
                       revoked -> {
-                        removeAttempt(owner, own);
+                        removeAttempt(owner, attempt);
                         return deleted;
                       });
             });
@@ -465,12 +465,12 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     if (closed.get()) {
       return CompletableFuture.failedFuture(EtcdErrors.closed("RELEASE", name));
     }
-    LockAttempt own = attempts.get(owner);
-    KeyLeaseTracker ttl = own == null ? null : own.leaseTracker();
-    if (ttl != null) {
-      ttl.forbidMoves();
+    LockAttempt attempt = attempts.get(owner);
+    KeyLeaseTracker tracker = attempt == null ? null : attempt.leaseTracker();
+    if (tracker != null) {
+      tracker.forbidMoves();
     }
-    removeAttempt(owner, own);
+    removeAttempt(owner, attempt);
     return readLockKey("RELEASE", name)
         .thenCompose(
             response -> {
@@ -488,9 +488,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   /** Moves a key to a new etcd lease. Completes empty if the key has changed since it was read. */
   private CompletableFuture<Optional<LeaseGrantResponse>> moveToNewLease(
-      String operation, String name, KeyValue found, long millis) {
+      String operation, String name, KeyValue lockKey, long millis) {
     ByteSequence key = LeaseRecord.key(name);
-    Cmp unchanged = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(found.getModRevision()));
+    Cmp unchanged = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(lockKey.getModRevision()));
     return grantEtcdLease(operation, name, millis)
         .thenCompose(
             lease -> {
@@ -505,7 +505,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                               .txn()
                               .If(unchanged)
                               .Then(
-                                  Op.put(key, found.getValue(), onLease),
+                                  Op.put(key, lockKey.getValue(), onLease),
                                   Op.get(key, GetOption.DEFAULT))
                               .Else(Op.get(key, GetOption.DEFAULT))
                               .commit())
@@ -515,7 +515,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         // resent copy of this command may already have moved the key.
                         KeyValue now = firstOrNull(answer.getGetResponses().get(0));
                         boolean moved = now != null && now.getLease() == lease.getID();
-                        revokeInBackground(moved ? found.getLease() : lease.getID());
+                        revokeInBackground(moved ? lockKey.getLease() : lease.getID());
                         return moved ? Optional.of(lease) : Optional.empty();
                       });
             });
@@ -547,10 +547,10 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
-    LockAttempt own = attempts.get(owner);
+    LockAttempt attempt = attempts.get(owner);
     return watches.watchForLoss(
         name,
-        own == null ? 0 : own.fencingToken() + 1,
+        attempt == null ? 0 : attempt.fencingToken() + 1,
         signal -> {
           if (signal == Signal.LOST) {
             removeAttempt(owner, attempts.get(owner));

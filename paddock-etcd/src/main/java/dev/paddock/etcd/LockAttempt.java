@@ -42,10 +42,10 @@ final class LockAttempt {
   }
 
   /** Records the granted etcd lease. Returns false if the attempt has been abandoned. */
-  boolean tryBeginKeyWrite(KeyLeaseTracker granted, long seconds) {
+  boolean tryBeginKeyWrite(KeyLeaseTracker tracker, long seconds) {
     lock.lock();
     try {
-      leaseTracker = granted;
+      leaseTracker = tracker;
       initialTtlSeconds = seconds;
       if (state != State.AWAITING_LEASE) {
         return false;

@@ -363,8 +363,8 @@ public final class FencedRow {
     }
   }
 
-  private void checkColumnCount(String what, List<String> names, List<?> given) {
-    if (names.size() != given.size()) {
+  private void checkColumnCount(String what, List<String> names, List<?> values) {
+    if (names.size() != values.size()) {
       throw new IllegalArgumentException(
           table
               + " has the "
@@ -372,7 +372,7 @@ public final class FencedRow {
               + " columns "
               + names
               + ", but "
-              + given.size()
+              + values.size()
               + " values were given");
     }
   }
@@ -400,8 +400,8 @@ public final class FencedRow {
 
   /** The fence columns of a row. The token is 0 if the row has never been fenced. */
   private record Fence(long token, @Nullable String uniqueId) {
-    boolean rejects(long other, String otherId) {
-      return other < token || (other == token && !otherId.equals(uniqueId));
+    boolean rejects(long otherToken, String otherId) {
+      return otherToken < token || (otherToken == token && !otherId.equals(uniqueId));
     }
   }
 

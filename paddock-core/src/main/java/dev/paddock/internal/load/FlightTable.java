@@ -116,9 +116,9 @@ public final class FlightTable<K, V> {
 
   /**
    * Adds calls to their key's flight, or starts separate loads for those that must not wait. {@code
-   * missing} means that a read has just missed.
+   * missKnown} means that a read has just missed.
    */
-  public void joinOrStart(List<Call<K, V>> calls, boolean missing) {
+  public void joinOrStart(List<Call<K, V>> calls, boolean missKnown) {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
       boolean bypasses = waitPolicy.recordCallAndCheckBypass(call);
@@ -130,21 +130,21 @@ public final class FlightTable<K, V> {
         sharing.add(call);
       }
     }
-    Flight<K, V> running = sharing.isEmpty() ? null : startIfAbsent(sharing, missing);
+    Flight<K, V> running = sharing.isEmpty() ? null : startIfAbsent(sharing, missKnown);
     if (running != null) {
       sharing.forEach(running::join);
     }
   }
 
   /** Returns the key's joinable flight, or starts one for the calls and returns null. */
-  private @Nullable Flight<K, V> startIfAbsent(List<Call<K, V>> calls, boolean missing) {
+  private @Nullable Flight<K, V> startIfAbsent(List<Call<K, V>> calls, boolean missKnown) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
         calls.get(0).nextAttempt.isLocalOnly() ? localOnlyFlights : joinableFlights;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
-          new Flight<>(lastFlightId.incrementAndGet(), this, key, FlightMode.SHARED, null, missing);
+          new Flight<>(lastFlightId.incrementAndGet(), this, key, FlightMode.SHARED, null, missKnown);
       running = flights.putIfAbsent(key, flight);
       if (running == null) {
         registerAndStart(flight, calls, null);
@@ -177,9 +177,9 @@ public final class FlightTable<K, V> {
   }
 
   /** Starts an early refresh in an adopted cache, in a flight that other callers cannot join. */
-  public void startUnsharedRefresh(ClaimCall<K, V> call, StoredEntry due) {
+  public void startUnsharedRefresh(ClaimCall<K, V> call, StoredEntry entry) {
     call.startRefreshing(null);
-    registerAndStart(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
+    registerAndStart(newFlight(call.storeKey, FlightMode.REFRESH, entry), List.of(call), null);
   }
 
   /** Submits a bulk load as one background refresh. Returns false if it is rejected. */
@@ -221,8 +221,8 @@ public final class FlightTable<K, V> {
     registerAndStart(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
 
-  private Flight<K, V> newFlight(StoreKey key, FlightMode mode, @Nullable StoredEntry early) {
-    return new Flight<>(lastFlightId.incrementAndGet(), this, key, mode, early, false);
+  private Flight<K, V> newFlight(StoreKey key, FlightMode mode, @Nullable StoredEntry entryToRefresh) {
+    return new Flight<>(lastFlightId.incrementAndGet(), this, key, mode, entryToRefresh, false);
   }
 
   private void registerAndStart(

@@ -128,9 +128,9 @@ final class Hedging<K, V> {
    * takeover, returns false. In that case the current holder began loading after this flight's
    * caller arrived, so the caller can borrow the holder's lease instead.
    */
-  boolean tryScheduleTakeover(AcquireReply held) {
+  boolean tryScheduleTakeover(AcquireReply reply) {
     boolean first = leaseToTakeOver == null;
-    leaseToTakeOver = held;
+    leaseToTakeOver = reply;
     return first;
   }
 
@@ -277,15 +277,15 @@ final class Hedging<K, V> {
     publishLoadStatus(lease, new LoadStatus(0, hedgeCount, Phase.QUEUED), 0);
   }
 
-  void onLoadStarted(LoadAttempt<K, V> started, @Nullable FillLease lease) {
+  void onLoadStarted(LoadAttempt<K, V> load, @Nullable FillLease lease) {
     if (!policy.isAdaptive()) {
       return;
     }
-    Call<K, V> loadingCall = requireNonNull(started.loadingCall);
-    if (hedgeCount > 0 && runningLoad != started) {
+    Call<K, V> loadingCall = requireNonNull(load.loadingCall);
+    if (hedgeCount > 0 && runningLoad != load) {
       policy.warnings.reportHedge(loadingCall);
     }
-    runningLoad = started;
+    runningLoad = load;
     ownedLease = lease;
     loadStatus = policy.loadStatusFor(loadingCall, hedgeCount);
     runningSinceNanos = engine.env().nanoTime();
@@ -293,17 +293,17 @@ final class Hedging<K, V> {
     waiters().forEach(this::scheduleOverdueCheck);
   }
 
-  private void publishLoadStatus(@Nullable FillLease lease, LoadStatus actual, long minMillis) {
+  private void publishLoadStatus(@Nullable FillLease lease, LoadStatus status, long minMillis) {
     LoadStatus stored = LoadStatus.decode(acquireArgs.encodedStatus);
     if (lease != null
         && acquireArgs.encodedStatus != 0
-        && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
-      acquireArgs = new AcquireArgs(actual.encode(), StoredEntry.NO_EPOCH, 0);
+        && (stored.phase() != status.phase() || stored.hedges() != status.hedges())) {
+      acquireArgs = new AcquireArgs(status.encode(), StoredEntry.NO_EPOCH, 0);
       lastStatusUpdate =
           lastStatusUpdate.thenCompose(
               sent ->
                   table.fillWriter.publishLoadStatus(
-                      flight.key(), lease, actual.encode(), minMillis));
+                      flight.key(), lease, status.encode(), minMillis));
     }
   }
 
@@ -382,10 +382,10 @@ final class Hedging<K, V> {
   }
 
   /** Sends the waiters and all future callers to another flight. Only the loading caller stays. */
-  void handOffWaiters(@Nullable Call<K, V> loading) {
+  void handOffWaiters(@Nullable Call<K, V> loadingCall) {
     table.makeUnjoinable(flight.key(), flight);
     List<Call<K, V>> others = callers.all();
-    others.removeIf(call -> call == loading || call.hasEnded());
+    others.removeIf(call -> call == loadingCall || call.hasEnded());
     for (Call<K, V> call : others) {
       call.nextAttempt.prepareToChangeFlight();
       removeWaiter(call);
@@ -406,12 +406,12 @@ final class Hedging<K, V> {
 
   /**
    * Returns the waiters that moved to another flight but can still use this load's result. Those
-   * that joined after the load began must also pass the {@code late} test.
+   * that joined after the load began must also pass the {@code mayShare} test.
    */
-  List<Call<K, V>> eligibleFormerWaiters(Predicate<Call<K, V>> late) {
+  List<Call<K, V>> eligibleFormerWaiters(Predicate<Call<K, V>> mayShare) {
     List<Call<K, V>> waiters = new ArrayList<>();
     for (FormerWaiter<K, V> each : formerWaiters) {
-      if (!each.call.chosenToLoad && (each.arrivedBeforeLoad || late.test(each.call))) {
+      if (!each.call.chosenToLoad && (each.arrivedBeforeLoad || mayShare.test(each.call))) {
         waiters.add(each.call);
       }
     }
@@ -419,7 +419,7 @@ final class Hedging<K, V> {
   }
 
   /** Records a successful load's duration. The outcome is null if no fill was sent or answered. */
-  void onLoaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
+  void onLoaded(LoadAttempt<K, V> load, @Nullable FillOutcome outcome) {
     if (!policy.isAdaptive()) {
       return;
     }
@@ -428,8 +428,8 @@ final class Hedging<K, V> {
     // load may have blocked this load, which would then look slower than it is.
     if (nestedLoadCount == 0 && (first || (outcome == null && !loadOverdue))) {
       policy.recordLoadTime(
-          requireNonNull(ended.loadingCall),
-          ended.loadNanos(),
+          requireNonNull(load.loadingCall),
+          load.loadNanos(),
           requireNonNull(loadStatus).usualLoadMillis(),
           hedgeCount > 0 || outcome == FillOutcome.STORED_LATE);
     }

@@ -132,11 +132,11 @@ final class KeyPoller {
 
   // Compared by identity, to ignore a subscription that has since been closed.
   @SuppressWarnings("ReferenceEquality")
-  private void onSubscribeResult(HintSubscription opened, @Nullable Boolean ready) {
-    if (opened == subscription) {
+  private void onSubscribeResult(HintSubscription newSubscription, @Nullable Boolean ready) {
+    if (newSubscription == subscription) {
       events.subscribeCompleted(Boolean.TRUE.equals(ready));
     }
-    if (opened == subscription && Boolean.TRUE.equals(ready)) {
+    if (newSubscription == subscription && Boolean.TRUE.equals(ready)) {
       pollIntervalNanos = SUBSCRIBED_POLL_INTERVAL_NANOS;
       onNotification(null);
     }

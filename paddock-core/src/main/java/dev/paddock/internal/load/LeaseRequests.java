@@ -225,8 +225,8 @@ final class LeaseRequests<K, V> {
   }
 
   /** Copies the holder's lease, so that this load can store its value without owning one. */
-  FillLease borrowLease(AcquireReply held) {
-    return leaseOf(held, true);
+  FillLease borrowLease(AcquireReply reply) {
+    return leaseOf(reply, true);
   }
 
   private FillLease leaseOf(AcquireReply reply, boolean borrowed) {

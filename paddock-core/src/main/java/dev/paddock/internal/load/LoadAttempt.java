@@ -204,19 +204,19 @@ final class LoadAttempt<K, V> {
   }
 
   /** Encodes the value on the loader's thread, both for storing it and for copying it. */
-  private void encodeResult(LoadRun<K, V> ended) {
-    if (ended.isCachingSkipped() && !copiesUncachedValues()) {
+  private void encodeResult(LoadRun<K, V> endedRun) {
+    if (endedRun.isCachingSkipped() && !copiesUncachedValues()) {
       return;
     }
     try {
-      ended.encodedValue = cache.coder().encode(ended.value());
+      endedRun.encodedValue = cache.coder().encode(endedRun.value());
     } catch (RuntimeException | Error e) {
-      if (ended.isCachingSkipped()) {
+      if (endedRun.isCachingSkipped()) {
         return;
       }
       cache.events().reportUnstorableValue(key, "the codec could not encode a value");
       if (mayStoreResult) {
-        ended.failWith(e);
+        endedRun.failWith(e);
       }
     }
   }

@@ -94,16 +94,16 @@ final class LoadCompletion<K, V> {
     return false;
   }
 
-  private void fill(FillLease held, FillRequest request) {
-    if (!held.borrowed && flight.state() == FlightState.LOADING) {
+  private void fill(FillLease heldLease, FillRequest request) {
+    if (!heldLease.borrowed && flight.state() == FlightState.LOADING) {
       table.leaseSizer.recordLeaseEnd(
-          key, held.leaseMillis(), held.renewals(), held.expiredLocally());
+          key, heldLease.leaseMillis(), heldLease.renewals(), heldLease.expiredLocally());
     }
     startAwaitingConfirmation();
     table.fillWriter.fill(
         request,
         load.tagVersions,
-        !held.borrowed,
+        !heldLease.borrowed,
         outcome -> parts.serial().execute(() -> onFilled(request, outcome)));
   }
 
@@ -124,11 +124,11 @@ final class LoadCompletion<K, V> {
   }
 
   /** Checks that the lease is still held, which proves that the key was not invalidated. */
-  private void confirmLeaseStillHeld(FillLease held) {
+  private void confirmLeaseStillHeld(FillLease heldLease) {
     startAwaitingConfirmation();
     table.fillWriter.confirmAndRelease(
         key,
-        held,
+        heldLease,
         owned -> parts.serial().execute(() -> answerCallers(owned && load.areTagsCurrent(null))));
   }
 

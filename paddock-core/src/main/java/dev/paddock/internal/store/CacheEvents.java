@@ -102,9 +102,9 @@ public final class CacheEvents {
     }
   }
 
-  public void leaseContended(StoreKey key, Duration left) {
+  public void leaseContended(StoreKey key, Duration timeLeft) {
     if (events.hasListeners()) {
-      events.emit(new CacheEvent.LeaseContended(cacheName, key.toString(), left));
+      events.emit(new CacheEvent.LeaseContended(cacheName, key.toString(), timeLeft));
     }
   }
 

@@ -126,8 +126,8 @@ public final class PendingInvalidations {
    * again. The failed invalidation may still have changed the key. If the command is a write, the
    * exception therefore copies the invalidation's {@code mayHaveHappened}.
    */
-  private static StoreException toStoreException(Throwable wrapped, boolean write) {
-    Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
+  private static StoreException toStoreException(Throwable failure, boolean write) {
+    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     return new StoreException(
         "an invalidation is still queued: " + cause.getMessage(),
         new ReplayFailure(cause),

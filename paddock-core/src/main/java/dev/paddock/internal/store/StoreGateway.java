@@ -99,14 +99,14 @@ public final class StoreGateway {
       String operation,
       StoreKey key,
       Supplier<CompletionStage<T>> send,
-      StoreCallback<T> answer,
-      @Nullable Consumer<T> late) {
+      StoreCallback<T> callback,
+      @Nullable Consumer<T> onLateReply) {
     if (breaker.isOpen(key)) {
       reportFailure(
           cache,
           operation,
           key,
-          answer,
+          callback,
           new StoreException(
               operation
                   + " of "
@@ -116,7 +116,7 @@ public final class StoreGateway {
               false),
           true);
     } else {
-      call(cache, operation, key, withReplayFirst(cache, key, send), answer, late);
+      call(cache, operation, key, withReplayFirst(cache, key, send), callback, onLateReply);
     }
   }
 
@@ -125,23 +125,23 @@ public final class StoreGateway {
       String operation,
       StoreKey key,
       Supplier<CompletionStage<T>> send,
-      StoreCallback<T> answer) {
-    call(cache, operation, key, send, answer, null);
+      StoreCallback<T> callback) {
+    call(cache, operation, key, send, callback, null);
   }
 
   /**
    * Sends a command, even if the circuit breaker is open.
    *
-   * @param late receives a reply that arrives after the timeout
+   * @param onLateReply receives a reply that arrives after the timeout
    */
   public <T> void call(
       String cache,
       String operation,
       StoreKey key,
       Supplier<CompletionStage<T>> send,
-      StoreCallback<T> answer,
-      @Nullable Consumer<T> late) {
-    send(new Command<>(cache, operation, key, answer, late), send);
+      StoreCallback<T> callback,
+      @Nullable Consumer<T> onLateReply) {
+    send(new Command<>(cache, operation, key, callback, onLateReply), send);
   }
 
   /**
@@ -153,12 +153,12 @@ public final class StoreGateway {
       StoreKey key,
       int batchSize,
       Supplier<CompletionStage<ReadReply>> reply,
-      StoreCallback<ReadReply> answer) {
+      StoreCallback<ReadReply> callback) {
     if (breaker.isOpen(key)) {
-      callIfAvailable(cache, "MGET", key, reply, answer, null);
+      callIfAvailable(cache, "MGET", key, reply, callback, null);
       return;
     }
-    Command<ReadReply> command = new Command<>(cache, "MGET", key, answer, null);
+    Command<ReadReply> command = new Command<>(cache, "MGET", key, callback, null);
     command.extraTimeoutPeriods = Math.min(batchSize / KEYS_PER_EXTRA_TIMEOUT, MAX_EXTRA_TIMEOUTS);
     command.sentNanos = env.nanoTime();
     send(command, withReplayFirst(cache, key, reply));
@@ -337,7 +337,7 @@ public final class StoreGateway {
       String cache,
       String operation,
       StoreKey key,
-      @Nullable StoreCallback<T> answer,
+      @Nullable StoreCallback<T> callback,
       StoreException error,
       boolean timedOut) {
     if (!stopped) {
@@ -347,8 +347,8 @@ public final class StoreGateway {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.StoreFailed(cache, key.toString(), operation, error));
     }
-    if (answer != null) {
-      answer.accept(null, error);
+    if (callback != null) {
+      callback.accept(null, error);
     }
   }
 
