@@ -104,7 +104,7 @@ final class CNumbers {
     LuaString format = args.checkstring(1);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     String text = decodeLatin1(format);
-    Matcher directive = FORMAT_SPECIFIER.matcher(text);
+    Matcher specifier = FORMAT_SPECIFIER.matcher(text);
     int argument = 1;
     int at = 0;
     while (at < text.length()) {
@@ -115,24 +115,24 @@ final class CNumbers {
         out.write('%');
         at++;
       } else {
-        directive.region(at, text.length());
-        if (!directive.lookingAt()) {
+        specifier.region(at, text.length());
+        if (!specifier.lookingAt()) {
           throw new LuaError("invalid option to 'format'");
         }
-        at = directive.end();
-        byte[] piece = formatWithSpecifier(directive, args, ++argument);
+        at = specifier.end();
+        byte[] piece = formatWithSpecifier(specifier, args, ++argument);
         out.write(piece, 0, piece.length);
       }
     }
     return LuaString.valueUsing(out.toByteArray());
   }
 
-  private static byte[] formatWithSpecifier(Matcher directive, Varargs args, int argument) {
-    String flags = directive.group(1);
-    int width = directive.group(2).isEmpty() ? 0 : Integer.parseInt(directive.group(2));
-    String dot = directive.group(3);
+  private static byte[] formatWithSpecifier(Matcher specifier, Varargs args, int argument) {
+    String flags = specifier.group(1);
+    int width = specifier.group(2).isEmpty() ? 0 : Integer.parseInt(specifier.group(2));
+    String dot = specifier.group(3);
     int precision = dot == null ? -1 : dot.isEmpty() ? 0 : Integer.parseInt(dot);
-    char conversion = directive.group(4).charAt(0);
+    char conversion = specifier.group(4).charAt(0);
     String text =
         switch (conversion) {
           case 'c' -> pad(String.valueOf((char) (args.checkint(argument) & 0xff)), width, flags);
@@ -234,11 +234,11 @@ final class CNumbers {
     return upper ? text.toUpperCase(Locale.ROOT) : text;
   }
 
-  private static String formatScientific(BigDecimal exact, int precision) {
-    if (exact.signum() == 0) {
+  private static String formatScientific(BigDecimal number, int precision) {
+    if (number.signum() == 0) {
       return (precision == 0 ? "0" : "0." + "0".repeat(precision)) + "e+00";
     }
-    BigDecimal rounded = exact.round(new MathContext(precision + 1, RoundingMode.HALF_EVEN));
+    BigDecimal rounded = number.round(new MathContext(precision + 1, RoundingMode.HALF_EVEN));
     String digits = rounded.unscaledValue().toString();
     int exponent = digits.length() - 1 - rounded.scale();
     digits = (digits + "0".repeat(precision + 1)).substring(0, precision + 1);
@@ -249,18 +249,18 @@ final class CNumbers {
         + Math.abs(exponent);
   }
 
-  private static String formatGeneral(BigDecimal exact, int precision, boolean keepZeros) {
-    if (exact.signum() == 0) {
+  private static String formatGeneral(BigDecimal number, int precision, boolean keepZeros) {
+    if (number.signum() == 0) {
       return keepZeros && precision > 1 ? "0." + "0".repeat(precision - 1) : "0";
     }
-    BigDecimal rounded = exact.round(new MathContext(precision, RoundingMode.HALF_EVEN));
+    BigDecimal rounded = number.round(new MathContext(precision, RoundingMode.HALF_EVEN));
     int exponent = rounded.precision() - 1 - rounded.scale();
     if (exponent < -4 || exponent >= precision) {
-      String text = formatScientific(exact, precision - 1);
+      String text = formatScientific(number, precision - 1);
       int e = text.indexOf('e');
       return keepZeros ? text : trimTrailingZeros(text.substring(0, e)) + text.substring(e);
     }
-    String text = exact.setScale(precision - 1 - exponent, RoundingMode.HALF_EVEN).toPlainString();
+    String text = number.setScale(precision - 1 - exponent, RoundingMode.HALF_EVEN).toPlainString();
     return keepZeros ? text : trimTrailingZeros(text);
   }
 

@@ -325,9 +325,9 @@ public final class FaultProxy implements AutoCloseable {
     void run() throws IOException;
   }
 
-  private static void closeQuietly(CloseAction closing) {
+  private static void closeQuietly(CloseAction action) {
     try {
-      closing.run();
+      action.run();
     } catch (IOException e) {
       // Ignore a failed close, because the socket is unusable either way.
       return;

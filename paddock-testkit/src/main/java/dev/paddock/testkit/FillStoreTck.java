@@ -1275,18 +1275,18 @@ public abstract class FillStoreTck {
 
   @Test
   public final void headerMutations_anyBytes_areJudgedAlikeByScriptsAndReader() {
-    byte[] valid = encodeThroughStore(freshEntry());
+    byte[] validEntry = encodeThroughStore(freshEntry());
     for (int i = 0; i < HEADER_MUTATION_COUNT; i++) {
-      assertParsersAgree(mutateHeader(valid));
+      assertParsersAgree(mutateHeader(validEntry));
     }
   }
 
   @Test
   public final void headerMutations_eachByte_isJudgedAlikeByScriptsAndReader() {
-    byte[] valid = encodeThroughStore(freshEntry());
+    byte[] validEntry = encodeThroughStore(freshEntry());
     for (int at = 0; at < 99; at++) {
       for (byte each : "09aFgNC-T .".getBytes(UTF_8)) {
-        byte[] mutated = valid.clone();
+        byte[] mutated = validEntry.clone();
         mutated[at] = each;
         assertParsersAgree(mutated);
       }
@@ -1319,12 +1319,12 @@ public abstract class FillStoreTck {
     }
   }
 
-  private byte[] mutateHeader(byte[] valid) {
+  private byte[] mutateHeader(byte[] validEntry) {
     String alphabet = "0123456789abcdefghVNCT- PDK\n\0.+x";
-    byte[] mutated = valid.clone();
+    byte[] mutated = validEntry.clone();
     int kind = random.nextInt(10);
     if (kind == 0) {
-      return Arrays.copyOf(valid, random.nextInt(valid.length));
+      return Arrays.copyOf(validEntry, random.nextInt(validEntry.length));
     }
     if (kind == 1) {
       // Set the header's length field to a value that is too small, valid or too large.
@@ -1535,9 +1535,10 @@ public abstract class FillStoreTck {
       StoreKey.of(CACHE_PREFIX, "key".getBytes(UTF_8));
   private static final StoreKey TAG_KEY = StoreKey.of("pdk:tag:tck:cache:red");
 
-  private long invalidateTestTag(long ahead) {
+  private long invalidateTestTag(long aheadMillis) {
     return await(
-        store.raiseBarrier(new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", ahead, LONG_MILLIS)));
+        store.raiseBarrier(
+            new BarrierRequest(TAG_KEY, CACHE_PREFIX, "tred", aheadMillis, LONG_MILLIS)));
   }
 
   private long readInvalidationTime() {
@@ -1689,10 +1690,10 @@ public abstract class FillStoreTck {
     watch.close();
   }
 
-  private void triggerNotification(StoreKey of) {
-    await(store.acquire(requestBy("hint-holder").forKey(of).build()));
-    await(store.acquire(requestBy("hint-waiter").forKey(of).build()));
-    await(store.invalidate(of, 0));
+  private void triggerNotification(StoreKey valueKey) {
+    await(store.acquire(requestBy("hint-holder").forKey(valueKey).build()));
+    await(store.acquire(requestBy("hint-waiter").forKey(valueKey).build()));
+    await(store.invalidate(valueKey, 0));
   }
 
   @Test
@@ -1932,8 +1933,8 @@ public abstract class FillStoreTck {
         + Long.parseLong(new String(micros, UTF_8)) / 1000;
   }
 
-  private long ttl(StoreKey of) {
-    return Long.parseLong(harness.console().text("PTTL", of.bytes()));
+  private long ttl(StoreKey storeKey) {
+    return Long.parseLong(harness.console().text("PTTL", storeKey.bytes()));
   }
 
   private @Nullable StoreKey leaseKey() {
@@ -1945,8 +1946,8 @@ public abstract class FillStoreTck {
   }
 
   /** Finds the key of a value's lease record, which has the form {@code pdk:{TAG}:<key>}. */
-  private @Nullable StoreKey leaseKey(StoreKey of) {
-    String suffix = "}:" + decodeLatin1(of);
+  private @Nullable StoreKey leaseKey(StoreKey valueKey) {
+    String suffix = "}:" + decodeLatin1(valueKey);
     List<StoreKey> all = new ArrayList<>();
     for (StoreKey each : harness.console().snapshot().keySet()) {
       String name = decodeLatin1(each);
@@ -1956,7 +1957,7 @@ public abstract class FillStoreTck {
         all.add(each);
       }
     }
-    assertThat(all).as("lease records of %s", of).hasSizeLessThan(2);
+    assertThat(all).as("lease records of %s", valueKey).hasSizeLessThan(2);
     return all.isEmpty() ? null : all.get(0);
   }
 

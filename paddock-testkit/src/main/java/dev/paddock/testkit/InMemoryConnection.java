@@ -165,14 +165,14 @@ final class InMemoryConnection implements RedisTransport {
     simulateDelivery(
         fate,
         () -> {
-          ExecutionResult executed = server.executeAndPublish(request, command, ownKeys, ownArgs);
+          ExecutionResult result = server.executeAndPublish(request, command, ownKeys, ownArgs);
           // If a request arrives twice, only the first reply is delivered.
           if (replied.compareAndSet(false, true)) {
             runAfter(
                 fate.replyDelay(),
                 () -> {
                   pendingRequests.remove(request.number());
-                  completeWithResult(future, executed, decode);
+                  completeWithResult(future, result, decode);
                 });
           }
         });
@@ -191,14 +191,14 @@ final class InMemoryConnection implements RedisTransport {
   }
 
   private <T extends @Nullable Object> void completeWithResult(
-      CompletableFuture<T> future, ExecutionResult executed, Function<@Nullable Object, T> decode) {
-    if (executed.error() != null) {
-      future.completeExceptionally(executed.error());
+      CompletableFuture<T> future, ExecutionResult result, Function<@Nullable Object, T> decode) {
+    if (result.error() != null) {
+      future.completeExceptionally(result.error());
       return;
     }
     T reply;
     try {
-      reply = decode.apply(executed.reply());
+      reply = decode.apply(result.reply());
     } catch (RuntimeException e) {
       future.completeExceptionally(e);
       return;

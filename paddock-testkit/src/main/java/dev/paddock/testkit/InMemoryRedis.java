@@ -424,12 +424,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     @Nullable Object run(List<RedisKeyspace.PubSubMessage> messages);
   }
 
-  private ExecutionResult executeUnderLock(LockedOperation work) {
+  private ExecutionResult executeUnderLock(LockedOperation operation) {
     lock.lock();
     try {
       List<RedisKeyspace.PubSubMessage> messages = new ArrayList<>();
       try {
-        return new ExecutionResult(work.run(messages), null, messages);
+        return new ExecutionResult(operation.run(messages), null, messages);
       } catch (RedisReplyException e) {
         // Messages that a script published before it failed are still delivered.
         return new ExecutionResult(null, e, messages);
@@ -608,17 +608,17 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private ExecutionResult executeWithObserver(
-      RedisRequest request, Supplier<@Nullable String> script, LockedOperation work) {
+      RedisRequest request, Supplier<@Nullable String> script, LockedOperation operation) {
     ExecutionObserver watching = observer;
     if (watching == null) {
-      return executeUnderLock(work);
+      return executeUnderLock(operation);
     }
     // Look up the script again, as it may have been flushed or loaded since the request was sent.
     String text = script.get();
     RedisRequest arrived =
         Objects.equals(text, request.script()) ? request : request.withScript(text);
     watching.before(arrived);
-    ExecutionResult executed = executeUnderLock(work);
+    ExecutionResult executed = executeUnderLock(operation);
     watching.after(arrived, executed.reply, executed.error);
     return executed;
   }

@@ -93,19 +93,19 @@ public abstract class LeaseStoreTck {
     return UUID.randomUUID().toString().replace("-", "");
   }
 
-  private LeaseReply acquire(LeaseStore by, String lease, String owner, long millis) {
+  private LeaseReply acquire(LeaseStore client, String lease, String owner, long millis) {
     return harness.await(
-        by.acquire(new LeaseRequest(lease, owner, millis, longLeaseMillis, Waiting.NOBODY)));
+        client.acquire(new LeaseRequest(lease, owner, millis, longLeaseMillis, Waiting.NOBODY)));
   }
 
-  private LeaseReply acquireOrFail(LeaseStore by, String owner) {
-    LeaseReply reply = acquire(by, lockName, owner, longLeaseMillis);
+  private LeaseReply acquireOrFail(LeaseStore client, String owner) {
+    LeaseReply reply = acquire(client, lockName, owner, longLeaseMillis);
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
   }
 
-  private boolean release(LeaseStore by, String owner) {
-    return harness.await(by.release(lockName, owner));
+  private boolean release(LeaseStore client, String owner) {
+    return harness.await(client.release(lockName, owner));
   }
 
   @Test
@@ -183,14 +183,14 @@ public abstract class LeaseStoreTck {
   @ParameterizedTest
   @ValueSource(
       strings = {"a", "{a}", "}a", "a}b{c", "/a/b//c", "..", "a b", "ä€𝄞", "%2F", "*?[x]"})
-  final void acquire_nameWithSpecialCharacters_locksAndReleases(String odd) {
+  final void acquire_nameWithSpecialCharacters_locksAndReleases(String name) {
     String owner = newOwner();
-    assertThat(acquire(store, odd, owner, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
-    assertThat(acquire(store, odd, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
-    assertThat(harness.await(store.release(odd, owner))).isTrue();
+    assertThat(acquire(store, name, owner, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(acquire(store, name, newOwner(), longLeaseMillis).status()).isEqualTo(Status.HELD);
+    assertThat(harness.await(store.release(name, owner))).isTrue();
     String next = newOwner();
-    assertThat(acquire(store, odd, next, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
-    assertThat(harness.await(store.release(odd, next))).isTrue();
+    assertThat(acquire(store, name, next, longLeaseMillis).status()).isEqualTo(Status.GRANTED);
+    assertThat(harness.await(store.release(name, next))).isTrue();
   }
 
   @Test
@@ -206,12 +206,12 @@ public abstract class LeaseStoreTck {
     LeaseStore another = open();
     long last = 0;
     for (int round = 0; round < ACQUIRE_ROUNDS; round++) {
-      LeaseStore by = round % 2 == 0 ? store : another;
+      LeaseStore client = round % 2 == 0 ? store : another;
       String owner = newOwner();
-      long token = acquireOrFail(by, owner).token();
+      long token = acquireOrFail(client, owner).token();
       assertThat(token).isGreaterThan(last);
       last = token;
-      assertThat(release(by, owner)).isTrue();
+      assertThat(release(client, owner)).isTrue();
     }
   }
 
@@ -230,13 +230,13 @@ public abstract class LeaseStoreTck {
    * a refused attempt with a late release. If the ID were reused, that release could free the lease
    * of a later attempt.
    */
-  private Holder acquireEventually(LeaseStore by) {
+  private Holder acquireEventually(LeaseStore client) {
     Holder[] last = new Holder[1];
     harness.awaitUntil(
         "the lease to run out",
         () -> {
           String owner = newOwner();
-          LeaseReply reply = acquire(by, lockName, owner, longLeaseMillis);
+          LeaseReply reply = acquire(client, lockName, owner, longLeaseMillis);
           last[0] = new Holder(owner, reply.token());
           return reply.status() == Status.GRANTED;
         });

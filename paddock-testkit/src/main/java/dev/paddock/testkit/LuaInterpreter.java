@@ -314,10 +314,10 @@ final class LuaInterpreter {
     return copy;
   }
 
-  private static LuaTable toLuaStringTable(byte[][] all) {
-    LuaTable table = new LuaTable(all.length, 0);
-    for (int i = 0; i < all.length; i++) {
-      table.set(i + 1, LuaString.valueUsing(all[i]));
+  private static LuaTable toLuaStringTable(byte[][] strings) {
+    LuaTable table = new LuaTable(strings.length, 0);
+    for (int i = 0; i < strings.length; i++) {
+      table.set(i + 1, LuaString.valueUsing(strings[i]));
     }
     return table;
   }

@@ -254,12 +254,12 @@ final class RedisKeyspace {
     return command.handler.run(this, call, words);
   }
 
-  private static void checkKeysDeclared(CommandContext call, byte[][] words, boolean all) {
+  private static void checkKeysDeclared(CommandContext call, byte[][] words, boolean multiKey) {
     byte[][] declaredKeys = call.declaredKeys;
     if (declaredKeys == null) {
       return;
     }
-    for (int i = 1; i < (all ? words.length : 2); i++) {
+    for (int i = 1; i < (multiKey ? words.length : 2); i++) {
       if (!contains(declaredKeys, words[i])) {
         throw error("ERR Script attempted to access a key that is not among its KEYS");
       }

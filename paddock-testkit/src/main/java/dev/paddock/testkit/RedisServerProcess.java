@@ -265,9 +265,9 @@ public final class RedisServerProcess implements AutoCloseable {
    */
   public void pause() {
     sendSignal("STOP");
-    Path state = Paths.get("/proc", Long.toString(pid()), "stat");
+    Path statFile = Paths.get("/proc", Long.toString(pid()), "stat");
     long start = System.nanoTime();
-    while (Files.exists(state) && !isPaused(state)) {
+    while (Files.exists(statFile) && !isPaused(statFile)) {
       if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
         throw new IllegalStateException("process " + pid() + " did not pause");
       }
@@ -275,10 +275,10 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static boolean isPaused(Path state) {
+  private static boolean isPaused(Path statFile) {
     try {
       // A paused process shows "pid (name) T ...". The name may contain ")", so find the last ")".
-      String text = Files.readString(state, UTF_8);
+      String text = Files.readString(statFile, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
       throw new IllegalStateException("the process is gone", e);
@@ -480,13 +480,13 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static boolean awaitExit(Process ending) {
+  private static boolean awaitExit(Process child) {
     boolean interrupted = false;
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_TIMEOUT_SECONDS);
     try {
       while (true) {
         try {
-          return ending.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+          return child.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
           // Keep waiting, so that an interrupt does not leave a server running.
           interrupted = true;

@@ -163,15 +163,15 @@ final class Acquisition {
   }
 
   /**
-   * If a release is running or has succeeded, returns its future. Otherwise returns {@code mine},
-   * and the caller must perform the release. If two releases overlapped, both could pass the owner
+   * If a release is running or has succeeded, returns its future. Otherwise returns {@code
+   * newRelease}, and the caller must perform the release. If two releases overlapped, both could pass the owner
    * check, and the slower one could then delete the next holder's node.
    */
-  CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> mine) {
+  CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> newRelease) {
     lock.lock();
     try {
       if (latestRelease == null || latestRelease.isCompletedExceptionally()) {
-        latestRelease = mine;
+        latestRelease = newRelease;
       }
       return latestRelease;
     } finally {

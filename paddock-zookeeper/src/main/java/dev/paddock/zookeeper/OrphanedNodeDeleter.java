@@ -34,20 +34,20 @@ final class OrphanedNodeDeleter {
 
   @SuppressWarnings("ReferenceEquality") // Futures are compared by identity.
   private void tryDelete() {
-    CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletionStage<Boolean> current = lease.startOrJoinRelease(mine);
+    CompletableFuture<Boolean> newRelease = new CompletableFuture<>();
+    CompletionStage<Boolean> current = lease.startOrJoinRelease(newRelease);
     current.whenComplete(
         (deleted, error) -> {
           if (error != null) {
             deleteAfter(RETRY_DELAY_NANOS);
           }
         });
-    if (current == mine) {
+    if (current == newRelease) {
       try {
-        delete(nodes.absolutePath(lease.lockName()), mine);
+        delete(nodes.absolutePath(lease.lockName()), newRelease);
       } catch (Exception e) {
         // Stop retrying. The client was closed, which ended its session and removed the node.
-        mine.complete(false);
+        newRelease.complete(false);
       }
     }
   }

@@ -72,8 +72,8 @@ final class ReleaseSubscription implements HintSubscription {
         });
   }
 
-  private void onWatchSet(boolean free) {
-    if (!ready.complete(true) && free && !isClosed()) {
+  private void onWatchSet(boolean lockIsFree) {
+    if (!ready.complete(true) && lockIsFree && !isClosed()) {
       onRelease.run();
     }
   }

@@ -81,7 +81,7 @@ final class Session {
     void send(ReplyCallback<T> answer);
   }
 
-  private <T> CompletableFuture<T> send(String operation, String path, AsyncRequest<T> sender) {
+  private <T> CompletableFuture<T> send(String operation, String path, AsyncRequest<T> request) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long sentNanos = environment.nanoTime();
     Environment.Timer deadline;
@@ -94,7 +94,7 @@ final class Session {
       result.completeExceptionally(ZkErrors.storeClosed(operation, path));
       return result;
     }
-    sender.send(
+    request.send(
         (code, answered, value) -> {
           deadline.cancel();
           KeeperException.Code known = KeeperException.Code.get(code);

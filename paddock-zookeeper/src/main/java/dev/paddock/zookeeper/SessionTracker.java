@@ -30,19 +30,19 @@ final class SessionTracker {
   /** The earliest time at which the newest session can have started, or null if unknown. */
   private @Nullable Long minSessionStartNanos;
 
-  /** Tracks a client. {@code fresh} means that the client was started after {@code startNanos}. */
+  /** Tracks a client. {@code newClient} means that it was started after {@code startNanos}. */
   SessionTracker(
       CuratorFramework client,
       Environment environment,
       Duration commandTimeout,
       String heartbeatPath,
-      boolean fresh,
+      boolean newClient,
       long startNanos) {
     this.client = client;
     this.environment = environment;
     this.commandTimeout = commandTimeout;
     this.heartbeatPath = heartbeatPath;
-    this.minSessionStartNanos = fresh ? startNanos : null;
+    this.minSessionStartNanos = newClient ? startNanos : null;
   }
 
   void startHeartbeat() {

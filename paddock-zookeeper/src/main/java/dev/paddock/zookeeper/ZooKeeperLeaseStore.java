@@ -196,11 +196,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     } catch (Exception e) {
       return failed(new StoreException("ACQUIRE of the lease " + name + " failed", e, false));
     }
-    Acquisition own =
+    Acquisition acquisition =
         new Acquisition(name, request.owner(), session, environment, this::releaseInBackground);
-    Acquisition earlier = acquisitionsByOwner.putIfAbsent(request.owner(), own);
+    Acquisition earlier = acquisitionsByOwner.putIfAbsent(request.owner(), acquisition);
     return earlier == null
-        ? translateErrors("ACQUIRE", name, createLockNode(request, create, own, true))
+        ? translateErrors("ACQUIRE", name, createLockNode(request, create, acquisition, true))
         : answerRepeatedAcquire(request, earlier);
   }
 
@@ -221,37 +221,41 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private CompletableFuture<LeaseReply> createLockNode(
-      LeaseRequest request, CreateRequest create, Acquisition own, boolean mayCreateParents) {
+      LeaseRequest request,
+      CreateRequest create,
+      Acquisition acquisition,
+      boolean mayCreateParents) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
-    CompletionStage<Session.WriteResult<Stat>> creating = own.session().create(create);
+    CompletionStage<Session.WriteResult<Stat>> creating = acquisition.session().create(create);
     creating.whenComplete(
         (written, error) -> {
           if (error == null) {
             try {
-              result.complete(onNodeCreated(request, own, sentNanos, written));
+              result.complete(onNodeCreated(request, acquisition, sentNanos, written));
             } catch (StoreException e) {
               result.completeExceptionally(e);
             }
           } else if (ZkErrors.hasCode(error, KeeperException.Code.NODEEXISTS)) {
-            acquisitionsByOwner.remove(request.owner(), own);
+            acquisitionsByOwner.remove(request.owner(), acquisition);
             result.complete(new LeaseReply(LeaseReply.Status.HELD, 0, 0));
           } else if (mayCreateParents && ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
             CompletionStage<LeaseReply> second =
-                createParents().thenCompose(made -> createLockNode(request, create, own, false));
+                createParents()
+                    .thenCompose(made -> createLockNode(request, create, acquisition, false));
             second.whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
                     result.complete(reply);
                   } else {
-                    scheduleRelease(own);
+                    scheduleRelease(acquisition);
                     result.completeExceptionally(failure);
                   }
                 });
           } else {
             StoreException known = ZkErrors.toStoreException("ACQUIRE", request.name(), error);
             if (!known.mayHaveHappened()) {
-              acquisitionsByOwner.remove(request.owner(), own);
+              acquisitionsByOwner.remove(request.owner(), acquisition);
             }
             // If the node may have been created, LeaseLock sends a release to delete it.
             result.completeExceptionally(known);
@@ -261,17 +265,20 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   private LeaseReply onNodeCreated(
-      LeaseRequest request, Acquisition own, long sentNanos, Session.WriteResult<Stat> written) {
-    long token = written.value().getCzxid();
+      LeaseRequest request,
+      Acquisition acquisition,
+      long sentNanos,
+      Session.WriteResult<Stat> write) {
+    long token = write.value().getCzxid();
     long valid =
-        leaseValidityMillis(request.leaseMillis(), sentNanos, written.earliestExpiryNanos());
+        leaseValidityMillis(request.leaseMillis(), sentNanos, write.earliestExpiryNanos());
     long tookMillis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - sentNanos);
     if (tookMillis > request.validForMillis()) {
-      releaseInBackground(own);
+      releaseInBackground(acquisition);
       return new LeaseReply(LeaseReply.Status.TOO_LATE, 0, 0);
     }
-    if (!own.markHeld(token, request.leaseMillis())) {
-      releaseInBackground(own);
+    if (!acquisition.markHeld(token, request.leaseMillis())) {
+      releaseInBackground(acquisition);
       throw new StoreException(
           "ACQUIRE of the lease " + request.name() + " was abandoned", null, true);
     }
@@ -302,16 +309,18 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(ZkErrors.storeClosed("EXTEND", name));
     }
-    Acquisition own = acquisitionsByOwner.get(owner);
-    if (own == null || own.token() != token || !own.lockName().equals(name)) {
+    Acquisition acquisition = acquisitionsByOwner.get(owner);
+    if (acquisition == null
+        || acquisition.token() != token
+        || !acquisition.lockName().equals(name)) {
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     Session session = sessions.current();
     if (session == null) {
       return failed(ZkErrors.notConnected("EXTEND", name));
     }
-    if (!isSameSession(session, own.session())) {
-      endLostLease(own);
+    if (!isSameSession(session, acquisition.session())) {
+      endLostLease(acquisition);
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
     long sentNanos = environment.nanoTime();
@@ -324,8 +333,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                   if (found == null
                       || found.value().stat().getCzxid() != token
                       || !isHeldBy(session, owner, found.value())
-                      || !own.extend(leaseMillis)) {
-                    endLostLease(own);
+                      || !acquisition.extend(leaseMillis)) {
+                    endLostLease(acquisition);
                     return LeaseExtension.LOST;
                   }
                   long valid =
@@ -373,11 +382,11 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  private void endLostLease(Acquisition own) {
-    own.markEnded();
-    own.notifyWatchers(Signal.LOST);
+  private void endLostLease(Acquisition acquisition) {
+    acquisition.markEnded();
+    acquisition.notifyWatchers(Signal.LOST);
     // If the session has survived, the lost lease's node may still exist, so delete the node.
-    scheduleRelease(own);
+    scheduleRelease(acquisition);
   }
 
   @Override
@@ -385,9 +394,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(ZkErrors.storeClosed("RELEASE", name));
     }
-    Acquisition own = acquisitionsByOwner.get(owner);
-    if (own != null) {
-      return release(own);
+    Acquisition acquisition = acquisitionsByOwner.get(owner);
+    if (acquisition != null) {
+      return release(acquisition);
     }
     Session session = sessions.current();
     return session == null
@@ -395,35 +404,35 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         : translateErrors("RELEASE", name, deleteIfOwned(session, name, owner));
   }
 
-  private CompletionStage<Boolean> release(Acquisition own) {
-    own.markEnded();
-    CompletableFuture<Boolean> mine = new CompletableFuture<>();
-    CompletableFuture<Boolean> one = own.startOrJoinRelease(mine);
-    if (isSameFuture(one, mine)) {
-      CompletionStage<Boolean> attempt = mine;
+  private CompletionStage<Boolean> release(Acquisition acquisition) {
+    acquisition.markEnded();
+    CompletableFuture<Boolean> newRelease = new CompletableFuture<>();
+    CompletableFuture<Boolean> one = acquisition.startOrJoinRelease(newRelease);
+    if (isSameFuture(one, newRelease)) {
+      CompletionStage<Boolean> attempt = newRelease;
       attempt.whenComplete(
           (freed, error) -> {
             if (error != null) {
-              scheduleRelease(own);
+              scheduleRelease(acquisition);
             }
           });
-      if (!own.session().handle().getState().isAlive()) {
-        acquisitionsByOwner.remove(own.owner(), own);
-        mine.complete(false);
+      if (!acquisition.session().handle().getState().isAlive()) {
+        acquisitionsByOwner.remove(acquisition.owner(), acquisition);
+        newRelease.complete(false);
       } else if (sessions.current() == null) {
         // Fail now and retry later, because a disconnected client would queue the request.
-        mine.completeExceptionally(ZkErrors.notConnected("RELEASE", own.lockName()));
+        newRelease.completeExceptionally(ZkErrors.notConnected("RELEASE", acquisition.lockName()));
       } else {
         CompletionStage<Boolean> freeing =
-            deleteIfOwned(own.session(), own.lockName(), own.owner());
+            deleteIfOwned(acquisition.session(), acquisition.lockName(), acquisition.owner());
         freeing.whenComplete(
             (freed, error) -> {
               if (error == null) {
-                acquisitionsByOwner.remove(own.owner(), own);
-                mine.complete(freed);
+                acquisitionsByOwner.remove(acquisition.owner(), acquisition);
+                newRelease.complete(freed);
               } else {
-                mine.completeExceptionally(
-                    ZkErrors.toStoreException("RELEASE", own.lockName(), error));
+                newRelease.completeExceptionally(
+                    ZkErrors.toStoreException("RELEASE", acquisition.lockName(), error));
               }
             });
       }
@@ -432,8 +441,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   @SuppressWarnings("ReferenceEquality") // Futures are compared by identity.
-  private static boolean isSameFuture(CompletableFuture<?> one, CompletableFuture<?> mine) {
-    return one == mine;
+  private static boolean isSameFuture(CompletableFuture<?> one, CompletableFuture<?> other) {
+    return one == other;
   }
 
   private CompletableFuture<Boolean> deleteIfOwned(Session session, String name, String owner) {
@@ -472,27 +481,27 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   }
 
   /** Releases a lease, and retries until ZooKeeper replies or the session ends. */
-  private void releaseInBackground(Acquisition own) {
+  private void releaseInBackground(Acquisition acquisition) {
     if (!closed.get()) {
-      release(own);
+      release(acquisition);
     }
   }
 
   /** Schedules a release. Nodes have no TTL, so this store retries even if LeaseLock gives up. */
-  private void scheduleRelease(Acquisition own) {
-    if (closed.get() || !own.releaseRetryScheduled().compareAndSet(false, true)) {
+  private void scheduleRelease(Acquisition acquisition) {
+    if (closed.get() || !acquisition.releaseRetryScheduled().compareAndSet(false, true)) {
       return;
     }
     try {
       environment.schedule(
           () -> {
-            own.releaseRetryScheduled().set(false);
-            releaseInBackground(own);
+            acquisition.releaseRetryScheduled().set(false);
+            releaseInBackground(acquisition);
           },
           RELEASE_RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       // Skip the retry during shutdown, because close() cleans up the remaining leases.
-      own.releaseRetryScheduled().set(false);
+      acquisition.releaseRetryScheduled().set(false);
     }
   }
 
@@ -521,54 +530,54 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
-    Acquisition own = acquisitionsByOwner.get(owner);
-    if (own == null) {
+    Acquisition acquisition = acquisitionsByOwner.get(owner);
+    if (acquisition == null) {
       if (!closed.get()) {
         // The lease was lost between the grant and this call.
         onSignal.accept(Signal.LOST);
       }
       return () -> {};
     }
-    own.addWatcher(onSignal);
-    AtomicBoolean ended = new AtomicBoolean();
-    watchNode(own, ended);
+    acquisition.addWatcher(onSignal);
+    AtomicBoolean watchEnded = new AtomicBoolean();
+    watchNode(acquisition, watchEnded);
     return () -> {
-      ended.set(true);
-      own.removeWatcher(onSignal);
+      watchEnded.set(true);
+      acquisition.removeWatcher(onSignal);
     };
   }
 
-  private void watchNode(Acquisition own, AtomicBoolean ended) {
+  private void watchNode(Acquisition acquisition, AtomicBoolean watchEnded) {
     String path;
     try {
-      path = nodes.absolutePath(own.lockName());
+      path = nodes.absolutePath(acquisition.lockName());
     } catch (Exception e) {
-      own.notifyWatchers(Signal.SUSPECT);
+      acquisition.notifyWatchers(Signal.SUSPECT);
       return;
     }
     Watcher watcher =
         event -> {
-          if (!ended.get() && event.getType() == Watcher.Event.EventType.NodeDeleted) {
-            endLostLease(own);
-          } else if (!ended.get() && event.getState() == Watcher.Event.KeeperState.Expired) {
-            endLostLease(own);
+          if (!watchEnded.get() && event.getType() == Watcher.Event.EventType.NodeDeleted) {
+            endLostLease(acquisition);
+          } else if (!watchEnded.get() && event.getState() == Watcher.Event.KeeperState.Expired) {
+            endLostLease(acquisition);
           }
         };
-    CompletionStage<Stat> watching = own.session().watch(path, watcher);
+    CompletionStage<Stat> watching = acquisition.session().watch(path, watcher);
     watching.whenComplete(
         (stat, error) -> {
-          if (ended.get()) {
+          if (watchEnded.get()) {
             return;
           }
           if (error == null) {
-            if (stat.getCzxid() != own.token()) {
-              endLostLease(own);
+            if (stat.getCzxid() != acquisition.token()) {
+              endLostLease(acquisition);
             }
           } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)
               || ZkErrors.hasCode(error, KeeperException.Code.SESSIONEXPIRED)) {
-            endLostLease(own);
+            endLostLease(acquisition);
           } else {
-            own.notifyWatchers(Signal.SUSPECT);
+            acquisition.notifyWatchers(Signal.SUSPECT);
           }
         });
   }
@@ -594,9 +603,9 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   /** Reports the leases of earlier sessions as lost. If disconnected, all leases count as lost. */
   private void endOldSessionLeases() {
     Session now = sessions.current();
-    for (Acquisition own : acquisitionsByOwner.values()) {
-      if (now == null || !isSameSession(now, own.session())) {
-        endLostLease(own);
+    for (Acquisition acquisition : acquisitionsByOwner.values()) {
+      if (now == null || !isSameSession(now, acquisition.session())) {
+        endLostLease(acquisition);
       }
     }
   }

@@ -48,13 +48,13 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
     long startNanos = environment.nanoTime();
-    DetachableZooKeeper.Factory own =
+    DetachableZooKeeper.Factory ownFactory =
         applicationClient == null ? new DetachableZooKeeper.Factory() : null;
     CuratorFramework client =
-        own != null
-            ? createClient(requireNonNull(uri, "uri"), options, own)
+        ownFactory != null
+            ? createClient(requireNonNull(uri, "uri"), options, ownFactory)
             : requireNonNull(applicationClient);
-    if (own != null) {
+    if (ownFactory != null) {
       client.start();
     } else if (client.getState() != CuratorFrameworkState.STARTED) {
       throw new StoreException(
@@ -77,11 +77,11 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
       NodeLayout nodes = new NodeLayout(client, uri == null ? "" : uri.path());
       createParents(client, nodes.relativeParentPath());
       return ZooKeeperLeaseStore.open(
-          client, own, nodes, String.valueOf(this), environment, options, startNanos);
+          client, ownFactory, nodes, String.valueOf(this), environment, options, startNanos);
     } catch (Exception e) {
-      if (own != null) {
+      if (ownFactory != null) {
         client.close();
-        own.detachAllAndClose();
+        ownFactory.detachAllAndClose();
       }
       throw translateError(e);
     }

@@ -57,35 +57,35 @@ final class ProtectedRead {
 
   private @Nullable ReadObserver awaitOutboxAndGetObserver() {
     OutboxDeliveries.await();
-    ReadObserver read = ReadObserver.current();
-    if (read != null) {
-      read.onCacheAccess(cache);
+    ReadObserver observer = ReadObserver.current();
+    if (observer != null) {
+      observer.onCacheAccess(cache);
     }
-    return read;
+    return observer;
   }
 
   byte @Nullable [] get(MethodInvocation call) {
-    ReadObserver read = awaitOutboxAndGetObserver();
-    byte[] replayed = read == null ? null : read.replayOrCountRead(key);
+    ReadObserver observer = awaitOutboxAndGetObserver();
+    byte[] replayed = observer == null ? null : observer.replayOrCountRead(key);
     if (replayed != null) {
       return replayed;
     }
     if (ActiveLoad.isReloadingKey(writerKey::id)) {
-      return recordReply(read, newReply(null, true));
+      return recordReply(observer, newReply(null, true));
     }
     byte[] value =
         recordReply(
-            read,
-            newGuardedRead(read, false)
+            observer,
+            newGuardedRead(observer, false)
                 .read(() -> readAfterPendingWrites(() -> (byte[]) proceedUnchecked(call))));
     if (value == null) {
-      reportDeferredWrite(read);
+      reportDeferredWrite(observer);
     }
     return value;
   }
 
-  private void reportDeferredWrite(@Nullable ReadObserver read) {
-    if (read != null && read.hasDeferredWrite()) {
+  private void reportDeferredWrite(@Nullable ReadObserver observer) {
+    if (observer != null && observer.hasDeferredWrite()) {
       new InterceptedWrites(writer, cache, registry).treatAsEvicted(key);
     }
   }
@@ -100,7 +100,7 @@ final class ProtectedRead {
         writerKey, value, trusted ? ReadOutcome.SUCCEEDED : ReadOutcome.MAYBE_STALE);
   }
 
-  private GuardedRead newGuardedRead(@Nullable ReadObserver read, boolean sync) {
+  private GuardedRead newGuardedRead(@Nullable ReadObserver observer, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
         writerKey.circuit(),
@@ -108,46 +108,46 @@ final class ProtectedRead {
         writer.route(),
         key,
         () -> {
-          if (read != null) {
+          if (observer != null) {
             ReadObserver.Reply failed = new ReadObserver.Reply(writerKey, null, ReadOutcome.FAILED);
             if (sync) {
-              read.recordSyncReply(failed);
+              observer.recordSyncReply(failed);
             } else {
-              read.onReply(failed);
+              observer.onReply(failed);
             }
           }
         });
   }
 
   CompletableFuture<?> retrieve(MethodInvocation call) {
-    ReadObserver read = awaitOutboxAndGetObserver();
-    byte[] replayed = read == null ? null : read.replayOrCountRead(key);
+    ReadObserver observer = awaitOutboxAndGetObserver();
+    byte[] replayed = observer == null ? null : observer.replayOrCountRead(key);
     if (replayed != null) {
       return completedFuture(replayed);
     }
     if (ActiveLoad.isReloadingKey(writerKey::id)) {
       return CompletableFuture.<byte @Nullable []>completedFuture(
-          recordReply(read, newReply(null, true)));
+          recordReply(observer, newReply(null, true)));
     }
-    return newGuardedRead(read, false).readAsync(() -> retrieve(read, call));
+    return newGuardedRead(observer, false).readAsync(() -> retrieve(observer, call));
   }
 
-  private CompletableFuture<?> retrieve(@Nullable ReadObserver read, MethodInvocation call) {
+  private CompletableFuture<?> retrieve(@Nullable ReadObserver observer, MethodInvocation call) {
     WriteSequencer.Pending pending = cache.writes().pending(writer.engineKey(key));
     // A custom writer may need the calling thread, so read now without awaiting pending writes.
     if (pending == null || !writer.allowsDirectAccess()) {
-      return retrieve(read, call, pending == null);
+      return retrieve(observer, call, pending == null);
     }
     return writerKey
         .readValueAsync()
         .thenCompose(probed -> pending.whenSettled())
-        .thenCompose(trusted -> retrieve(read, call, trusted));
+        .thenCompose(trusted -> retrieve(observer, call, trusted));
   }
 
   private CompletableFuture<?> retrieve(
-      @Nullable ReadObserver read, MethodInvocation call, boolean trusted) {
+      @Nullable ReadObserver observer, MethodInvocation call, boolean trusted) {
     return ((CompletableFuture<?>) requireNonNull(proceedUnchecked(call)))
-        .thenApply(value -> recordReply(read, newReply((byte[]) value, trusted)));
+        .thenApply(value -> recordReply(observer, newReply((byte[]) value, trusted)));
   }
 
   private static @Nullable Object proceedUnchecked(MethodInvocation call) {
@@ -159,19 +159,19 @@ final class ProtectedRead {
   }
 
   /** Records a reply and returns its value. If the value may be stale, returns null instead. */
-  private byte @Nullable [] recordReply(@Nullable ReadObserver read, ReadObserver.Reply reply) {
+  private byte @Nullable [] recordReply(@Nullable ReadObserver observer, ReadObserver.Reply reply) {
     byte[] value = reply.outcome() == ReadOutcome.SUCCEEDED ? reply.value() : null;
     cache.coordinator().onRead(key, value != null);
-    if (read != null) {
-      read.onReply(reply);
+    if (observer != null) {
+      observer.onReply(reply);
     }
     return value;
   }
 
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
-    ReadObserver read = awaitOutboxAndGetObserver();
-    ReadObserver.Reply miss = read == null ? null : read.takeRejectedReply(key);
+    ReadObserver observer = awaitOutboxAndGetObserver();
+    ReadObserver.Reply miss = observer == null ? null : observer.takeRejectedReply(key);
     EarlyRefreshHit refresh = null;
     if (miss != null) {
       miss.reportIgnoredErrorIfAny();
@@ -181,10 +181,10 @@ final class ProtectedRead {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      miss = newGuardedRead(read, true).read(() -> readAfterPendingWrites(command));
+      miss = newGuardedRead(observer, true).read(() -> readAfterPendingWrites(command));
       if (recordReply(null, miss) != null) {
-        if (read != null) {
-          read.recordSyncReply(miss);
+        if (observer != null) {
+          observer.recordSyncReply(miss);
         }
         if (timeToIdle
             || writerKey.earlyRefresher() == null
@@ -196,7 +196,7 @@ final class ProtectedRead {
         refresh = new EarlyRefreshHit(miss, miss.value(), () -> ttl);
       }
     }
-    reportDeferredWrite(read);
+    reportDeferredWrite(observer);
     return load(miss, refresh, loader, ttl);
   }
 
@@ -206,12 +206,12 @@ final class ProtectedRead {
       @Nullable EarlyRefreshHit refresh,
       Supplier<byte[]> loader,
       @Nullable Duration ttl) {
-    ReadObserver read = ReadObserver.current();
+    ReadObserver observer = ReadObserver.current();
     // Share the raw bytes, because each caller's cache deserializes its own copy from them.
     Function<byte[], @Nullable ValueWrapper> copy =
         bytes -> {
-          if (read != null) {
-            read.onValueFromOtherLoad();
+          if (observer != null) {
+            observer.onValueFromOtherLoad();
           }
           return new SimpleValueWrapper(bytes);
         };

@@ -132,16 +132,16 @@ public final class ReadObserver {
         : null;
   }
 
-  void onReply(Reply received) {
+  void onReply(Reply newReply) {
     if (valueToReplay == null) {
       replyThread = Thread.currentThread();
-      reply = received;
+      reply = newReply;
     }
   }
 
   /** Saves the first hit or failure of a {@code sync} lookup for {@link #rejectSyncReply}. */
-  void recordSyncReply(Reply received) {
-    syncLookupReply = syncLookupReply == null ? received : syncLookupReply;
+  void recordSyncReply(Reply newReply) {
+    syncLookupReply = syncLookupReply == null ? newReply : syncLookupReply;
   }
 
   /**
@@ -181,9 +181,9 @@ public final class ReadObserver {
     return valueToReplay != null || rejectedReply != null;
   }
 
-  void onUnprotectedRead(byte[] key, @Nullable ObserveModeStats counts) {
+  void onUnprotectedRead(byte[] key, @Nullable ObserveModeStats stats) {
     unprotectedKey = key;
-    observation = counts;
+    observation = stats;
   }
 
   public boolean isUnprotected() {

@@ -32,9 +32,9 @@ record UnprotectedRead(
   @Nullable Object serveRead(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
     boolean getOrLoad = call.getArguments().length == 5;
-    ReadObserver lookup = ReadObserver.current();
-    if (lookup != null) {
-      lookup.onUnprotectedRead(key, getOrLoad ? null : observation);
+    ReadObserver observer = ReadObserver.current();
+    if (observer != null) {
+      observer.onUnprotectedRead(key, getOrLoad ? null : observation);
     }
     if (getOrLoad && (registry.hasOutbox() || (observation != null && !writerMayLock(call)))) {
       return readLoadAndPut(call.getArguments());
@@ -77,7 +77,7 @@ record UnprotectedRead(
         : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault();
   }
 
-  private @Nullable Object observeGetOrLoad(MethodInvocation call, ObserveModeStats counts)
+  private @Nullable Object observeGetOrLoad(MethodInvocation call, ObserveModeStats stats)
       throws Throwable {
     @Nullable Object[] args = call.getArguments();
     Object loader = requireNonNull(args[2]);
@@ -86,12 +86,12 @@ record UnprotectedRead(
         (Supplier<byte[]>)
             () -> {
               hit.set(false);
-              counts.onRead(false);
+              stats.onRead(false);
               return runLoader(loader);
             };
     Object value = call.proceed();
     if (hit.get()) {
-      counts.onRead(true);
+      stats.onRead(true);
     }
     return value;
   }

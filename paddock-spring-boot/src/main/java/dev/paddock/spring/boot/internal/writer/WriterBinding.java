@@ -50,10 +50,10 @@ public abstract sealed class WriterBinding {
       AtomicBoolean warnedOfFailedRevocation) {}
 
   static WriterBinding of(
-      RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
-    return SpringInternals.isDefaultWriter(target) && shared.store().route().hasPlainFactory()
-        ? new DefaultBinding(target, shared, prefixes)
-        : new CustomBinding(target, shared, prefixes);
+      RedisCacheWriter target, SharedState state, Function<String, @Nullable String> prefixes) {
+    return SpringInternals.isDefaultWriter(target) && state.store().route().hasPlainFactory()
+        ? new DefaultBinding(target, state, prefixes)
+        : new CustomBinding(target, state, prefixes);
   }
 
   private WriterBinding(
@@ -148,8 +148,8 @@ public abstract sealed class WriterBinding {
   /** Spring's own writer on a plain connection factory. The engine reads and writes its values. */
   private static final class DefaultBinding extends WriterBinding {
     DefaultBinding(
-        RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
-      super(target, shared, prefixes, ValueAccess.DIRECT);
+        RedisCacheWriter target, SharedState state, Function<String, @Nullable String> prefixes) {
+      super(target, state, prefixes, ValueAccess.DIRECT);
     }
 
     @Override
@@ -176,8 +176,8 @@ public abstract sealed class WriterBinding {
   /** A custom writer or factory. The engine knows neither the server nor the TTL of its values. */
   private static final class CustomBinding extends WriterBinding {
     CustomBinding(
-        RedisCacheWriter target, SharedState shared, Function<String, @Nullable String> prefixes) {
-      super(target, shared, prefixes, ValueAccess.SIGNALLED);
+        RedisCacheWriter target, SharedState state, Function<String, @Nullable String> prefixes) {
+      super(target, state, prefixes, ValueAccess.SIGNALLED);
       route().expectSignalledLoads();
       SpringFeatures.describeMissingMethod(RedisCacheWriter.class, "remove", "clean")
           .ifPresent(

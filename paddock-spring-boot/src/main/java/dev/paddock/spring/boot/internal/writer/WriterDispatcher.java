@@ -91,11 +91,11 @@ public final class WriterDispatcher {
     if (bypass != null) {
       UnprotectedRead unprotected =
           new UnprotectedRead(writer, cache, key, registry, bypass.observation());
-      ReadObserver lookup = ReadObserver.current();
-      if (reads && (lookup == null || !lookup.isRepeatedLookup())) {
+      ReadObserver observer = ReadObserver.current();
+      if (reads && (observer == null || !observer.isRepeatedLookup())) {
         return unprotected.serveRead(call);
       }
-      if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {
+      if (method.equals("store") || (method.equals("put") && isFill(observer, key))) {
         unprotected.sampleAvoidableLoad();
       }
     }
@@ -128,9 +128,9 @@ public final class WriterDispatcher {
   }
 
   /** Returns whether a put stores the result of a {@code @Cacheable} method or other loader. */
-  private static boolean isFill(@Nullable ReadObserver lookup, byte[] key) {
+  private static boolean isFill(@Nullable ReadObserver observer, byte[] key) {
     return WriteIntent.current() == WriteIntent.FILL
-        || (lookup != null && lookup.hasReadUnprotected(key));
+        || (observer != null && observer.hasReadUnprotected(key));
   }
 
   /** Applies {@code time-to-live} and {@code jitter} to the arguments of a writer's method. */

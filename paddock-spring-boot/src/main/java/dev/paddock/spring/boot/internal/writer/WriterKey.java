@@ -61,16 +61,16 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
       return true;
     }
     WriteSequencer.Pending pending;
-    try (CallerThreadScope thread = writer.route().openCallerThreadScope()) {
+    try (CallerThreadScope scope = writer.route().openCallerThreadScope()) {
       pending = cache.writes().pending(writer.engineKey(key));
       if (pending == null) {
         return true;
       }
       if (!writer.sendsWritesInBackground()) {
-        thread.sendUntil(pending::isDone);
+        scope.sendUntil(pending::isDone);
       }
-      if (thread.outageFailure() != null) {
-        throw thread.outageFailure();
+      if (scope.outageFailure() != null) {
+        throw scope.outageFailure();
       }
     }
     if (!pending.isDone()) {
