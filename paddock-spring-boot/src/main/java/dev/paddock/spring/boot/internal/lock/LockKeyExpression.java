@@ -112,15 +112,15 @@ public final class LockKeyExpression {
     return BARE_VARIABLE.matcher(text).results().map(MatchResult::group);
   }
 
-  private static void rejectUnknownVariables(SpelNode node, Set<String> known) {
-    if (node instanceof VariableReference && !known.contains(node.toStringAST())) {
+  private static void rejectUnknownVariables(SpelNode node, Set<String> knownNames) {
+    if (node instanceof VariableReference && !knownNames.contains(node.toStringAST())) {
       throw new IllegalArgumentException(
           "key refers to "
               + node.toStringAST()
               + ", which is not a parameter: check the name, compile with -parameters, or use #p0");
     }
     for (int i = 0; i < node.getChildCount(); i++) {
-      rejectUnknownVariables(node.getChild(i), known);
+      rejectUnknownVariables(node.getChild(i), knownNames);
     }
   }
 

@@ -259,10 +259,10 @@ public class RegistryLock implements Lock {
       this.holdCount = expired == null ? 1 : expired.holdCount + 1;
     }
 
-    void takeOwnership(@Nullable Hold expired) {
-      if (expired != null) {
-        expired.giveUpOwnership();
-        expired.releaseLease();
+    void takeOwnership(@Nullable Hold expiredHold) {
+      if (expiredHold != null) {
+        expiredHold.giveUpOwnership();
+        expiredHold.releaseLease();
       }
       leaveLeaseStack = LeaseStack.enter(sharedLease)::exit;
       watchOwnerThread();

@@ -74,15 +74,15 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
    * Lets a nested call share this lease.
    *
    * @return false if every call that shared the lease has already left
-   * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
+   * @throws RuntimeException from {@code lossError}, if the holder still runs but lost the lease
    */
-  boolean tryAddNestedCall(Supplier<? extends RuntimeException> lost) {
+  boolean tryAddNestedCall(Supplier<? extends RuntimeException> lossError) {
     // Check isValid() before isInUse(), or a release in between would look like a lost lease.
     if (lease.isValid()) {
       return tryAddReference();
     }
     if (isInUse()) {
-      throw lost.get();
+      throw lossError.get();
     }
     return false;
   }

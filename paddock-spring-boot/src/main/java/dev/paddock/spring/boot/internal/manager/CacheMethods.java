@@ -133,12 +133,12 @@ public final class CacheMethods {
         : null;
   }
 
-  private static Type typeArgument(Type type, Class<?> as) {
+  private static Type typeArgument(Type type, Class<?> supertype) {
     if (type instanceof ParameterizedType parameterized
         && parameterized.getActualTypeArguments().length == 1) {
       return parameterized.getActualTypeArguments()[0];
     }
-    ResolvableType found = ResolvableType.forType(type).as(as).getGeneric(0);
+    ResolvableType found = ResolvableType.forType(type).as(supertype).getGeneric(0);
     return found.equals(ResolvableType.NONE) ? Object.class : found.getType();
   }
 }

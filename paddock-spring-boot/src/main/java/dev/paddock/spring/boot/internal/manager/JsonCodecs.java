@@ -33,17 +33,17 @@ public final class JsonCodecs {
     return true;
   }
 
-  public static ValueCodecs choose(PaddockProperties.Json wanted) {
+  public static ValueCodecs choose(PaddockProperties.Json library) {
     boolean boot3 = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
     boolean use2 =
-        wanted == PaddockProperties.Json.JACKSON2
-            || (wanted == PaddockProperties.Json.AUTO
+        library == PaddockProperties.Json.JACKSON2
+            || (library == PaddockProperties.Json.AUTO
                 && HAS_JACKSON_2
                 && (boot3 || !HAS_JACKSON_3));
     if (use2 ? !HAS_JACKSON_2 : !HAS_JACKSON_3) {
       throw new InvalidPropertyException(
           "paddock.json",
-          wanted,
+          library,
           new IllegalStateException(
               "add paddock-jackson (Jackson 3) or paddock-jackson2 (Jackson 2), or define a bean"
                   + " of type ValueCodecs"));
@@ -55,7 +55,7 @@ public final class JsonCodecs {
     } catch (LinkageError e) {
       throw new InvalidPropertyException(
           "paddock.json",
-          wanted,
+          library,
           new IllegalStateException(
               "the Jackson modules on the class path are incompatible; Jackson 3 needs a newer"
                   + " jackson-annotations than Spring Boot 3.5 provides",

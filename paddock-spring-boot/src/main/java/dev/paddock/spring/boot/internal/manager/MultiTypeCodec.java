@@ -105,10 +105,10 @@ public final class MultiTypeCodec implements Codec<Object> {
   }
 
   /** Configures encoding and class loading. Must be called before the cache is used. */
-  void configure(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
+  void configure(ValueCodecs codecs, int schemaVersion, ClassLoader loader, List<String> packages) {
     allowedClasses.setLoaderAndPackages(loader, packages);
     version = schemaVersion;
-    codecs = chosen;
+    this.codecs = codecs;
   }
 
   /** Allows a value type. Warnings name its {@code source}, the declaring method or property. */

@@ -107,20 +107,20 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
       return found;
     }
     PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
-    MultiTypeCodec types = methods.codecOf(name);
+    MultiTypeCodec codec = methods.codecOf(name);
     if (own != null) {
-      declareTypes(name, own, types);
+      declareTypes(name, own, codec);
     }
-    types.configure(codecs, schemaVersion(name), classLoader, applicationPackages);
-    CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineCacheName(name), types);
+    codec.configure(codecs, schemaVersion(name), classLoader, applicationPackages);
+    CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineCacheName(name), codec);
     CacheOptions.applyToBuilder(name, properties, builder);
     // Run the customizers outside computeIfAbsent, because they may look up beans.
     customizers.forEach(each -> each.customize(name, builder));
-    return caches.computeIfAbsent(name, absent -> buildCache(name, types, builder));
+    return caches.computeIfAbsent(name, absent -> buildCache(name, codec, builder));
   }
 
   private Cache buildCache(
-      String name, MultiTypeCodec types, CacheBuilder<Object, Object> builder) {
+      String name, MultiTypeCodec codec, CacheBuilder<Object, Object> builder) {
     RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeyFormat keys = new PrefixedKeyFormat(spring);
@@ -178,7 +178,7 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
     if (tagged) {
       cache = PrefixTagProxy.wrap(cache, keys);
     }
-    SpringCache.Settings policy =
+    SpringCache.Settings settings =
         new SpringCache.Settings(
             waitsForLoad
                 ? cache.options().maxWait(cache.configuration().maxLoadTime())
@@ -190,7 +190,7 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
             () -> outbox,
             cachingDisabled);
     return new SpringCache(
-        name, cache, types, policy, new TransactionPolicy(name, methods), errorHandler);
+        name, cache, codec, settings, new TransactionPolicy(name, methods), errorHandler);
   }
 
   /**
@@ -217,16 +217,16 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
   }
 
   private void declareTypes(
-      String name, PaddockProperties.NamedCacheSettings own, MultiTypeCodec types) {
-    for (int i = 0; i < own.getTypes().size(); i++) {
+      String name, PaddockProperties.NamedCacheSettings settings, MultiTypeCodec codec) {
+    for (int i = 0; i < settings.getTypes().size(); i++) {
       String property = CacheOptions.propertyName(name, "types[" + i + "]");
-      String text = own.getTypes().get(i);
+      String text = settings.getTypes().get(i);
       try {
         Type type = TypeNames.parse(text, classLoader);
         if (!TypeNames.isSpecific(type)) {
           throw new IllegalArgumentException("it must name a specific type, not Object");
         }
-        types.declare(type, property);
+        codec.declare(type, property);
       } catch (IllegalArgumentException e) {
         throw new InvalidPropertyException(property, text, e);
       }

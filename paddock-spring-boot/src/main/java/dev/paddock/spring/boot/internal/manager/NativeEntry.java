@@ -102,11 +102,11 @@ public final class NativeEntry implements ProtectedEntry {
   private @Nullable Object readOrLoad(
       Supplier<@Nullable Object> method,
       Claimant caller,
-      AtomicReference<@Nullable RuntimeException> own) {
+      AtomicReference<@Nullable RuntimeException> methodFailure) {
     try {
       return cache.get(key, new LoaderWrappers.SpringBlockingLoader(method, caller));
     } catch (RuntimeException e) {
-      RuntimeException thrown = own.get();
+      RuntimeException thrown = methodFailure.get();
       if (thrown != null || e instanceof PaddockInterruptedException) {
         throw thrown == null ? e : thrown;
       }

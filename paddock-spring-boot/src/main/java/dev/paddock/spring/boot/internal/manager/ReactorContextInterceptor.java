@@ -65,14 +65,14 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
   }
 
   /**
-   * Runs a call during which {@link #whenSubscribed} uses {@code subscribed}. Each call sets its
+   * Runs a call during which {@link #whenSubscribed} uses {@code future}. Each call sets its
    * own future, so that a nested cacheable method never waits for the outer method's subscriber.
    */
   private static @Nullable Object invokeWithSubscriptionFuture(
-      @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)
+      @Nullable CompletableFuture<?> future, MethodInterceptor next, MethodInvocation call)
       throws Throwable {
     CompletableFuture<?> outer = SUBSCRIPTION_FUTURE.get();
-    SUBSCRIPTION_FUTURE.set(subscribed);
+    SUBSCRIPTION_FUTURE.set(future);
     try {
       return next.invoke(call);
     } finally {

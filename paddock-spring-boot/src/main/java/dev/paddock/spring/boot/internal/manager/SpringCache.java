@@ -106,11 +106,11 @@ public final class SpringCache implements Cache, NativeCacheMarker {
 
   @Override
   public @Nullable ValueWrapper get(Object key) {
-    Object bound = bindPrefix(key);
-    ValueWrapper found = hasDeferredWrite(bound) ? null : getUnlessStale(bound);
+    Object boundKey = bindPrefix(key);
+    ValueWrapper found = hasDeferredWrite(boundKey) ? null : getUnlessStale(boundKey);
     // Report a miss outside the interceptor as unprotected. The interceptor protects its own loads.
     if (found == null && cache.isEnabled() && Caller.InterceptedCall.CURRENT.get() == null) {
-      Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(bound).hashCode());
+      Coordinator.of(cache).unprotectedLoads().onMiss(formattedKey(boundKey).hashCode());
     }
     return found;
   }
@@ -158,12 +158,12 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       return value;
     }
     Claimant claimant = LoaderWrappers.claimantOf(valueLoader);
-    Object bound = bindPrefix(key);
-    CacheLoad load = newLoad(key, bound);
+    Object boundKey = bindPrefix(key);
+    CacheLoad load = newLoad(key, boundKey);
     try {
       Object answer =
           cache.get(
-              bound,
+              boundKey,
               new LoaderWrappers.EngineBlockingLoader(
                   (k, context) -> load.copyForStorage(callLoaderCatchingVeto(valueLoader), context),
                   claimant),
@@ -212,13 +212,13 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     return !settings.transactionAware || transactionPolicy.mayStoreLoad();
   }
 
-  private CacheLoad newLoad(Object key, Object bound) {
+  private CacheLoad newLoad(Object key, Object boundKey) {
     return new CacheLoad(
         codec,
         value -> timeToLive(key, value),
         () -> {
-          outbox().onRollback(() -> invalidateInBackground(bound));
-          return outbox().newLoadCheck(cache.name(), cache, bound);
+          outbox().onRollback(() -> invalidateInBackground(boundKey));
+          return outbox().newLoadCheck(cache.name(), cache, boundKey);
         });
   }
 
@@ -282,22 +282,22 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     }
   }
 
-  private @Nullable ValueWrapper toWrapper(Lookup<Object> found) {
-    return found.isMissing() || found.stale()
+  private @Nullable ValueWrapper toWrapper(Lookup<Object> lookup) {
+    return lookup.isMissing() || lookup.stale()
         ? null
-        : new SimpleValueWrapper(copyIfShared(found.value()));
+        : new SimpleValueWrapper(copyIfShared(lookup.value()));
   }
 
   @Override
   public @Nullable CompletableFuture<?> retrieve(Object key) {
-    Object bound = bindPrefix(key);
-    return hasDeferredWrite(bound) ? null : getUnlessStaleAsync(bound);
+    Object boundKey = bindPrefix(key);
+    return hasDeferredWrite(boundKey) ? null : getUnlessStaleAsync(boundKey);
   }
 
-  private CompletableFuture<@Nullable ValueWrapper> getUnlessStaleAsync(Object bound) {
+  private CompletableFuture<@Nullable ValueWrapper> getUnlessStaleAsync(Object boundKey) {
     OutboxDeliveries.await();
     return cache
-        .lookupAsync(bound)
+        .lookupAsync(boundKey)
         .handle(
             (found, failure) -> {
               if (failure == null) {
@@ -328,11 +328,11 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   /** Captures the calling thread's prefix and transaction for reads that start later. */
   Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> prepareAsyncGet(
       Object key) {
-    Object bound = bindPrefix(key);
+    Object boundKey = bindPrefix(key);
     if (mayStoreLoad()) {
       return valueLoader ->
           getOrLoadAsync(
-              bound, newLoad(key, bound), valueLoader, LoaderWrappers.claimantOf(valueLoader));
+              boundKey, newLoad(key, boundKey), valueLoader, LoaderWrappers.claimantOf(valueLoader));
     }
     // Read synchronously, so that a miss runs the method on the transaction's thread.
     ValueWrapper found = get(key);
@@ -347,7 +347,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   private CompletableFuture<Object> getOrLoadAsync(
-      Object bound,
+      Object boundKey,
       CacheLoad load,
       Supplier<CompletableFuture<Object>> valueLoader,
       Claimant claimant) {
@@ -364,7 +364,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     try {
       forwardOutcome(
           cache.getAsync(
-              bound, new LoaderWrappers.EngineAsyncLoader(loader, claimant), settings.options),
+              boundKey, new LoaderWrappers.EngineAsyncLoader(loader, claimant), settings.options),
           result,
           answer -> {
             if (answer instanceof VetoedResult vetoed) {
@@ -442,36 +442,36 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       storeUnlessLoading(key, value);
       return;
     }
-    Object bound = bindPrefix(key);
+    Object boundKey = bindPrefix(key);
     Object plain = withoutNullMarker(value);
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
-      outbox().record(rows -> rows.invalidate(cache, bound));
+      outbox().record(rows -> rows.invalidate(cache, boundKey));
       markChangedInTransaction(key);
     } else if (WriteIntent.current() == WriteIntent.OTHER && cache.isEnabled()) {
-      Coordinator.of(cache).unprotectedLoads().onPut(formattedKey(bound).hashCode());
+      Coordinator.of(cache).unprotectedLoads().onPut(formattedKey(boundKey).hashCode());
     }
-    StalenessCheck check = outbox().newPutCheck(cache.name(), cache, bound);
+    StalenessCheck check = outbox().newPutCheck(cache.name(), cache, boundKey);
     AtomicBoolean undone = new AtomicBoolean();
     if (!defersWrites()) {
       outbox()
           .onRollback(
               () -> {
                 undone.set(true);
-                invalidateInBackground(bound);
+                invalidateInBackground(boundKey);
               });
-      putOrInvalidate(bound, plain, ttl, check);
+      putOrInvalidate(boundKey, plain, ttl, check);
     }
     if (defersWrites()
-        || (WriteIntent.current() != WriteIntent.FILL && isChangedInTransaction(bound))) {
+        || (WriteIntent.current() != WriteIntent.FILL && isChangedInTransaction(boundKey))) {
       CacheTransaction.getOrRegister()
           .afterCommit(
               cacheAndPrefixId(),
-              formattedKey(bound),
+              formattedKey(boundKey),
               () -> {
                 try {
                   if (!undone.get()) {
-                    putOrInvalidate(bound, plain, ttl, check);
+                    putOrInvalidate(boundKey, plain, ttl, check);
                   }
                 } catch (RuntimeException e) {
                   errorHandler.get().handleCachePutError(e, this, key, value);
@@ -499,13 +499,13 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     }
   }
 
-  private boolean isChangedInTransaction(Object bound) {
-    CacheTransaction changes = CacheTransaction.current();
-    return changes != null && changes.hasChanged(cacheAndPrefixId(), formattedKey(bound));
+  private boolean isChangedInTransaction(Object boundKey) {
+    CacheTransaction transaction = CacheTransaction.current();
+    return transaction != null && transaction.hasChanged(cacheAndPrefixId(), formattedKey(boundKey));
   }
 
   private void putOrInvalidate(
-      Object bound,
+      Object boundKey,
       @Nullable Object value,
       @Nullable Duration ttl,
       @Nullable StalenessCheck check) {
@@ -513,27 +513,27 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     Object copy = value == null ? null : codec.snapshot(value);
     if ((value != null && copy == null) || (check != null && !check.shouldSendPut().join())) {
       // The new value cannot be stored or may be outdated, so only remove the previous one.
-      cache.invalidate(bound);
+      cache.invalidate(boundKey);
       return;
     }
     try {
-      cache.put(bound, copy, ttl == null ? settings.options : settings.options.timeToLive(ttl));
+      cache.put(boundKey, copy, ttl == null ? settings.options : settings.options.timeToLive(ttl));
     } catch (PaddockInterruptedException e) {
       if (check != null) {
         // Evict the key, because the interrupted put may still reach Redis and the check below will
         // not run. If a put fails in the store instead, the engine evicts the key itself.
-        invalidateInBackground(bound);
+        invalidateInBackground(boundKey);
       }
       throw e;
     }
     if (check != null) {
       // Check again, because a commit during the put may have outdated the value.
-      check.evictIfOutdated(() -> invalidateInBackground(bound));
+      check.evictIfOutdated(() -> invalidateInBackground(boundKey));
     }
   }
 
-  private void invalidateInBackground(Object bound) {
-    var unused = cache.invalidateAsync(bound);
+  private void invalidateInBackground(Object boundKey) {
+    var unused = cache.invalidateAsync(boundKey);
   }
 
   /** Stores immediately, even in a transaction, as the caller must learn if the key was absent. */
@@ -549,12 +549,12 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       Object key, @Nullable Object value, CallOptions<Object, Object> options) {
     OutboxDeliveries.await();
     AtomicBoolean stored = new AtomicBoolean();
-    Object bound = bindPrefix(key);
-    StalenessCheck check = outbox().newConditionalPutCheck(cache.name(), cache, bound);
+    Object boundKey = bindPrefix(key);
+    StalenessCheck check = outbox().newConditionalPutCheck(cache.name(), cache, boundKey);
     CacheLoad load = new CacheLoad(codec, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
-            bound,
+            boundKey,
             (k, context) -> {
               stored.set(true);
               return load.copyForStorage(withoutNullMarker(value), context);
@@ -565,7 +565,7 @@ public final class SpringCache implements Cache, NativeCacheMarker {
       return putIfAbsent(key, value, options);
     }
     if (stored.get()) {
-      outbox().onRollback(() -> invalidateInBackground(bound));
+      outbox().onRollback(() -> invalidateInBackground(boundKey));
     }
     return stored.get() ? null : new SimpleValueWrapper(copyIfShared(found));
   }
@@ -583,14 +583,14 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   private void evictAfterCommit(Object key) {
-    Object bound = bindPrefix(key);
+    Object boundKey = bindPrefix(key);
     CacheTransaction.getOrRegister()
         .afterCommit(
             cacheAndPrefixId(),
-            formattedKey(bound),
+            formattedKey(boundKey),
             () -> {
               try {
-                cache.invalidate(bound);
+                cache.invalidate(boundKey);
               } catch (RuntimeException e) {
                 errorHandler.get().handleCacheEvictError(e, this, key);
               }
@@ -706,8 +706,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
   }
 
   /** Returns the formatted key, because unequal keys such as 1 and 1L may name the same entry. */
-  private Object formattedKey(Object bound) {
-    return ByteBuffer.wrap(cache.configuration().keyFormat().format(bound));
+  private Object formattedKey(Object boundKey) {
+    return ByteBuffer.wrap(cache.configuration().keyFormat().format(boundKey));
   }
 
   @Override

@@ -120,31 +120,31 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   /** Delivers this row on a spare connection, without calling any custom cache writer. */
-  void deliver(WriterRegistry writers, FactoryRoute spare) {
+  void deliver(WriterRegistry writers, FactoryRoute spareRoute) {
     if (range.isPattern()) {
-      clearExcept(writers, spare, Set::of);
-    } else if (keptDigests.isEmpty() || !holdsKeptValue(spare, range).join()) {
-      writers.defaultWriterDeleter(spare, cacheName).evict(range).toCompletableFuture().join();
+      clearExcept(writers, spareRoute, Set::of);
+    } else if (keptDigests.isEmpty() || !holdsKeptValue(spareRoute, range).join()) {
+      writers.defaultWriterDeleter(spareRoute, cacheName).evict(range).toCompletableFuture().join();
     }
   }
 
   /**
-   * Clears the range, apart from the keys that {@code sparing} returns. Revokes leases first, so
-   * that an earlier load cannot overwrite a value after {@code sparing} has checked it.
+   * Clears the range, apart from the keys that {@code keysToKeep} returns. Revokes leases first, so
+   * that an earlier load cannot overwrite a value after {@code keysToKeep} has checked it.
    */
   private void clearExcept(
-      WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
+      WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> keysToKeep) {
     Deleter deleter = writers.defaultWriterDeleter(route, cacheName);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
-    Set<KeyRange> spared = sparing.get();
-    Deleter.ClearGuard sweep =
+    Set<KeyRange> spared = keysToKeep.get();
+    Deleter.ClearGuard guard =
         new Deleter.ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
             return found.stream().filter(key -> !spared.contains(KeyRange.key(key))).toList();
           }
         };
-    deleter.deleteAll(range.bytes(), sweep).toCompletableFuture().join();
+    deleter.deleteAll(range.bytes(), guard).toCompletableFuture().join();
   }
 
   /** Waits for pending puts, and returns the keys whose values still match {@code keptDigests}. */
@@ -172,8 +172,8 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
         .toCompletableFuture();
   }
 
-  private boolean isKeptValue(KeyRange key, byte @Nullable [] stored) {
-    return stored != null && Arrays.equals(digest(stored), keptDigests.get(key));
+  private boolean isKeptValue(KeyRange key, byte @Nullable [] storedValue) {
+    return storedValue != null && Arrays.equals(digest(storedValue), keptDigests.get(key));
   }
 
   private static byte[] encodeInt(int value) {

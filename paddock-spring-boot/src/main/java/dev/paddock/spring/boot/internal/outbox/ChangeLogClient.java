@@ -77,15 +77,15 @@ final class ChangeLogClient {
   }
 
   /** Adds an outbox row's key or cache to the change log. A tag counts as the whole cache. */
-  CompletableFuture<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer) {
-    if (custom == null) {
+  CompletableFuture<?> logChange(Invalidation invalidation, byte @Nullable [] payload, long writer) {
+    if (payload == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
       return changeLog.record(
           oneKey ? keySubject(invalidation) : cacheSubject(invalidation.cache()),
           writer,
           invalidation);
     }
-    AdoptedRow row = AdoptedRow.fromPayload(custom);
+    AdoptedRow row = AdoptedRow.fromPayload(payload);
     return changeLog.record(
         row.range().isPattern()
             ? cacheSubject(row.cacheName())

@@ -21,13 +21,13 @@ final class DelayedPuts {
   private final Map<KeyRange, Object> latestPutTokens = new ConcurrentHashMap<>();
 
   void delayUntilDelivered(
-      KeyRange key, OutboxDeliveries until, Executor executor, Runnable put, Runnable undo) {
+      KeyRange key, OutboxDeliveries deliveries, Executor executor, Runnable put, Runnable undo) {
     if (latestPutTokens.size() >= MAX_DELAYED_PUTS) {
       return;
     }
     Object token = new Object();
     latestPutTokens.put(key, token);
-    until.runAfterDeliveries(
+    deliveries.runAfterDeliveries(
         () -> {
           if (!token.equals(latestPutTokens.get(key))) {
             return;

@@ -142,14 +142,14 @@ final class OutboxCall {
 
   /** Returns a {@link CacheRebuild} for each of this thread's calls that began with a clear. */
   static List<CacheRebuild> rebuildsOfThisThread() {
-    List<CacheRebuild> refills = new ArrayList<>(0);
+    List<CacheRebuild> rebuilds = new ArrayList<>(0);
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
-      CacheRebuild refill = frame.getOrCreateRebuild();
-      if (refill != null) {
-        refills.add(refill);
+      CacheRebuild cacheRebuild = frame.getOrCreateRebuild();
+      if (cacheRebuild != null) {
+        rebuilds.add(cacheRebuild);
       }
     }
-    return refills;
+    return rebuilds;
   }
 
   private @Nullable CacheRebuild getOrCreateRebuild() {
@@ -169,8 +169,8 @@ final class OutboxCall {
   /** Delivers postponed clears now, so they cannot remove a {@link CacheRebuild}'s first put. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.enclosingCall) {
-      CacheRebuild refill = frame.getOrCreateRebuild();
-      if (refill != null && !refill.hasPutsIn(cache)) {
+      CacheRebuild cacheRebuild = frame.getOrCreateRebuild();
+      if (cacheRebuild != null && !cacheRebuild.hasPutsIn(cache)) {
         frame.deliverPostponedClears();
       }
     }
@@ -178,8 +178,8 @@ final class OutboxCall {
 
   /** Returns the call whose result this thread is putting, even if that call has returned. */
   static @Nullable OutboxCall callOfCurrentPut() {
-    OutboxCall updating = CURRENT_CACHE_PUT_CALL.get();
-    return updating != null ? updating : CURRENT.get();
+    OutboxCall putCall = CURRENT_CACHE_PUT_CALL.get();
+    return putCall != null ? putCall : CURRENT.get();
   }
 
   private void afterReturning() {
@@ -249,8 +249,8 @@ final class OutboxCall {
         .anyMatch(operation -> operation.getOperation() instanceof CachePutOperation);
   }
 
-  private void postponeClear(OutboxTransaction committed) {
-    postponedClears.add(committed);
+  private void postponeClear(OutboxTransaction committedRows) {
+    postponedClears.add(committedRows);
     if (postponedClears.size() >= MAX_POSTPONED_CLEARS) {
       deliverPostponedClears();
     }

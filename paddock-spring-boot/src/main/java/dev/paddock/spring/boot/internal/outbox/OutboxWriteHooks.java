@@ -33,8 +33,8 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
     OutboxRows transaction = OutboxRows.currentIfWritable();
-    CacheRebuild refill = transaction == null ? null : transaction.rebuildRecordingClear;
-    if (refill != null && refill.tryDeferClear(writes, range)) {
+    CacheRebuild rebuild = transaction == null ? null : transaction.rebuildRecordingClear;
+    if (rebuild != null && rebuild.tryDeferClear(writes, range)) {
       return;
     }
     AdoptedCache cache = writes.cache();

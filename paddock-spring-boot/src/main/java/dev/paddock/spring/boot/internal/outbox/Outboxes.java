@@ -120,13 +120,13 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private static DataSource resolveDataSource(
-      ConfigurableListableBeanFactory beans, @Nullable String chosen) {
+      ConfigurableListableBeanFactory beans, @Nullable String beanName) {
     List<String> names = List.of(beans.getBeanNamesForType(DataSource.class));
     names.forEach(name -> beans.registerDependentBean(name, BEAN_NAME));
     DataSource found =
-        chosen == null
+        beanName == null
             ? beans.getBeanProvider(DataSource.class).getIfUnique()
-            : beans.containsBean(chosen) && beans.getBean(chosen) instanceof DataSource named
+            : beans.containsBean(beanName) && beans.getBean(beanName) instanceof DataSource named
                 ? named
                 : null;
     if (found == null) {
@@ -238,36 +238,36 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   }
 
   private OutboxRecorder open(
-      String name, Paddock paddock, @Nullable AdoptedStore adopted, @Nullable SpareDelivery spare) {
+      String name, Paddock paddock, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
     if (resourcesByOutboxName.containsKey(name)) {
       throw configurationError(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
-    ChangeLogClient changes =
+    ChangeLogClient changeLog =
         new ChangeLogClient(
-            paddock, adopted == null ? null : new KeyDeleter(adopted, adopted.route()));
-    MainDeliveryRoute route = new MainDeliveryRoute(changes, adopted, spare, gate);
+            paddock, store == null ? null : new KeyDeleter(store, store.route()));
+    MainDeliveryRoute route = new MainDeliveryRoute(changeLog, store, spare, gate);
     Relays relays =
         new Relays(
             name,
             tables,
-            changes.invalidator().environment(),
+            changeLog.invalidator().environment(),
             (source, table, label) ->
                 register(
                     label == null ? name : name + "@" + label,
                     build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)),
             () -> {
-              var unused = changes.keepLogAlive();
+              var unused = changeLog.keepLogAlive();
             });
     try {
       relays.start();
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw new InvalidPropertyException("paddock.outbox", e);
     }
-    resourcesByOutboxName.put(name, new OutboxResources(relays, adopted, spare));
-    changes.initializeLog();
+    resourcesByOutboxName.put(name, new OutboxResources(relays, store, spare));
+    changeLog.initializeLog();
     return new JdbcRecorder(
-        relays, List.copyOf(tables.sources().values()), changes, warnedTransactionNames);
+        relays, List.copyOf(tables.sources().values()), changeLog, warnedTransactionNames);
   }
 
   private Outbox build(Outbox.Builder builder, String table) {

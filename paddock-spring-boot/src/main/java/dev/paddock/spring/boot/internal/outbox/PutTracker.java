@@ -86,7 +86,7 @@ final class PutTracker {
 
   /** Rewrites a row's payload to keep the transaction's own puts. Null if no put is affected. */
   static byte @Nullable [] payloadKeepingPuts(
-      AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
+      AdoptedStore store, Invalidation invalidation, byte @Nullable [] payload) {
     OutboxRows rows = OutboxRows.currentIfDelivering();
     AdoptedCache cache = rows == null ? null : store.getOrOpenAdopted(invalidation.cache());
     Map<KeyRange, byte[]> own =
@@ -95,9 +95,9 @@ final class PutTracker {
       return null;
     }
     KeyRange range =
-        custom == null
+        payload == null
             ? KeyRange.key(invalidation.subject())
-            : AdoptedRow.fromPayload(custom).range();
+            : AdoptedRow.fromPayload(payload).range();
     Map<KeyRange, byte[]> kept = new HashMap<>();
     if (range.isPattern()) {
       Predicate<KeyRange> covered = range.matcher();

@@ -142,11 +142,11 @@ final class Relays {
         database, several ? database.outboxSchemaOf(connection) : database.defaultSchema());
   }
 
-  private void onUnknownLocation(TableLocation written) {
+  private void onUnknownLocation(TableLocation location) {
     discoverTables();
-    if (databases.values().stream().noneMatch(each -> each.url().equals(written.url))) {
+    if (databases.values().stream().noneMatch(each -> each.url().equals(location.url))) {
       warnOnce(
-          written.url,
+          location.url,
           "has written rows through a JDBC URL that none of its data sources has. If that is"
               + " another database, no relay redelivers or deletes them: list its DataSource bean"
               + " in paddock.outbox.other-data-sources.");

@@ -280,12 +280,12 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
     private void readEnvironmentVariables(
         CacheSettingsMap caches, Iterable<ConfigurationPropertySource> sources) {
-      List<ConfigurationPropertySource> above = new ArrayList<>();
+      List<ConfigurationPropertySource> higherSources = new ArrayList<>();
       for (ConfigurationPropertySource source : sources) {
         if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource system) {
           for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
             if (name.startsWith("PADDOCK_")
-                && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
+                && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, higherSources)
                 && !variablesQueriedBySpring.contains(name.replaceFirst("_\\d+_?$", ""))
                 && !UNRELATED_VARIABLES.matcher(name).matches()
                 && !isUsedInPlaceholder(name, sources)) {
@@ -297,7 +297,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
             }
           }
         }
-        above.add(source);
+        higherSources.add(source);
       }
     }
 
@@ -309,7 +309,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         String name,
         String value,
         CacheSettingsMap caches,
-        List<ConfigurationPropertySource> above) {
+        List<ConfigurationPropertySource> higherSources) {
       // Try each underscore as the end of the cache name. As in Spring, the shortest name wins.
       for (int end =
               name.startsWith(CACHE_VARIABLE_PREFIX)
@@ -329,7 +329,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           if (!bound.isBound()) {
             continue;
           }
-          if (!isOverridden(cache, property, caches, above)) {
+          if (!isOverridden(cache, property, caches, higherSources)) {
             caches.environmentVariables.add(
                 new CacheSettingsMap.EnvironmentVariable(name, cache, bound.get()));
             warnings.addAll(variablesQueriedBySpring.contains(name) ? Set.of() : handler.warnings);
@@ -346,13 +346,13 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         String cache,
         String property,
         CacheSettingsMap caches,
-        List<ConfigurationPropertySource> above) {
+        List<ConfigurationPropertySource> higherSources) {
       return caches.keySet().stream()
           .filter(key -> normalize(key).equals(cache))
           .flatMap(key -> Stream.of("." + cache, "[" + key + "]"))
           .map(key -> ConfigurationPropertyName.adapt("paddock.caches" + key + "." + property, '.'))
           .anyMatch(
-              name -> above.stream().anyMatch(each -> each.getConfigurationProperty(name) != null));
+              name -> higherSources.stream().anyMatch(each -> each.getConfigurationProperty(name) != null));
     }
 
     private static boolean isUsedInPlaceholder(

@@ -20,12 +20,12 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
 record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
-  void deleteMatching(BooleanSupplier managed) {
+  void deleteMatching(BooleanSupplier springManaged) {
     RedisCallback<Boolean> sweep =
         connection -> {
           if (!connection.isQueueing() && !connection.isPipelined()) {
             scanAndDelete(connection, connection);
-          } else if (!connection.isPipelined() && managed.getAsBoolean()) {
+          } else if (!connection.isPipelined() && springManaged.getAsBoolean()) {
             try (RedisConnection other = template.getRequiredConnectionFactory().getConnection()) {
               scanAndDelete(other, connection);
             }

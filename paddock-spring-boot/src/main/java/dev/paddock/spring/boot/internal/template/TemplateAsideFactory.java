@@ -84,11 +84,11 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
   }
 
   private <K, V> TemplateKey<K, V> keyOf(
-      String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
+      String name, @Nullable Duration ttl, RedisTemplate<K, V> appTemplate, K key) {
     if (adoption == null || !(mayOpenEnginesEarly || started)) {
-      return new TemplateKey<>(given, false, null, name, ttl, key, traceSupplier);
+      return new TemplateKey<>(appTemplate, false, null, name, ttl, key, traceSupplier);
     }
-    RedisTemplate<K, V> template = adoption.interception().unwrap(given);
+    RedisTemplate<K, V> template = adoption.interception().unwrap(appTemplate);
     boolean plain = adoption.interception().isPlainOrWarn(template, CUSTOM_TEMPLATE_WARNING);
     return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traceSupplier);
   }

@@ -71,28 +71,28 @@ class TemplateDeleter extends KeyDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep) {
+  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard guard) {
     return scanAndDeleteMatching(
         pattern,
         new ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
-            return sweep.beginBatch(KeyWriter.withoutPaddockKeys(found));
+            return guard.beginBatch(KeyWriter.withoutPaddockKeys(found));
           }
 
           @Override
           public void endBatch() {
-            sweep.endBatch();
+            guard.endBatch();
           }
         });
   }
 
   /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
     return fallBackOnErrorReply(
         FactoryDeleter.deleteInBatches(
-            route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {}),
-        refusal -> FactoryDeleter.deleteInBatches(route, pattern, 0, sweep, count -> {}));
+            route, pattern, FactoryDeleter.BATCH_SIZE, guard, count -> {}),
+        refusal -> FactoryDeleter.deleteInBatches(route, pattern, 0, guard, count -> {}));
   }
 }

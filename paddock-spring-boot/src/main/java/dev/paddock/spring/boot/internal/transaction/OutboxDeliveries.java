@@ -34,8 +34,8 @@ public final class OutboxDeliveries {
   private OutboxDeliveries() {}
 
   /** Starts delivering the outbox rows of committed transactions, without blocking. */
-  public static void start(Collection<OutboxTransaction> committed) {
-    for (OutboxTransaction transaction : committed) {
+  public static void start(Collection<OutboxTransaction> transactions) {
+    for (OutboxTransaction transaction : transactions) {
       OutboxDeliveries started = STARTED_BY_THREAD.get();
       if (started == null) {
         started = new OutboxDeliveries();

@@ -65,22 +65,22 @@ public final class AllowedClasses {
     }
   }
 
-  private void allowTypeRecursively(Type type, boolean signature) {
+  private void allowTypeRecursively(Type type, boolean inSignature) {
     if (type instanceof ParameterizedType parameterized) {
       allowClassAndFields((Class<?>) parameterized.getRawType());
       for (Type argument : parameterized.getActualTypeArguments()) {
-        allowTypeRecursively(argument, signature);
+        allowTypeRecursively(argument, inSignature);
       }
     } else if (type instanceof GenericArrayType array) {
-      allowTypeRecursively(array.getGenericComponentType(), signature);
+      allowTypeRecursively(array.getGenericComponentType(), inSignature);
     } else if (type instanceof WildcardType wildcard) {
-      allowTypeRecursively(wildcard.getUpperBounds()[0], signature);
+      allowTypeRecursively(wildcard.getUpperBounds()[0], inSignature);
     } else if (type instanceof Class<?> raw) {
       if (CATCH_ALL_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
         declaresCatchAllType = true;
       }
       allowClassAndFields(raw);
-    } else if (signature) {
+    } else if (inSignature) {
       // Resolve a type variable only in a method signature. A field such as Page<T>.content does
       // not need this, because allowing Page<Post> already allows the type argument Post.
       allowTypeRecursively(ResolvableType.forType(type).toClass(), false);

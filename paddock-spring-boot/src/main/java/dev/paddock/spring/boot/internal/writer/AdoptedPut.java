@@ -33,9 +33,9 @@ public record AdoptedPut(
    * open, drops the value instead. Returns false if the caller must still send the put.
    */
   public boolean tryHandleAsFill() {
-    WriterKey entry = new WriterKey(writes.writer(), writes.cache(), key);
-    return ExpectedPut.tryStoreAsFill(entry.id(), value, ttl)
-        || (isFill() && entry.circuitBlocksFills());
+    WriterKey writerKey = new WriterKey(writes.writer(), writes.cache(), key);
+    return ExpectedPut.tryStoreAsFill(writerKey.id(), value, ttl)
+        || (isFill() && writerKey.circuitBlocksFills());
   }
 
   public void send() throws Throwable {
@@ -95,7 +95,7 @@ public record AdoptedPut(
   }
 
   /** Like {@link #toChange}, but always revokes leases, as the put may turn into an eviction. */
-  private Change toRevokingChange(byte @Nullable [] stored) {
-    return writes.newChange(KeyRange.key(key), stored, writes.deleter());
+  private Change toRevokingChange(byte @Nullable [] storedValue) {
+    return writes.newChange(KeyRange.key(key), storedValue, writes.deleter());
   }
 }

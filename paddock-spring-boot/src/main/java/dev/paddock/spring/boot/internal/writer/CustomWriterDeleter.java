@@ -42,7 +42,7 @@ final class CustomWriterDeleter extends FactoryDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] enginePattern, ClearGuard sweep) {
+  public CompletionStage<?> deleteAll(byte[] enginePattern, ClearGuard guard) {
     byte[] pattern = writer.applicationKey(enginePattern);
     RedisCacheWriter target = writer.writerWithoutStats();
     return writer

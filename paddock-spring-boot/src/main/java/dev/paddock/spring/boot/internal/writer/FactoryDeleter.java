@@ -70,37 +70,37 @@ public class FactoryDeleter extends KeyDeleter {
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep) {
+  public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard guard) {
     return deleteInBatches(
         pattern,
-        writer.scanBatchSize() == 0 ? sweep : new ClearWithReceipts(sweep),
+        writer.scanBatchSize() == 0 ? guard : new ClearWithReceipts(guard),
         deletedCountListener);
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-    return deleteInBatches(pattern, sweep, count -> {});
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
+    return deleteInBatches(pattern, guard, count -> {});
   }
 
   /** Deletes matching keys. If the writer's choice of SCAN or KEYS is refused, uses the other. */
   private CompletionStage<?> deleteInBatches(
-      byte[] pattern, ClearGuard sweep, IntConsumer deleted) {
+      byte[] pattern, ClearGuard guard, IntConsumer onDeleted) {
     int scan = writer.scanBatchSize();
     return fallBackOnErrorReply(
-        deleteInBatches(route, pattern, scan, sweep, deleted),
-        failure -> deleteInBatches(route, pattern, scan == 0 ? BATCH_SIZE : 0, sweep, deleted));
+        deleteInBatches(route, pattern, scan, guard, onDeleted),
+        failure -> deleteInBatches(route, pattern, scan == 0 ? BATCH_SIZE : 0, guard, onDeleted));
   }
 
   public static CompletionStage<?> deleteInBatches(
-      FactoryRoute route, byte[] pattern, int scan, ClearGuard sweep, IntConsumer deleted) {
+      FactoryRoute route, byte[] pattern, int scan, ClearGuard guard, IntConsumer onDeleted) {
     return route
         .sendScan(
-            connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, sweep),
+            connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, guard),
             () ->
                 connection ->
                     ReactiveDeleter.deleteMatching(
-                        connection.keyCommands(), pattern, scanOptions(pattern, scan), sweep))
-        .thenAccept(count -> deleted.accept(count.intValue()));
+                        connection.keyCommands(), pattern, scanOptions(pattern, scan), guard))
+        .thenAccept(count -> onDeleted.accept(count.intValue()));
   }
 
   private static @Nullable ScanOptions scanOptions(byte[] pattern, int scan) {
@@ -128,28 +128,28 @@ public class FactoryDeleter extends KeyDeleter {
 
   /** Deletes keys in batches. Returns how many existed, or 0 in a pipeline or MULTI. */
   public static Long deleteInBatches(
-      Iterator<byte[]> keys, RedisConnection connection, ClearGuard sweep) {
+      Iterator<byte[]> keys, RedisConnection connection, ClearGuard guard) {
     long count = 0;
     while (keys.hasNext()) {
       List<byte[]> found = new ArrayList<>();
       while (keys.hasNext() && found.size() < BATCH_SIZE) {
         found.add(keys.next());
       }
-      List<byte[]> batch = sweep.beginBatch(withoutChangeLogKey(found));
+      List<byte[]> batch = guard.beginBatch(withoutChangeLogKey(found));
       try {
-        deleteReceipts(receiptKeys(sweep, batch), connection);
+        deleteReceipts(receiptKeys(guard, batch), connection);
         Long deleted =
             batch.isEmpty() ? null : connection.keyCommands().del(batch.toArray(byte[][]::new));
         count += deleted == null ? 0 : deleted;
       } finally {
-        sweep.endBatch();
+        guard.endBatch();
       }
     }
     return count;
   }
 
-  private static byte[][] receiptKeys(ClearGuard sweep, List<byte[]> values) {
-    return sweep instanceof ClearWithReceipts
+  private static byte[][] receiptKeys(ClearGuard guard, List<byte[]> values) {
+    return guard instanceof ClearWithReceipts
         ? values.stream().map(KeyRange::key).map(key -> leaseKeyOf(key)).toArray(byte[][]::new)
         : new byte[0][];
   }
@@ -178,7 +178,7 @@ public class FactoryDeleter extends KeyDeleter {
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class ReactiveDeleter {
     static Mono<Long> deleteMatching(
-        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, ClearGuard sweep) {
+        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, ClearGuard guard) {
       Flux<ByteBuffer> keys =
           scan == null
               ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
@@ -188,11 +188,11 @@ public class FactoryDeleter extends KeyDeleter {
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
               found -> {
-                List<byte[]> batch = sweep.beginBatch(withoutChangeLogKey(found));
-                return unlink(redis, receiptKeys(sweep, batch))
+                List<byte[]> batch = guard.beginBatch(withoutChangeLogKey(found));
+                return unlink(redis, receiptKeys(guard, batch))
                     .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
                     .then(unlink(redis, batch.toArray(byte[][]::new)))
-                    .doOnTerminate(sweep::endBatch);
+                    .doOnTerminate(guard::endBatch);
               },
               false,
               1)
