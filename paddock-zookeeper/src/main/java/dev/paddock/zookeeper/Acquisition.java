@@ -164,8 +164,8 @@ final class Acquisition {
 
   /**
    * If a release is running or has succeeded, returns its future. Otherwise returns {@code
-   * newRelease}, and the caller must perform the release. If two releases overlapped, both could pass the owner
-   * check, and the slower one could then delete the next holder's node.
+   * newRelease}, and the caller must perform the release. If two releases overlapped, both could
+   * pass the owner check, and the slower one could then delete the next holder's node.
    */
   CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> newRelease) {
     lock.lock();

@@ -270,8 +270,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       long sentNanos,
       Session.WriteResult<Stat> write) {
     long token = write.value().getCzxid();
-    long valid =
-        leaseValidityMillis(request.leaseMillis(), sentNanos, write.earliestExpiryNanos());
+    long valid = leaseValidityMillis(request.leaseMillis(), sentNanos, write.earliestExpiryNanos());
     long tookMillis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - sentNanos);
     if (tookMillis > request.validForMillis()) {
       releaseInBackground(acquisition);
