@@ -96,10 +96,10 @@ public final class CacheBuilder<K, V> {
     this.cacheFactory = cacheFactory;
   }
 
-  static <T> T setOnce(String option, @Nullable T before, T value) {
-    if (before != null) {
+  static <T> T setOnce(String option, @Nullable T oldValue, T value) {
+    if (oldValue != null) {
       throw new IllegalStateException(
-          option + " was set to " + before + " before; set it once (now: " + value + ")");
+          option + " was set to " + oldValue + " before; set it once (now: " + value + ")");
     }
     return value;
   }
@@ -793,11 +793,11 @@ public final class CacheBuilder<K, V> {
     return this;
   }
 
-  private static double checkJitter(double part) {
-    if (!(part >= 0 && part <= 0.5)) {
-      throw new IllegalArgumentException("jitter must be between 0 and 0.5, is " + part);
+  private static double checkJitter(double fraction) {
+    if (!(fraction >= 0 && fraction <= 0.5)) {
+      throw new IllegalArgumentException("jitter must be between 0 and 0.5, is " + fraction);
     }
-    return part;
+    return fraction;
   }
 
   private static String checkKeyPrefix(String prefix) {

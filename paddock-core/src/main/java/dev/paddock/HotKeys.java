@@ -163,7 +163,7 @@ public final class HotKeys implements PaddockListener {
     return topKeysBy(most, HotKey::contentions);
   }
 
-  private List<HotKey> topKeysBy(int most, ToLongFunction<HotKey> by) {
+  private List<HotKey> topKeysBy(int most, ToLongFunction<HotKey> metric) {
     Checks.checkAtLeast(most, 1, "most");
     return statsByKey.entrySet().stream()
         .map(
@@ -176,9 +176,9 @@ public final class HotKeys implements PaddockListener {
                     entry.getValue().waits.sum(),
                     Duration.ofNanos(entry.getValue().waitNanos.sum()),
                     entry.getValue().leaseContentions.sum()))
-        .filter(key -> by.applyAsLong(key) > 0)
+        .filter(key -> metric.applyAsLong(key) > 0)
         .sorted(
-            Comparator.comparingLong(by)
+            Comparator.comparingLong(metric)
                 .reversed()
                 .thenComparing(HotKey::cache)
                 .thenComparing(HotKey::key))

@@ -292,8 +292,8 @@ public final class LeaseLock implements AutoCloseable {
 
     private Builder() {}
 
-    private static <T> T setOnce(String option, @Nullable T before, T value) {
-      if (before != null) {
+    private static <T> T setOnce(String option, @Nullable T oldValue, T value) {
+      if (oldValue != null) {
         throw new IllegalStateException(option + " was set before; set it once");
       }
       return value;

@@ -105,9 +105,9 @@ public final class Checks {
     return tag;
   }
 
-  public static List<String> mergeTags(List<String> before, String... more) {
-    Set<String> all = new LinkedHashSet<>(before);
-    for (String tag : more) {
+  public static List<String> mergeTags(List<String> tags, String... extraTags) {
+    Set<String> all = new LinkedHashSet<>(tags);
+    for (String tag : extraTags) {
       all.add(checkTag(tag));
     }
     if (all.size() > MAX_TAGS) {

@@ -162,13 +162,13 @@ public final class DeadlineTimer {
       due.forEach(Deadline::expire);
     }
 
-    private void extendOrCollectExpired(Deadline deadline, long now, List<Deadline> due) {
+    private void extendOrCollectExpired(Deadline deadline, long now, List<Deadline> toExpire) {
       if (deadline.isDone()) {
         return;
       }
       long left = Math.max(timeoutNanos - deadline.nanosSinceProgress(), pauseGraceEndNanos - now);
       if (left <= 0 || (now - deadline.dueNanos) / timeoutNanos >= MAX_EXTENSION_IN_TIMEOUTS) {
-        due.add(deadline);
+        toExpire.add(deadline);
         return;
       }
       if (extendedDeadlines.isEmpty() || left < nextExtensionEndNanos - now) {

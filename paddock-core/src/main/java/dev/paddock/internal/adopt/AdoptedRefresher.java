@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class AdoptedRefresher implements EarlyRefresher {
   interface RefreshRequester {
     Claim requestLease(
-        byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
+        byte[] key, StoredEntry entry, boolean blocking, Claimant claimant, GrantObserver observer);
   }
 
   private record RefreshClaim(CompletableFuture<Answer> answer, CompletableFuture<?> whenWaitStarts)

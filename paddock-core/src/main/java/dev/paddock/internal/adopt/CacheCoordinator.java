@@ -125,12 +125,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private Claim startClaim(
       byte[] key,
       boolean blocking,
-      byte @Nullable [] replaced,
+      byte @Nullable [] bytesToReplace,
       Claimant claimant,
       GrantObserver observer) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
-    if (replaced != null) {
-      call.nextAttempt.markForReplacement(RawValues.asStoredEntry(replaced));
+    if (bytesToReplace != null) {
+      call.nextAttempt.markForReplacement(RawValues.asStoredEntry(bytesToReplace));
     }
     if (tryAdmitClaim(call)) {
       flights.joinOrStart(List.of(call), false);
@@ -162,10 +162,10 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private Claim requestRefreshLease(
-      byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer) {
+      byte[] key, StoredEntry entry, boolean blocking, Claimant claimant, GrantObserver observer) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
     if (tryAdmitClaim(call)) {
-      flights.startUnsharedRefresh(call, due);
+      flights.startUnsharedRefresh(call, entry);
     }
     return call;
   }

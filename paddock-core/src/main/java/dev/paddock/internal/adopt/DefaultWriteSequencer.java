@@ -265,8 +265,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
         });
   }
 
-  private void startEviction(KeyWrite write, List<Grant> own) {
-    startEviction(write, write.deleter, own);
+  private void startEviction(KeyWrite write, List<Grant> ownGrants) {
+    startEviction(write, write.deleter, ownGrants);
   }
 
   private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
@@ -354,19 +354,19 @@ final class DefaultWriteSequencer implements WriteSequencer {
     };
   }
 
-  private void runClear(PendingClear clear, CompletableFuture<?> revoked) {
-    Deleter.ClearGuard sweep = newBatchTracker(clear);
-    revoked
+  private void runClear(PendingClear clear, CompletableFuture<?> revocation) {
+    Deleter.ClearGuard guard = newBatchTracker(clear);
+    revocation
         .thenCompose(
             ignored ->
                 clear.deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
                     ? WriteAttempt.startCommand(
-                            () -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
+                            () -> clear.deleter.deleteAll(clear.range.bytes(), guard))
                         .thenApply(deleted -> true)
                     : COMPLETED_FUTURE)
         .whenComplete(
             (ignored, failure) -> {
-              sweep.endBatch();
+              guard.endBatch();
               recordOutcome(clear, failure);
             });
   }

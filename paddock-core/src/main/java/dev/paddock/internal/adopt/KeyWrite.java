@@ -54,7 +54,7 @@ final class KeyWrite {
     this.attemptStartNanos = startNanos;
   }
 
-  void tightenReadPolicy(ReadPolicy least) {
-    readPolicy = least.compareTo(readPolicy) > 0 ? least : readPolicy;
+  void tightenReadPolicy(ReadPolicy minimum) {
+    readPolicy = minimum.compareTo(readPolicy) > 0 ? minimum : readPolicy;
   }
 }

@@ -63,7 +63,7 @@ final class LoadRevoker {
    * separately, so that the reader need not wait for the scan.
    */
   @Nullable WriteAttempt revocationToAwait(KeyRange key) {
-    Runnable own =
+    Runnable sendRevocation =
         unconfirmedWrites.<@Nullable Runnable>withLock(
             () -> {
               Deleter deleter = unconfirmedWrites.exemptFromLeaseScans(key);
@@ -71,8 +71,8 @@ final class LoadRevoker {
                   ? null
                   : registerRevocation(List.of(key), deleter, List.of(), new CompletableFuture<>());
             });
-    if (own != null) {
-      own.run();
+    if (sendRevocation != null) {
+      sendRevocation.run();
     }
     return runningRevocationsByKey.get(key.withSignalPrefixLike(KeyRange.ALL));
   }
@@ -98,12 +98,12 @@ final class LoadRevoker {
   }
 
   /** Revokes leases. Batches run concurrently, so that loads have less time to store old values. */
-  Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
+  Pending revokeRanges(Collection<KeyRange> ranges, Deleter deleter, List<Grant> ownGrants) {
     ranges.forEach(this::detachInProcessLoads);
     List<CompletableFuture<?>> commands = new ArrayList<>();
     List<KeyRange> keys = ranges.stream().filter(range -> !range.isPattern()).toList();
     Map<KeyRange, List<Grant>> ownByKey =
-        own.stream().collect(groupingBy(grant -> ((GrantedLoad<?, ?>) grant).key()));
+        ownGrants.stream().collect(groupingBy(grant -> ((GrantedLoad<?, ?>) grant).key()));
     for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       CompletableFuture<Boolean> done = new CompletableFuture<>();
       commands.add(done);
@@ -118,7 +118,7 @@ final class LoadRevoker {
     for (KeyRange pattern : ranges.stream().filter(KeyRange::isPattern).toList()) {
       PendingClear clear = unconfirmedWrites.add(pattern, deleter, State.REVOKING_LEASES_ONLY);
       commands.add(clear.attemptSucceeded);
-      revoke(new Change(pattern, null, deleter, own), clear)
+      revoke(new Change(pattern, null, deleter, ownGrants), clear)
           .whenComplete(
               (ignored, failure) -> {
                 unconfirmedWrites.forget(clear);

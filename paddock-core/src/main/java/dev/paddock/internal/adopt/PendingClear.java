@@ -85,17 +85,17 @@ final class PendingClear {
 
   /**
    * Makes this {@code DROPPED} clear cover the keys of a write that will not be replayed. If {@code
-   * dropped} is a pattern, this clear covers its whole {@link #range} from now on.
+   * writeRange} is a pattern, this clear covers its whole {@link #range} from now on.
    */
-  void coverDroppedWrite(KeyRange dropped, long asOf) {
-    sequenceNumber = asOf;
-    if (dropped.isPattern()) {
+  void coverDroppedWrite(KeyRange writeRange, long newSequenceNumber) {
+    sequenceNumber = newSequenceNumber;
+    if (writeRange.isPattern()) {
       coveredKeysBloomFilter = null;
       exemptKeys.clear();
     } else {
-      exemptKeys.remove(dropped);
+      exemptKeys.remove(writeRange);
       if (coveredKeysBloomFilter != null) {
-        coveredKeysBloomFilter.set(bloomFilterIndex(dropped));
+        coveredKeysBloomFilter.set(bloomFilterIndex(writeRange));
       }
     }
   }

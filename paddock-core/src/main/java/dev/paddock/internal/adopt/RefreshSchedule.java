@@ -70,40 +70,40 @@ final class RefreshSchedule {
    * With {@code earlyRefreshAt}, any key can become due.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost increment only delays a refresh.
-  boolean countHitAndCheckDue(KeyState key) {
+  boolean countHitAndCheckDue(KeyState state) {
     long now = env.nanoTime();
-    if (key.hits < RefreshTable.HOT_KEY_MIN_HITS) {
+    if (state.hits < RefreshTable.HOT_KEY_MIN_HITS) {
       if (earlyRefreshFactor > 0
           && lastSeenTtlNanos > 0
-          && now - key.hitCountStartNanos > lastSeenTtlNanos) {
-        resetKey(key);
+          && now - state.hitCountStartNanos > lastSeenTtlNanos) {
+        resetKey(state);
       }
-      key.hits++;
+      state.hits++;
     }
-    boolean hot = key.hits >= RefreshTable.HOT_KEY_MIN_HITS;
-    return now - key.nextRefreshCheckNanos.get() >= 0
+    boolean hot = state.hits >= RefreshTable.HOT_KEY_MIN_HITS;
+    return now - state.nextRefreshCheckNanos.get() >= 0
         ? hot || earlyRefreshFactor == 0
-        : hot && !key.refreshCheckScheduled;
+        : hot && !state.refreshCheckScheduled;
   }
 
   /** Returns whether this caller wins the race to request the refresh of a key that is due. */
-  boolean tryStartRefreshCheck(KeyState key) {
+  boolean tryStartRefreshCheck(KeyState state) {
     long now = env.nanoTime();
-    long check = key.nextRefreshCheckNanos.get();
-    if (key.refreshCheckScheduled && now - check < 0) {
+    long check = state.nextRefreshCheckNanos.get();
+    if (state.refreshCheckScheduled && now - check < 0) {
       return false;
     }
-    boolean taken = key.nextRefreshCheckNanos.compareAndSet(check, now + SECOND_NANOS);
-    key.refreshCheckScheduled = true;
+    boolean taken = state.nextRefreshCheckNanos.compareAndSet(check, now + SECOND_NANOS);
+    state.refreshCheckScheduled = true;
     return taken;
   }
 
   /** Returns how long before its expiry a value becomes due for a refresh. */
-  private long refreshWindowNanos(KeyState key, long ttlNanos) {
+  private long refreshWindowNanos(KeyState state, long ttlNanos) {
     if (earlyRefreshFactor == 0) {
       return (long) ((double) ttlNanos * (1 - refreshAtTtlFraction));
     }
-    long load = Math.max(key.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
+    long load = Math.max(state.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
     long window =
         Math.max(
             MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_TO_LOAD_TIME_RATIO * load);
@@ -111,29 +111,29 @@ final class RefreshSchedule {
   }
 
   /** Records a value's remaining TTL (0 if it never expires), and schedules the next check. */
-  void recordRemainingTtl(KeyState key, long leftNanos, long ttlNanos) {
+  void recordRemainingTtl(KeyState state, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
       lastSeenTtlNanos = ttlNanos;
     }
-    key.consecutiveFailedRefreshes = 0;
-    key.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
+    state.consecutiveFailedRefreshes = 0;
+    state.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
     scheduleRefreshCheck(
-        key,
-        leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : nanosUntilRefresh(key, leftNanos, ttlNanos));
+        state,
+        leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : nanosUntilRefresh(state, leftNanos, ttlNanos));
   }
 
   /**
    * Returns the delay until a refresh. A value near its expiry is not refreshed immediately,
    * because it may have just been put with a short TTL.
    */
-  private long nanosUntilRefresh(KeyState key, long leftNanos, long ttlNanos) {
+  private long nanosUntilRefresh(KeyState state, long leftNanos, long ttlNanos) {
     double asNew =
         earlyRefreshFactor > 0
             ? (double) leftNanos / 2
             : Math.min(
                 (double) ttlNanos * refreshAtTtlFraction,
                 (double) leftNanos * Math.max(refreshAtTtlFraction, 0.5));
-    return Math.max(leftNanos - refreshWindowNanos(key, ttlNanos), (long) asNew);
+    return Math.max(leftNanos - refreshWindowNanos(state, ttlNanos), (long) asNew);
   }
 
   /**
@@ -143,20 +143,20 @@ final class RefreshSchedule {
    *
    * @param ttlNanos the TTL that the refreshed value would get; 0 for no expiry
    */
-  @Nullable StoredEntry expectedTtlRange(KeyState key, long ttlNanos) {
+  @Nullable StoredEntry expectedTtlRange(KeyState state, long ttlNanos) {
     if (ttlNanos == 0) {
-      recordRemainingTtl(key, 0, 0);
+      recordRemainingTtl(state, 0, 0);
       return null;
     }
-    KnownExpiry seen = key.expiry;
+    KnownExpiry seen = state.expiry;
     long age = seen == null ? 0 : env.nanoTime() - seen.observedAtNanos();
     long left = seen == null ? 0 : seen.remainingTtlNanos() - age;
     if (left <= 0) {
       return RawValues.placeholderWithTtlRange(2, 1);
     }
-    long early = left - refreshWindowNanos(key, ttlNanos);
+    long early = left - refreshWindowNanos(state, ttlNanos);
     if (early > 0) {
-      scheduleRefreshCheck(key, early);
+      scheduleRefreshCheck(state, early);
       return null;
     }
     // Widen the range for latency and clock drift, but not enough to match a newer value's expiry.
@@ -166,50 +166,50 @@ final class RefreshSchedule {
         NANOSECONDS.toMillis(left + Math.min(slack, age / 2)) + TTL_ROUNDING_MARGIN_MILLIS);
   }
 
-  void onStored(KeyState key, long ttlNanos, long loadNanos) {
+  void onStored(KeyState state, long ttlNanos, long loadNanos) {
     loadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
-    key.lastLoadNanos = loadNanos;
-    onNewValue(key, ttlNanos);
+    state.lastLoadNanos = loadNanos;
+    onNewValue(state, ttlNanos);
   }
 
   /** Reschedules a key that another process is refreshing, assuming that the refresh succeeds. */
-  void onRefreshedElsewhere(KeyState key, long ttlNanos) {
-    onNewValue(key, ttlNanos);
-    key.expiry = null;
+  void onRefreshedElsewhere(KeyState state, long ttlNanos) {
+    onNewValue(state, ttlNanos);
+    state.expiry = null;
   }
 
-  private void onNewValue(KeyState key, long ttlNanos) {
-    key.hits = 0;
-    key.hitCountStartNanos = env.nanoTime();
-    recordRemainingTtl(key, ttlNanos, ttlNanos);
+  private void onNewValue(KeyState state, long ttlNanos) {
+    state.hits = 0;
+    state.hitCountStartNanos = env.nanoTime();
+    recordRemainingTtl(state, ttlNanos, ttlNanos);
   }
 
-  void onLeaseGranted(KeyState key) {
-    scheduleRefreshCheck(key, maxLoadNanos);
+  void onLeaseGranted(KeyState state) {
+    scheduleRefreshCheck(state, maxLoadNanos);
   }
 
-  void postponeRefresh(KeyState key) {
-    scheduleRefreshCheck(key, minBackoffNanos);
+  void postponeRefresh(KeyState state) {
+    scheduleRefreshCheck(state, minBackoffNanos);
   }
 
   /** Backs off exponentially, up to a limit, after a refresh that stored nothing. */
-  void backOff(KeyState key, long loadNanos) {
-    int failures = key.consecutiveFailedRefreshes;
-    key.consecutiveFailedRefreshes = Math.min(MAX_BACKOFF_DOUBLINGS, failures + 1);
-    scheduleRefreshCheck(key, Math.max(loadNanos, minBackoffNanos << failures));
+  void backOff(KeyState state, long loadNanos) {
+    int failures = state.consecutiveFailedRefreshes;
+    state.consecutiveFailedRefreshes = Math.min(MAX_BACKOFF_DOUBLINGS, failures + 1);
+    scheduleRefreshCheck(state, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
-  void resetKey(KeyState key) {
+  void resetKey(KeyState state) {
     long now = env.nanoTime();
-    key.hits = 0;
-    key.hitCountStartNanos = now;
-    key.refreshCheckScheduled = false;
-    key.expiry = null;
-    key.nextRefreshCheckNanos.set(now + firstCheckDelayNanos());
+    state.hits = 0;
+    state.hitCountStartNanos = now;
+    state.refreshCheckScheduled = false;
+    state.expiry = null;
+    state.nextRefreshCheckNanos.set(now + firstCheckDelayNanos());
   }
 
-  private void scheduleRefreshCheck(KeyState key, long nanos) {
-    key.nextRefreshCheckNanos.set(env.nanoTime() + nanos);
-    key.refreshCheckScheduled = true;
+  private void scheduleRefreshCheck(KeyState state, long nanos) {
+    state.nextRefreshCheckNanos.set(env.nanoTime() + nanos);
+    state.refreshCheckScheduled = true;
   }
 }

@@ -96,11 +96,11 @@ final class RefreshTable {
   }
 
   /** Ranks a key by its hits. If its refresh check is long overdue, the key is idle and gets 0. */
-  private static int hotness(KeyState key, long nowNanos) {
-    if (key.refreshing) {
+  private static int hotness(KeyState state, long nowNanos) {
+    if (state.refreshing) {
       return HOT_KEY_MIN_HITS + 1;
     }
-    long overdue = nowNanos - key.nextRefreshCheckNanos.get();
-    return overdue > key.nextRefreshCheckNanos.get() - key.hitCountStartNanos ? 0 : key.hits;
+    long overdue = nowNanos - state.nextRefreshCheckNanos.get();
+    return overdue > state.nextRefreshCheckNanos.get() - state.hitCountStartNanos ? 0 : state.hits;
   }
 }

@@ -29,10 +29,10 @@ final class SelfReadDetector {
 
   private volatile long maxCacheReadNanos;
 
-  void recordMissLoadTime(KeyState key, long loadNanos) {
+  void recordMissLoadTime(KeyState state, long loadNanos) {
     missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
-    key.lastMissLoadNanos = Math.max(1, loadNanos);
-    key.selfReadSuspectedUntil = null;
+    state.lastMissLoadNanos = Math.max(1, loadNanos);
+    state.selfReadSuspectedUntil = null;
   }
 
   /** Estimates the read time from the faster of the last two round trips, to ignore an outlier. */
@@ -47,22 +47,22 @@ final class SelfReadDetector {
    * the answer stays true until the value expires. If each refresh were judged separately, some
    * refresh would eventually be slow enough by chance to pass, and would store the old value again.
    */
-  boolean seemsReadFromCache(KeyState key, long loadNanos, long nowNanos) {
-    KnownExpiry suspectedSelfRead = key.selfReadSuspectedUntil;
+  boolean seemsReadFromCache(KeyState state, long loadNanos, long nowNanos) {
+    KnownExpiry suspectedSelfRead = state.selfReadSuspectedUntil;
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
     }
-    boolean quick = isSuspiciouslyFast(key, loadNanos);
-    key.selfReadSuspectedUntil = quick ? key.expiry : null;
+    boolean quick = isSuspiciouslyFast(state, loadNanos);
+    state.selfReadSuspectedUntil = quick ? state.expiry : null;
     return quick;
   }
 
-  private boolean isSuspiciouslyFast(KeyState key, long loadNanos) {
+  private boolean isSuspiciouslyFast(KeyState state, long loadNanos) {
     // Compare with the key's last load after a miss. If that load was as fast as a cache read, it
     // may have read the cache too, so compare with the usual load time of all keys instead.
     long missNanos =
-        key.lastMissLoadNanos > maxCacheReadNanos
-            ? key.lastMissLoadNanos
+        state.lastMissLoadNanos > maxCacheReadNanos
+            ? state.lastMissLoadNanos
             : MILLISECONDS.toNanos(missLoadTimes.usualLoadMillis());
     if (missNanos == 0) {
       return loadNanos <= maxCacheReadNanos;

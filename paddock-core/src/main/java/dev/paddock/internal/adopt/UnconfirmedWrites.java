@@ -170,9 +170,9 @@ final class UnconfirmedWrites {
   }
 
   /** Makes a clear skip a key. Stops tracking the clear if it has to skip too many keys. */
-  private void exemptKey(PendingClear clear, KeyRange key, boolean revoked) {
+  private void exemptKey(PendingClear clear, KeyRange key, boolean leasesRevoked) {
     if (clear.covers(key)) {
-      clear.exemptKeys.put(key, revoked);
+      clear.exemptKeys.put(key, leasesRevoked);
     }
     if (clear.exemptKeys.size() > MAX_EXEMPT_KEYS) {
       pendingClears.remove(clear);

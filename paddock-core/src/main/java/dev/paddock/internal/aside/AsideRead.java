@@ -89,12 +89,12 @@ final class AsideRead<V, E extends Exception> {
   }
 
   private AppKey.@Nullable Hit<V> refreshCandidate(V hit) {
-    EarlyRefresher refreshes = coordinator.earlyRefresher();
-    if (refreshes == null
+    EarlyRefresher refresher = coordinator.earlyRefresher();
+    if (refresher == null
         || !key.engineStoresValue()
         || isLoadingOnThisThread()
         || ActiveLoad.isDeeplyNested()
-        || !refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction())) {
+        || !refresher.isDue(key.engineKey(), loader.getClass(), key.isInTransaction())) {
       return null;
     }
     try {
@@ -138,11 +138,11 @@ final class AsideRead<V, E extends Exception> {
   }
 
   @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
-  private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> due) throws E {
+  private @Nullable V loadOrWait(AppKey.@Nullable Hit<V> dueHit) throws E {
     // The loader's class identifies the call site. A loader has no arguments to compare.
     Supplier<Claimant> caller = () -> key.claimant().withInvocation(loader.getClass(), List.of());
     try {
-      return new ClaimLoop<>(key, caller, ActiveLoad.current(), due).<E>get(this::loadAndStore);
+      return new ClaimLoop<>(key, caller, ActiveLoad.current(), dueHit).<E>get(this::loadAndStore);
     } catch (ClaimLoop.SharedFailureException passed) {
       Duration backoff = key.engine().configuration().coolDown();
       if (passed.failure() instanceof RuntimeException

@@ -49,14 +49,14 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
       K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
       throws E {
     requireNonNull(loader, "loader");
-    AsideKey<V> access = asideKey(key);
-    access.policy = (ValuePolicy<V>) policy;
-    access.requestedTtl = timeToLive;
-    BypassMode bypass = access.activeBypass();
+    AsideKey<V> asideKey = asideKey(key);
+    asideKey.policy = (ValuePolicy<V>) policy;
+    asideKey.requestedTtl = timeToLive;
+    BypassMode bypass = asideKey.activeBypass();
     return (T)
         (bypass == null
-            ? new AsideRead<V, E>(access, loader).get()
-            : new UnprotectedGet<V, E>(access, loader, bypass.observation()).get());
+            ? new AsideRead<V, E>(asideKey, loader).get()
+            : new UnprotectedGet<V, E>(asideKey, loader, bypass.observation()).get());
   }
 
   @Override

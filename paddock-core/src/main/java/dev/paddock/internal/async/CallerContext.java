@@ -43,7 +43,7 @@ public final class CallerContext {
   }
 
   /** Runs a task in this context, or reports why the decorator did not run it. */
-  public void run(Runnable task, Consumer<Throwable> notRun) {
+  public void run(Runnable task, Consumer<Throwable> onNotRun) {
     if (decoratedRunner == null) {
       task.run();
       return;
@@ -59,7 +59,7 @@ public final class CallerContext {
         throw e;
       }
       PENDING_TASK.remove();
-      notRun.accept(e);
+      onNotRun.accept(e);
     }
   }
 

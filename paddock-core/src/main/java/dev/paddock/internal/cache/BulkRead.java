@@ -354,7 +354,7 @@ final class BulkRead<K, V> {
   }
 
   static <K, V> Map<K, V> valuesOrThrow(
-      String cache, Collection<?> asked, BulkResult<K, V> result) {
+      String cacheName, Collection<?> requestedKeys, BulkResult<K, V> result) {
     if (result.isComplete()) {
       return result.values();
     }
@@ -362,9 +362,9 @@ final class BulkRead<K, V> {
     throw new BulkLoadException(
         result.failures().size()
             + " of "
-            + asked.size()
+            + requestedKeys.size()
             + " keys of cache "
-            + cache
+            + cacheName
             + " failed, starting with: "
             + first.getValue().getMessage()
             + " (result() has each key's outcome)",

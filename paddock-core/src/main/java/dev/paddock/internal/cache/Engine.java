@@ -121,7 +121,7 @@ public final class Engine {
   }
 
   private <K, V> Cache<K, V> createAndRegisterCache(
-      EngineContext on, CacheConfiguration<K, V> configuration, boolean requiresCopies) {
+      EngineContext engine, CacheConfiguration<K, V> configuration, boolean requiresCopies) {
     if (context.isClosed()) {
       throw new PaddockClosedException("closed: can't create the cache " + configuration.name());
     }
@@ -131,7 +131,8 @@ public final class Engine {
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
       cache =
-          new CacheEngine<>(CacheContext.of(on, configuration, requiresCopies, limiter), bulkhead);
+          new CacheEngine<>(
+              CacheContext.of(engine, configuration, requiresCopies, limiter), bulkhead);
       space = cache.context.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(
@@ -147,7 +148,8 @@ public final class Engine {
     } finally {
       cacheCreationLock.unlock();
     }
-    on.gateway()
+    engine
+        .gateway()
         .probeKeyAccess(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
     return cache;
   }
@@ -236,12 +238,12 @@ public final class Engine {
   }
 
   private void awaitWithCloseTimeout(CompletableFuture<@Nullable Void> done) {
-    CompletableFuture<@Nullable Void> limit = new CompletableFuture<>();
+    CompletableFuture<@Nullable Void> timeout = new CompletableFuture<>();
     Environment.Timer timer = null;
     try {
       if (!done.isDone()) {
-        timer = scheduleCloseTimeout(limit);
-        CompletableFuture.anyOf(done, limit).get();
+        timer = scheduleCloseTimeout(timeout);
+        CompletableFuture.anyOf(done, timeout).get();
       }
       if (done.isDone()) {
         done.get();
@@ -261,10 +263,10 @@ public final class Engine {
   }
 
   private Environment.@Nullable Timer scheduleCloseTimeout(
-      CompletableFuture<@Nullable Void> limit) {
+      CompletableFuture<@Nullable Void> timeout) {
     try {
       return env.schedule(
-          () -> limit.complete(null),
+          () -> timeout.complete(null),
           TimeUnit.MILLISECONDS.toNanos(CLOSE_TIMEOUT_MILLIS + 2 * gateway.timeoutMillis()));
     } catch (RejectedExecutionException e) {
       return null;
@@ -297,7 +299,7 @@ public final class Engine {
     work.addAll(limiters.stop());
     caches.values().forEach(cache -> work.add(cache.writePath.drain()));
     CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
-    Environment.Timer limit =
+    Environment.Timer timer =
         context.schedule(
             () -> {
               LOGGER.log(
@@ -310,7 +312,7 @@ public final class Engine {
         CompletableFuture.allOf(work.toArray(CompletableFuture[]::new))
             .whenComplete(
                 (nothing, error) -> {
-                  limit.cancel();
+                  timer.cancel();
                   drained.complete(null);
                 });
     return drained;

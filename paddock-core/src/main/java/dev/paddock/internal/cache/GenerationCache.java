@@ -81,13 +81,13 @@ final class GenerationCache {
   }
 
   private static CompletableFuture<Generation> joinReadOrRetry(
-      Shard shard, GenerationRead latest, Supplier<CompletableFuture<Generation>> read) {
+      Shard shard, GenerationRead sharedRead, Supplier<CompletableFuture<Generation>> read) {
     // If the shared read fails, retry with this caller's key. The shared read used another caller's
     // key, and an ACL may deny only that key.
-    return latest
+    return sharedRead
         .reply
         .handle((generation, error) -> error == null && !shard.needsReadPerKey)
-        .thenCompose(usable -> usable ? latest.reply : read.get());
+        .thenCompose(usable -> usable ? sharedRead.reply : read.get());
   }
 
   CompletableFuture<Generation> refresh(Object id, Supplier<CompletableFuture<Generation>> read) {

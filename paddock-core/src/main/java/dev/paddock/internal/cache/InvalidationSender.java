@@ -86,7 +86,7 @@ final class InvalidationSender {
   }
 
   /** Deletes a key's value if {@code hard} is true, and otherwise marks it as stale. */
-  void invalidateKey(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
+  void invalidateKey(StoreKey key, boolean hard, Consumer<@Nullable Failure> onEnd) {
     sendKeyInvalidation(
         key,
         hard,
@@ -94,24 +94,24 @@ final class InvalidationSender {
           if (error == null) {
             flights.detachLoads(key);
           }
-          then.accept(error == null ? null : new Failure(error, queueFailedKey(key, hard)));
+          onEnd.accept(error == null ? null : new Failure(error, queueFailedKey(key, hard)));
         });
   }
 
   /** Invalidates a tag, or the whole cache if {@code tag} is null. */
   void invalidateTag(
-      BarrierCache barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> then) {
+      BarrierCache barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> onEnd) {
     sendTagInvalidation(
         barriers,
         label,
         tag,
         error ->
-            then.accept(
+            onEnd.accept(
                 error == null ? null : new Failure(error, queueFailedTag(barriers, label, tag))));
   }
 
   private void sendKeyInvalidation(
-      StoreKey key, boolean hard, Consumer<@Nullable StoreException> then) {
+      StoreKey key, boolean hard, Consumer<@Nullable StoreException> onEnd) {
     Runnable dequeue = replayQueue.supersede(new Target(key, false), replayPrecedence(hard));
     gateway.call(
         cacheName,
@@ -125,7 +125,7 @@ final class InvalidationSender {
           if (error == null) {
             onConfirmed(dequeue);
           }
-          then.accept(error);
+          onEnd.accept(error);
         });
   }
 
@@ -133,14 +133,14 @@ final class InvalidationSender {
       BarrierCache barriers,
       String label,
       @Nullable String tag,
-      Consumer<@Nullable StoreException> then) {
+      Consumer<@Nullable StoreException> onEnd) {
     BarrierRequest request = barriers.request(label);
     Runnable dequeue = replayQueue.supersede(new Target(request.key(), true));
     barriers.invalidate(
         label,
         (@Nullable Long millis, @Nullable StoreException error) -> {
           if (millis == null) {
-            then.accept(error);
+            onEnd.accept(error);
             return;
           }
           // Drop local copies only after BarrierCache has the new timestamp. Otherwise a read could
@@ -150,7 +150,7 @@ final class InvalidationSender {
           Runnable settled =
               () -> {
                 onConfirmed(dequeue);
-                then.accept(null);
+                onEnd.accept(null);
               };
           cache.engine().schedule(settled, BarrierCache.CLOCK_TICK_WAIT_NANOS);
         });

@@ -150,23 +150,23 @@ final class KeyWriteQueues {
   }
 
   private static @Nullable Write pollSkippingReplaced(
-      ArrayDeque<Write> queue, List<Write> replaced) {
+      ArrayDeque<Write> queue, List<Write> skippedWrites) {
     Write write = queue.poll();
     while (write != null && write.isReplacedBy(queue.peek())) {
-      replaced.add(write);
+      skippedWrites.add(write);
       write = queue.poll();
     }
     return write;
   }
 
-  private void sendNext(StoreKey key, boolean answered) {
+  private void sendNext(StoreKey key, boolean storeAnswered) {
     ArrayDeque<Write> queue;
     Write next;
     List<Write> replaced = new ArrayList<>();
     lock.lock();
     try {
       queue = requireNonNull(queues.get(key));
-      next = answered ? pollSkippingReplaced(queue, replaced) : null;
+      next = storeAnswered ? pollSkippingReplaced(queue, replaced) : null;
       if (next == null) {
         queues.remove(key);
       }

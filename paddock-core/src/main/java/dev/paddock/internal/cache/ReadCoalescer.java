@@ -162,8 +162,8 @@ final class ReadCoalescer<K, V> {
   }
 
   private void deliverReply(
-      @Nullable Call<K, V> first, @Nullable ReadReply reply, @Nullable StoreException error) {
-    Call<K, V> next = first;
+      @Nullable Call<K, V> firstCall, @Nullable ReadReply reply, @Nullable StoreException error) {
+    Call<K, V> next = firstCall;
     while (next != null) {
       Call<K, V> call = next;
       // Unlink the call before it can join another list.
@@ -173,9 +173,9 @@ final class ReadCoalescer<K, V> {
     }
   }
 
-  private List<Call<K, V>> unlinkIntoList(Call<K, V> first) {
+  private List<Call<K, V>> unlinkIntoList(Call<K, V> firstCall) {
     List<Call<K, V>> all = new ArrayList<>(1);
-    Call<K, V> next = first;
+    Call<K, V> next = firstCall;
     while (next != null) {
       Call<K, V> call = next;
       next = call.nextInBatch;
