@@ -31,20 +31,20 @@ record ReportStats(
     long confirmingLoads,
     int peakLoads) {
 
-  static ReportStats of(ObserveModeStats.Counts observed) {
+  static ReportStats of(ObserveModeStats.Counts counts) {
     return new ReportStats(
-        observed.reads(),
-        observed.hits(),
-        observed.loads(),
-        observed.loadNanos(),
+        counts.reads(),
+        counts.hits(),
+        counts.loads(),
+        counts.loadNanos(),
         0,
-        observed.avoidableLoads(),
-        0,
-        0,
+        counts.avoidableLoads(),
         0,
         0,
         0,
-        observed.peakLoads());
+        0,
+        0,
+        counts.peakLoads());
   }
 
   ReportStats plus(ReportStats other) {

@@ -63,8 +63,8 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   public static boolean isAdopted(@Nullable Object writer) {
-    AdoptedWriter own = interceptorOf(writer);
-    return own != null && own.dispatcher != null;
+    AdoptedWriter interceptor = interceptorOf(writer);
+    return interceptor != null && interceptor.dispatcher != null;
   }
 
   /**
@@ -72,22 +72,22 @@ public final class AdoptedWriter implements MethodInterceptor {
    * switched off. Returns false for a cache that could not be opened, as with invalid settings.
    */
   public static boolean handlesCache(RedisCacheWriter writer, String cache) {
-    AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.dispatcher;
+    AdoptedWriter interceptor = interceptorOf(writer);
+    WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
     return known != null && known.cache(cache) != null;
   }
 
   /** Returns whether a writer is adopted, and this cache's protection mode is OFF or OBSERVE. */
   public static boolean bypassesProtection(@Nullable Object writer, String cache) {
-    AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.dispatcher;
+    AdoptedWriter interceptor = interceptorOf(writer);
+    WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
     AdoptedCache adopted = known == null ? null : known.cache(cache);
     return adopted != null && adopted.bypass() != null;
   }
 
   public static boolean hasOutbox(RedisCacheWriter writer) {
-    AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.dispatcher;
+    AdoptedWriter interceptor = interceptorOf(writer);
+    WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
     return known != null && known.hasOutbox();
   }
 
@@ -96,8 +96,8 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   static boolean allowsDirectAccess(RedisCacheWriter writer) {
-    AdoptedWriter own = interceptorOf(writer);
-    WriterDispatcher known = own == null ? null : own.dispatcher;
+    AdoptedWriter interceptor = interceptorOf(writer);
+    WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
     return known != null && known.writer().allowsDirectAccess();
   }
 
@@ -105,10 +105,10 @@ public final class AdoptedWriter implements MethodInterceptor {
     return target;
   }
 
-  /** Routes calls to {@code first}. If its store closes, {@code again} supplies a replacement. */
-  void attach(WriterDispatcher first, Supplier<@Nullable WriterDispatcher> again) {
-    dispatcherFactory = again;
-    dispatcher = first;
+  /** Routes calls to {@code delegate}. If its store closes, {@code factory} supplies a replacement. */
+  void attach(WriterDispatcher delegate, Supplier<@Nullable WriterDispatcher> factory) {
+    dispatcherFactory = factory;
+    dispatcher = delegate;
   }
 
   private @Nullable WriterDispatcher getOrRenewDispatcher() {
@@ -129,7 +129,7 @@ public final class AdoptedWriter implements MethodInterceptor {
           ? proxyFor((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
-    WriterDispatcher calls = getOrRenewDispatcher();
-    return calls == null ? WriterDispatcher.passThrough(call) : calls.serve(call, name, key);
+    WriterDispatcher activeDispatcher = getOrRenewDispatcher();
+    return activeDispatcher == null ? WriterDispatcher.passThrough(call) : activeDispatcher.serve(call, name, key);
   }
 }

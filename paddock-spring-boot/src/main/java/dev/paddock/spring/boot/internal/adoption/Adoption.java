@@ -105,19 +105,19 @@ public final class Adoption implements AutoCloseable {
     if (!AdoptedOptions.adoptsAnyCache(properties)) {
       return;
     }
-    for (CacheGraph.WriterField found : new CacheGraph(root).writerFields()) {
-      if (!AdoptedWriter.isAdopted(found.writer()) && whyNotAdopted(found.writer()) == null) {
-        adoptWriter(found);
+    for (CacheGraph.WriterField writerField : new CacheGraph(root).writerFields()) {
+      if (!AdoptedWriter.isAdopted(writerField.writer()) && whyNotAdopted(writerField.writer()) == null) {
+        adoptWriter(writerField);
       }
     }
   }
 
-  private void adoptWriter(CacheGraph.WriterField found) {
-    RedisCacheWriter writer = unwrapped(found.writer());
+  private void adoptWriter(CacheGraph.WriterField writerField) {
+    RedisCacheWriter writer = unwrapped(writerField.writer());
     try {
       AdoptedStore store = storeForWriter(writer);
       if (store != null) {
-        adoptWriter(found, writer, store);
+        adoptWriter(writerField, writer, store);
       }
     } catch (InvalidPropertyException | StoreException e) {
       // Rethrow to fail startup. A StoreException occurs here only if paddock.require-redis is set.
@@ -131,20 +131,20 @@ public final class Adoption implements AutoCloseable {
   }
 
   private void adoptWriter(
-      CacheGraph.WriterField found, RedisCacheWriter writer, AdoptedStore store)
+      CacheGraph.WriterField writerField, RedisCacheWriter writer, AdoptedStore store)
       throws IllegalAccessException {
-    Object owner = found.field().owner();
+    Object owner = writerField.field().owner();
     lock.lock();
     try {
-      boolean wrapped = AdoptedWriter.interceptorOf(found.writer()) != null;
+      boolean wrapped = AdoptedWriter.interceptorOf(writerField.writer()) != null;
       RedisCacheWriter proxy =
-          wrapped ? found.writer() : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::proxyFor);
+          wrapped ? writerField.writer() : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::proxyFor);
       if (!AdoptedWriter.isAdopted(proxy)) {
         requireNonNull(AdoptedWriter.interceptorOf(proxy))
             .attach(newDispatcher(writer, owner, store), () -> recreateDispatcher(writer, owner));
       }
       if (!wrapped) {
-        found.field().set(proxy);
+        writerField.field().set(proxy);
       }
     } finally {
       lock.unlock();
@@ -160,8 +160,8 @@ public final class Adoption implements AutoCloseable {
   }
 
   private static RedisCacheWriter unwrapped(RedisCacheWriter writer) {
-    AdoptedWriter proxy = AdoptedWriter.interceptorOf(writer);
-    return proxy == null ? writer : proxy.target();
+    AdoptedWriter interceptor = AdoptedWriter.interceptorOf(writer);
+    return interceptor == null ? writer : interceptor.target();
   }
 
   private @Nullable AdoptedStore storeForWriter(RedisCacheWriter writer) {
@@ -318,8 +318,8 @@ public final class Adoption implements AutoCloseable {
   }
 
   /** Gets or opens the store for a cache-aside or coordinated cache. Returns null if it cannot. */
-  public @Nullable AdoptedStore findOrOpenStore(RedisConnectionFactory given) {
-    RedisConnectionFactory factory = stores.containsKey(given) ? given : interception.unwrap(given);
+  public @Nullable AdoptedStore findOrOpenStore(RedisConnectionFactory factoryOrProxy) {
+    RedisConnectionFactory factory = stores.containsKey(factoryOrProxy) ? factoryOrProxy : interception.unwrap(factoryOrProxy);
     AdoptedStore known = getOrRetireStore(factory);
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;

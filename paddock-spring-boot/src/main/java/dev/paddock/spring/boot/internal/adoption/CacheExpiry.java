@@ -34,18 +34,18 @@ public final class CacheExpiry {
 
   /** Returns the TTL that a value would get now, or null if it is unknown or time-to-idle is on. */
   public static @Nullable Duration timeToLiveOf(
-      WriterKey read, Cache cache, Object key, @Nullable Object value) {
-    RedisCache redis = redisCacheBehind(cache, read.cache().name());
+      WriterKey writerKey, Cache cache, Object key, @Nullable Object value) {
+    RedisCache redis = redisCacheBehind(cache, writerKey.cache().name());
     if (redis == null || hasTimeToIdle(redis.getCacheConfiguration())) {
       return null;
     }
     try {
-      return read.cache()
-          .timeToLive(read.key(), timeToLiveOf(redis.getCacheConfiguration(), key, value));
+      return writerKey.cache()
+          .timeToLive(writerKey.key(), timeToLiveOf(redis.getCacheConfiguration(), key, value));
     } catch (RuntimeException e) {
       // Ignore the failure. The TTL function may expect a key or value that a cache decorator has
       // transformed, but it was called with the originals.
-      return read.cache().timeToLive(read.key(), null);
+      return writerKey.cache().timeToLive(writerKey.key(), null);
     }
   }
 
@@ -129,7 +129,7 @@ public final class CacheExpiry {
 
   /** Returns the configured expiry of each existing Redis cache, by its name in the report. */
   public static Map<String, ConfiguredExpiry> configuredExpiries(
-      List<?> managers, UnaryOperator<String> names) {
+      List<?> managers, UnaryOperator<String> nameMapper) {
     Map<String, ConfiguredExpiry> all = new HashMap<>();
     managers.stream()
         .flatMap(manager -> new CacheGraph(manager).nodesOfType(RedisCache.class))
@@ -137,7 +137,7 @@ public final class CacheExpiry {
             cache -> {
               RedisCacheConfiguration config = cache.getCacheConfiguration();
               all.merge(
-                  names.apply(cache.getName()),
+                  nameMapper.apply(cache.getName()),
                   new ConfiguredExpiry(
                       fixedTtl(config),
                       !hasTimeToIdle(config)

@@ -20,10 +20,10 @@ import org.springframework.data.redis.cache.RedisCache;
  * Detects that a cache manager renames its caches, for example by adding a tenant. It compares the
  * names in an annotation with the names of the caches that a call resolves.
  *
- * <p>It looks behind a cache decorator only if the annotation's name has its own properties or a
- * mode set at runtime. For other names, the report is less exact. A cache whose decorator hides its
- * real name is listed separately, and renamed caches beyond the first 10,000 are listed as {@code
- * (other)}.
+ * <p>A decorator can hide a cache's name in Redis. Decorators are unwrapped only if the declared
+ * name has its own properties or a mode set at runtime. For other names, a missed rename affects
+ * only the report, which lists the cache separately. It also groups their renamed caches beyond the
+ * first 10,000 as {@code (other)}.
  */
 public final class RenameDetector {
   private final PaddockProperties properties;
@@ -42,13 +42,13 @@ public final class RenameDetector {
     Iterator<? extends Cache> resolved = caches.iterator();
     for (String name : names) {
       Cache cache = resolved.next();
-      boolean needed =
+      boolean hasOwnSettings =
           CacheOptions.isConfigured(name, properties) || protectionSwitch.hasModeOverride(name);
       // Look behind a decorator only if needed, because doing so is slow. It uses reflection, and
       // each call may get a new decorator.
-      String actual = needed ? nameInRedis(cache) : cache.getName();
+      String actual = hasOwnSettings ? nameInRedis(cache) : cache.getName();
       if (actual != null && !names.contains(actual)) {
-        protectionSwitch.onRenamed(name, actual, needed);
+        protectionSwitch.onRenamed(name, actual, hasOwnSettings);
       }
     }
   }

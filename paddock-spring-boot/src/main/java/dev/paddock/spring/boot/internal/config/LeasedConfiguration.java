@@ -43,13 +43,13 @@ public final class LeasedConfiguration {
       ObjectProvider<LazyLeaseLock> defaultLock,
       ObjectProvider<PaddockProperties> properties,
       ConfigurableBeanFactory beans) {
-    LeasedInterceptor methods =
+    LeasedInterceptor interceptor =
         new LeasedInterceptor(
             lock::getObject,
             defaultLock::getIfAvailable,
             properties::getObject,
             new EmbeddedValueResolver(beans)::resolveStringValue);
-    DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(methods, methods);
+    DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(interceptor, interceptor);
     // Run before the transaction advice, which is last by default, to hold the lock around it.
     advisor.setOrder(Ordered.LOWEST_PRECEDENCE - 1_000);
     return advisor;

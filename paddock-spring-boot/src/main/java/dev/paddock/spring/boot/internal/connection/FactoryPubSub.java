@@ -143,12 +143,12 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     }
   }
 
-  private void connectAndSubscribe(byte[] first) {
+  private void connectAndSubscribe(byte[] firstChannel) {
     RedisConnection borrowed = factory.getConnection();
     connection = borrowed;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
     firstChannelSubscribed = confirmed;
-    readerTask = CompletableFuture.runAsync(() -> borrowed.subscribe(this, first), readerExecutor);
+    readerTask = CompletableFuture.runAsync(() -> borrowed.subscribe(this, firstChannel), readerExecutor);
     CompletableFuture.anyOf(readerTask, confirmed)
         .orTimeout(SUBSCRIPTION_CHANGE_TIMEOUT.toSeconds(), SECONDS)
         .join();
@@ -168,10 +168,10 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
    * Checks the connection every second. If {@link #lingeringChannel} has expired or the factory has
    * stopped, gives up the connection. A Jedis factory leaves the connection open when it stops.
    */
-  private void scheduleConnectionCheck(RedisConnection borrowed) {
+  private void scheduleConnectionCheck(RedisConnection checkedConnection) {
     Runnable check =
         () -> {
-          if (!borrowed.equals(connection)) {
+          if (!checkedConnection.equals(connection)) {
             return;
           }
           if (FactoryStores.isStopped(factory)) {
@@ -180,7 +180,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
               && System.nanoTime() - lingeringSinceNanos >= LAST_CHANNEL_LINGER.toNanos()) {
             releaseConnection();
           } else {
-            scheduleConnectionCheck(borrowed);
+            scheduleConnectionCheck(checkedConnection);
           }
         };
     CompletableFuture.delayedExecutor(1, SECONDS, controlExecutor).execute(check);

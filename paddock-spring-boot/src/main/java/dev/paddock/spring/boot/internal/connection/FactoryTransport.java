@@ -274,8 +274,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         : List.of((byte[]) requireNonNull(reply));
   }
 
-  public static ByteBuffer[] toByteBuffers(byte[][] all) {
-    return Arrays.stream(all).map(ByteBuffer::wrap).toArray(ByteBuffer[]::new);
+  public static ByteBuffer[] toByteBuffers(byte[][] arrays) {
+    return Arrays.stream(arrays).map(ByteBuffer::wrap).toArray(ByteBuffer[]::new);
   }
 
   public static byte[][] concat(byte[][] keys, byte[][] args) {

@@ -105,16 +105,16 @@ public final class Interception {
   }
 
   @SuppressWarnings("unchecked") // A proxy has the type of its target.
-  private <T> T unwrap(T object, Predicate<TargetSource> known) {
+  private <T> T unwrap(T object, Predicate<TargetSource> canUnwrap) {
     if (!(object instanceof Advised proxy) || firstUntrustedAdvice(proxy).isPresent()) {
       return object;
     }
     TargetSource source = proxy.getTargetSource();
-    if (source.getClass() != SingletonTargetSource.class && !known.test(source)) {
+    if (source.getClass() != SingletonTargetSource.class && !canUnwrap.test(source)) {
       return object;
     }
     try {
-      return unwrap((T) requireNonNull(source.getTarget()), known);
+      return unwrap((T) requireNonNull(source.getTarget()), canUnwrap);
     } catch (Exception e) {
       // Keep the proxy, so that the application's own call reports the failure.
       return object;
@@ -177,14 +177,14 @@ public final class Interception {
    * Returns the name of the class that keeps a type from being plain, or null. That class is an
    * untrusted subclass with overrides, or a type that extends none of {@link #PLAIN_CLASS_NAMES}.
    */
-  static @Nullable String interceptingClassName(Class<?> type, Set<String> trusted) {
+  static @Nullable String interceptingClassName(Class<?> type, Set<String> trustedNames) {
     for (Class<?> each = type;
         !PLAIN_CLASS_NAMES.contains(each.getName());
         each = each.getSuperclass()) {
       if (each.getSuperclass() == null) {
         return type.getName();
       }
-      if (!trusted.contains(each.getName()) && HAS_OVERRIDES.get(each)) {
+      if (!trustedNames.contains(each.getName()) && HAS_OVERRIDES.get(each)) {
         return each.getName();
       }
     }

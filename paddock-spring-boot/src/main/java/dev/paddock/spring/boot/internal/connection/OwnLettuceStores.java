@@ -36,8 +36,8 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 final class OwnLettuceStores {
   private OwnLettuceStores() {}
 
-  static StoreFactory cacheStoreFactory(@Nullable RedisConnectionFactory found) {
-    LettuceConnectionFactory factory = requireSupportedLettuce(found);
+  static StoreFactory cacheStoreFactory(@Nullable RedisConnectionFactory appFactory) {
+    LettuceConnectionFactory factory = requireSupportedLettuce(appFactory);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).connect(clusterNodeUris(factory, configuration))
@@ -47,8 +47,8 @@ final class OwnLettuceStores {
                 configuration.getReadFrom().orElse(ReadFrom.UPSTREAM));
   }
 
-  static LeaseStoreFactory leaseStoreFactory(@Nullable RedisConnectionFactory found) {
-    LettuceConnectionFactory factory = requireSupportedLettuce(found);
+  static LeaseStoreFactory leaseStoreFactory(@Nullable RedisConnectionFactory appFactory) {
+    LettuceConnectionFactory factory = requireSupportedLettuce(appFactory);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).leases(clusterNodeUris(factory, configuration))
@@ -56,18 +56,18 @@ final class OwnLettuceStores {
   }
 
   private static LettuceConnectionFactory requireSupportedLettuce(
-      @Nullable RedisConnectionFactory found) {
-    if (found instanceof LettuceConnectionFactory lettuce) {
+      @Nullable RedisConnectionFactory appFactory) {
+    if (appFactory instanceof LettuceConnectionFactory lettuce) {
       rejectUnsupportedTopology(lettuce);
       return lettuce;
     }
     throw new IllegalStateException(
-        found == null
+        appFactory == null
             ? "Paddock found no RedisConnectionFactory, or several: set "
                 + TimeoutAdvice.REDIS_PROPERTY_PREFIX
                 + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
             : "Paddock cannot derive its own connections from a "
-                + found.getClass().getName()
+                + appFactory.getClass().getName()
                 + ". For caches, set spring.cache.type=redis or define a bean of type"
                 + " dev.paddock.spi.StoreFactory. For locks, set paddock.leases.uri");
   }

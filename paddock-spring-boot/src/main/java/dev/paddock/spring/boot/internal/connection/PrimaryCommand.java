@@ -50,11 +50,11 @@ enum PrimaryCommand implements ProtocolKeyword {
 
   @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
   private Object send(
-      RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> all) {
+      RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> args) {
     var commands = (BaseRedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
     try {
       return LettuceFutures.awaitOrCancel(
-          commands.dispatch(this, new NestedMultiOutput<>(ByteArrayCodec.INSTANCE), all),
+          commands.dispatch(this, new NestedMultiOutput<>(ByteArrayCodec.INSTANCE), args),
           FactoryStores.lettuceTimeoutOrZero(factory).toNanos(),
           NANOSECONDS);
     } catch (RuntimeException e) {

@@ -193,22 +193,22 @@ public final class AdoptedStore {
   }
 
   private @Nullable AdoptedCache getOrOpen(
-      String name, Map<String, Optional<AdoptedCache>> opened, CacheUsage usage) {
+      String name, Map<String, Optional<AdoptedCache>> openCaches, CacheUsage usage) {
     if (isClosed()) {
       return null;
     }
-    Optional<AdoptedCache> known = opened.get(name);
+    Optional<AdoptedCache> known = openCaches.get(name);
     if (known != null) {
       return known.orElse(null);
     }
     Function<String, Optional<AdoptedCache>> open = each -> openIfEnabled(each, usage);
-    if (opened.size() < MAX_CACHE_NAMES
+    if (openCaches.size() < MAX_CACHE_NAMES
         || CacheOptions.isConfigured(name, properties)
         || protectionSwitch.hasModeOverride(name)) {
-      return opened.computeIfAbsent(name, open).orElse(null);
+      return openCaches.computeIfAbsent(name, open).orElse(null);
     }
     String declared = protectionSwitch.aliases().reportedName(name);
-    return opened
+    return openCaches
         .computeIfAbsent(declared.equals(name) ? OVERFLOW_CACHE_NAME : declared, open)
         .orElse(null);
   }

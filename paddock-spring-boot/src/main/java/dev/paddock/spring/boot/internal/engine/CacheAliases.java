@@ -40,30 +40,30 @@ public final class CacheAliases {
   }
 
   /**
-   * Records that a manager renames {@code declared} to {@code name}. Returns false if the rename is
+   * Records that a manager renames {@code declaredName} to {@code name}. Returns false if the rename is
    * already known or does not fit.
    *
-   * @param needed whether to clear a full map to make room. Later calls re-add the cleared names
+   * @param clearIfFull whether to clear a full map to make room. Later calls re-add the cleared names
    */
-  boolean add(String declared, String name, boolean needed) {
-    if (declaredNames(name).contains(declared)) {
+  boolean add(String declaredName, String name, boolean clearIfFull) {
+    if (declaredNames(name).contains(declaredName)) {
       return false;
     }
     if (aliasesByActualName.size() >= MAX_RENAMED_CACHES) {
-      if (!needed) {
+      if (!clearIfFull) {
         return false;
       }
       aliasesByActualName.clear();
     }
     aliasesByActualName.compute(
         name,
-        (same, known) -> withDeclaredName(known == null ? NO_ALIASES : known, declared, name));
+        (same, known) -> withDeclaredName(known == null ? NO_ALIASES : known, declaredName, name));
     return true;
   }
 
-  private Aliases withDeclaredName(Aliases known, String declared, String name) {
+  private Aliases withDeclaredName(Aliases aliases, String declaredName, String name) {
     List<String> all =
-        Stream.concat(known.declaredNames.stream(), Stream.of(declared)).distinct().toList();
+        Stream.concat(aliases.declaredNames.stream(), Stream.of(declaredName)).distinct().toList();
     return new Aliases(
         all,
         Stream.concat(Stream.of(name), all.stream())

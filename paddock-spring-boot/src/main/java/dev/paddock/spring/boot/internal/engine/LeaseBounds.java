@@ -87,8 +87,8 @@ record LeaseBounds(Map<String, Duration> durationByProperty, List<String> confli
     return least.compareTo(value) <= 0 && value.compareTo(most) <= 0;
   }
 
-  private static String describeConflict(Setting loser, Map<String, Duration> kept) {
-    Map<String, Duration> shown = new HashMap<>(kept);
+  private static String describeConflict(Setting loser, Map<String, Duration> keptValues) {
+    Map<String, Duration> shown = new HashMap<>(keptValues);
     shown.put(loser.name, loser.value);
     Duration time = shown.get(LEASE_TIME_PROPERTY);
     return "%s has no effect where it conflicts: keep lease-floor (%s) <= %slease-cap (%s)"

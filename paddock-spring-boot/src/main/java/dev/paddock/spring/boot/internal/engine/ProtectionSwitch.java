@@ -87,8 +87,8 @@ public final class ProtectionSwitch
   private record ModeOverride(
       ProtectionMode mode, ConfiguredModes configuredModesWhenSet, long sequence) {
     /** Returns this override's mode, unless a later property refresh asks for less protection. */
-    ProtectionMode effectiveMode(List<String> names, ConfiguredModes now) {
-      ProtectionMode configured = now.modeFor(names);
+    ProtectionMode effectiveMode(List<String> names, ConfiguredModes currentModes) {
+      ProtectionMode configured = currentModes.modeFor(names);
       return configured != configuredModesWhenSet.modeFor(names) && configured.compareTo(mode) > 0
           ? configured
           : mode;
@@ -119,10 +119,10 @@ public final class ProtectionSwitch
   /**
    * Gives a renamed cache the mode of the name in its annotation.
    *
-   * @param needed whether that name has properties or a mode that was set at runtime
+   * @param hasOwnSettings whether that name has properties or a mode that was set at runtime
    */
-  public void onRenamed(String declared, String cache, boolean needed) {
-    if (aliases.add(declared, cache, needed)) {
+  public void onRenamed(String declaredName, String cache, boolean hasOwnSettings) {
+    if (aliases.add(declaredName, cache, hasOwnSettings)) {
       lock.lock();
       try {
         enginesByStore.forEach(

@@ -70,11 +70,11 @@ final class CacheHealth {
    * Returns whether another process ran the load that a caller waited for. If so, records whether
    * the caller found its value, which shows whether the cache is shared.
    */
-  boolean recordIfRemoteLoad(byte[] signal, boolean found) {
+  boolean recordIfRemoteLoad(byte[] signal, boolean valueFound) {
     if (signal.length >= LOAD_END_SIGNAL_BYTES && ByteBuffer.wrap(signal).getLong() == processId) {
       return false;
     }
-    if (found) {
+    if (valueFound) {
       consecutiveMissingValues.set(0);
     } else if (!Arrays.equals(lastSignalWithoutValue.getAndSet(signal), signal)
         && consecutiveMissingValues.incrementAndGet() >= MISSES_TO_ASSUME_UNSHARED) {
@@ -106,9 +106,9 @@ final class CacheHealth {
     return (hasDelayedPuts || !outdated) && pollingPausedUntilNanos - System.nanoTime() <= 0;
   }
 
-  void recordLatePutPoll(boolean found) {
-    hasDelayedPuts = found;
-    pollingPausedUntilNanos = System.nanoTime() + (found ? 0 : POLLING_PAUSE_NANOS);
+  void recordLatePutPoll(boolean valueFound) {
+    hasDelayedPuts = valueFound;
+    pollingPausedUntilNanos = System.nanoTime() + (valueFound ? 0 : POLLING_PAUSE_NANOS);
   }
 
   void onFailedRead() {

@@ -69,9 +69,9 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   /** In observe mode, rereads a sample of keys before their put, to count avoidable loads. */
   public void sampleAvoidableLoad(Object key) {
     BypassMode bypass = bypass();
-    ObserveModeStats observation = bypass == null ? null : bypass.observation();
-    if (observation != null) {
-      observation.sampleAvoidableLoad(
+    ObserveModeStats stats = bypass == null ? null : bypass.observation();
+    if (stats != null) {
+      stats.sampleAvoidableLoad(
           () -> ForeignCaches.<@Nullable Object>callWithoutProxies(() -> cache.get(key)));
     }
   }

@@ -147,11 +147,11 @@ public final class ForeignCaches {
     }
     String configured = adoption.renameDetector().configuredName(name);
     Kind kind = isCoordinationRequested(configured) ? classifyCache(cache) : Kind.NOT_FOREIGN;
-    SharedState common = kind == Kind.NOT_FOREIGN ? null : sharedStateFor(redis);
-    AdoptedCache adopted = common == null ? null : common.store.getOrOpenCoordinated(name);
-    return common == null || adopted == null
+    SharedState state = kind == Kind.NOT_FOREIGN ? null : sharedStateFor(redis);
+    AdoptedCache adopted = state == null ? null : state.store.getOrOpenCoordinated(name);
+    return state == null || adopted == null
         ? null
-        : new ForeignCache(common, cache, adopted, kind == Kind.FOREIGN_TRANSACTION_AWARE);
+        : new ForeignCache(state, cache, adopted, kind == Kind.FOREIGN_TRANSACTION_AWARE);
   }
 
   /** Returns the shared state, and recreates it if the factory's store has been replaced. */

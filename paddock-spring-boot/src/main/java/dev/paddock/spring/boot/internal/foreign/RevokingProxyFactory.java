@@ -87,8 +87,8 @@ public final class RevokingProxyFactory {
           case "clear", "invalidate" -> args.length == 0;
           default -> false;
         };
-    ForeignCaches all = changes && ForeignCaches.areProxiesActive() ? caches.get() : null;
-    ForeignCache foreign = all == null ? null : all.find(cache);
+    ForeignCaches foreignCaches = changes && ForeignCaches.areProxiesActive() ? caches.get() : null;
+    ForeignCache foreign = foreignCaches == null ? null : foreignCaches.find(cache);
     return foreign == null || foreign.isL1Cache()
         ? call.proceed()
         : foreign.<@Nullable Object>revokeThenWrite(

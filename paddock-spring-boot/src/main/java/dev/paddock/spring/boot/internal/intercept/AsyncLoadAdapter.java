@@ -144,13 +144,13 @@ final class AsyncLoadAdapter {
         });
   }
 
-  private static Iterable<?> toIterable(Object cached) {
-    return cached instanceof Iterable<?> all ? all : List.of(cached);
+  private static Iterable<?> toIterable(Object cachedValue) {
+    return cachedValue instanceof Iterable<?> all ? all : List.of(cachedValue);
   }
 
   private static CompletableFuture<@Nullable Object> withCancellation(
-      MethodLoad load, CompletableFuture<@Nullable Object> loading) {
-    CompletableFuture<@Nullable Object> result = withUnwrappedFailure(load, loading);
+      MethodLoad load, CompletableFuture<@Nullable Object> loadResult) {
+    CompletableFuture<@Nullable Object> result = withUnwrappedFailure(load, loadResult);
     result.whenComplete(
         (value, failure) -> {
           if (result.isCancelled()) {
@@ -161,9 +161,9 @@ final class AsyncLoadAdapter {
   }
 
   static CompletableFuture<@Nullable Object> withUnwrappedFailure(
-      MethodLoad load, CompletableFuture<@Nullable Object> loading) {
+      MethodLoad load, CompletableFuture<@Nullable Object> loadResult) {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
-    loading.whenComplete(
+    loadResult.whenComplete(
         (value, failure) -> {
           int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
           if (depth < MAX_COMPLETION_DEPTH) {

@@ -83,22 +83,22 @@ record CacheClassifier(
         cache, new CacheGraph(cache), adoption.renameDetector().configuredName(cache.getName()));
   }
 
-  Verdict classifyMethod(Verdict cache, @Nullable Object source, Method method) {
+  Verdict classifyMethod(Verdict cacheVerdict, @Nullable Object source, Method method) {
     ReturnKind kind = ReturnKind.of(method);
-    if (cache.equals(Verdict.COORDINATED)) {
-      return kind == ReturnKind.BLOCKING ? cache : Verdict.ASYNC_ON_COORDINATED_CACHE;
+    if (cacheVerdict.equals(Verdict.COORDINATED)) {
+      return kind == ReturnKind.BLOCKING ? cacheVerdict : Verdict.ASYNC_ON_COORDINATED_CACHE;
     }
-    if (cache.equals(Verdict.ADOPTED_OR_COORDINATED)) {
-      return kind == ReturnKind.BLOCKING ? cache : Verdict.UNKNOWN;
+    if (cacheVerdict.equals(Verdict.ADOPTED_OR_COORDINATED)) {
+      return kind == ReturnKind.BLOCKING ? cacheVerdict : Verdict.UNKNOWN;
     }
     boolean supported =
-        !cache.equals(Verdict.ADOPTED)
+        !cacheVerdict.equals(Verdict.ADOPTED)
             || kind == ReturnKind.BLOCKING
             || kind == ReturnKind.UNSUPPORTED
             || new CacheGraph(source)
                 .writerFields().stream()
                     .anyMatch(field -> AdoptedWriter.protectsAsyncResults(field.writer()));
-    return supported ? cache : Verdict.UNSUPPORTED_CALL;
+    return supported ? cacheVerdict : Verdict.UNSUPPORTED_CALL;
   }
 
   private Verdict classify(Object source, CacheGraph graph, String name) {

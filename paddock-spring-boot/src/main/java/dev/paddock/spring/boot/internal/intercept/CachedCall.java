@@ -95,19 +95,19 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   /** Runs an eviction, and records its keys to revoke their leases again after the method. */
   void evictBeforeInvocation(Runnable eviction) {
-    CommitRevocations early =
+    CommitRevocations revocations =
         requireNonNullElseGet(evictionsBeforeInvocation, CommitRevocations::new);
-    early.collectEvictedKeys(eviction);
-    evictionsBeforeInvocation = early;
+    revocations.collectEvictedKeys(eviction);
+    evictionsBeforeInvocation = revocations;
   }
 
   /** Runs the method. Each stack frame added here reduces how deeply the method can recurse. */
   private @Nullable Object runMethod() {
-    CommitRevocations early = evictionsBeforeInvocation;
+    CommitRevocations revocations = evictionsBeforeInvocation;
     CacheOperationInvoker body =
-        early == null || early.isEmpty()
+        revocations == null || revocations.isEmpty()
             ? invoker
-            : () -> new EvictingMethod(method, early).invoke(invoker);
+            : () -> new EvictingMethod(method, revocations).invoke(invoker);
     Runnable leave = CURRENT.setUntilRestored(null);
     try {
       return observedLoad.isEmpty()
@@ -216,14 +216,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       T hit = (T) lookUp(foreign, cache, key);
       return hit;
     }
-    ReadObserver atWriter = new ReadObserver(cache, key);
-    CacheRead read = new CacheRead(operation, cache, key, atWriter);
+    ReadObserver observer = new ReadObserver(cache, key);
+    CacheRead read = new CacheRead(operation, cache, key, observer);
     reads.add(read);
-    T found = atWriter.<@Nullable T>observe(lookup);
-    if (async && atWriter.reachedWriter()) {
+    T found = observer.<@Nullable T>observe(lookup);
+    if (async && observer.reachedWriter()) {
       captureContext();
     }
-    return found != null && atWriter.mayRefreshEarly() && !ActiveLoad.isDeeplyNested()
+    return found != null && observer.mayRefreshEarly() && !ActiveLoad.isDeeplyNested()
         ? missIfRefreshDue(read, found, async)
         : found;
   }
@@ -231,20 +231,20 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   /** Runs the cache's own lookup and load for a {@code sync} method in OFF or OBSERVE mode. */
   <T extends @Nullable Object> T getOrLoadUnprotected(
       Cache cache, Object key, Supplier<T> getOrLoad) {
-    ReadObserver atWriter = new ReadObserver(cache, key);
-    reads.add(new CacheRead(requireNonNull(currentOperation), cache, key, atWriter));
-    return atWriter.observe(getOrLoad);
+    ReadObserver observer = new ReadObserver(cache, key);
+    reads.add(new CacheRead(requireNonNull(currentOperation), cache, key, observer));
+    return observer.observe(getOrLoad);
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
-  private <T> @Nullable T missIfRefreshDue(CacheRead read, T found, boolean async) {
+  private <T> @Nullable T missIfRefreshDue(CacheRead read, T lookupResult, boolean async) {
     boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive();
     return (T)
         (async
-            ? ((CompletableFuture<?>) found)
+            ? ((CompletableFuture<?>) lookupResult)
                 .<@Nullable Object>thenApply(
                     hit -> planRefreshIfDue(read, hit, inTransaction) ? null : hit)
-            : planRefreshIfDue(read, found, inTransaction) ? null : found);
+            : planRefreshIfDue(read, lookupResult, inTransaction) ? null : lookupResult);
   }
 
   private boolean planRefreshIfDue(CacheRead read, @Nullable Object hit, boolean inTransaction) {
@@ -256,22 +256,22 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     if (reply == null || !EarlyRefreshHit.shouldRefreshAfterHit(reply, method, inTransaction)) {
       return false;
     }
-    EarlyRefreshHit due =
+    EarlyRefreshHit refreshHit =
         new EarlyRefreshHit(
             reply,
             value,
             () -> CacheExpiry.timeToLiveOf(reply.writerKey(), read.cache, read.key, value));
-    plannedRefresh = new PlannedRefresh(read, due);
+    plannedRefresh = new PlannedRefresh(read, refreshHit);
     return true;
   }
 
   private void addAdoptedTargets() {
-    PlannedRefresh due = plannedRefresh;
-    if (due == null) {
+    PlannedRefresh refresh = plannedRefresh;
+    if (refresh == null) {
       reads.forEach(read -> addAdoptedTargets(read, null));
     } else {
       loadTargets.clear();
-      addAdoptedTargets(due.read, due.hit);
+      addAdoptedTargets(refresh.read, refresh.hit);
     }
   }
 
@@ -358,7 +358,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
    * Adds an adopted cache to {@link #loadTargets}. If a lookup through a custom writer has failed,
    * the load is not shared with other callers, but still counts against the load limit.
    */
-  private void addAdoptedTargets(CacheRead read, @Nullable EarlyRefreshHit due) {
+  private void addAdoptedTargets(CacheRead read, @Nullable EarlyRefreshHit refreshHit) {
     ReadObserver.Reply miss = read.observer.reply();
     if (miss == null) {
       var limited = read.observer.engineIfLoadLimited();
@@ -401,7 +401,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                 interceptor
                     .getErrorHandler()
                     .handleCachePutError(error, read.cache, read.key, null),
-            due);
+            refreshHit);
     if (!read.observer.isOnRedisThread()) {
       entry.allowCallerThreadLoad();
     }
@@ -442,7 +442,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     if (kind == ReturnKind.BLOCKING) {
       return isTooDeepToProtect() ? callUnprotected() : loadBlocking();
     }
-    AsyncLoadAdapter results =
+    AsyncLoadAdapter adapter =
         new AsyncLoadAdapter(
             this::runMethod,
             method,
@@ -452,10 +452,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                     asking.forSubscriber(subscriber),
                     subscriber.getOrDefault(ActiveLoad.class, enclosingLoad)));
     return kind == ReturnKind.FUTURE
-        ? results.loadAsFuture()
+        ? adapter.loadAsFuture()
         : kind == ReturnKind.SUSPENDING
-            ? results.loadForSuspendFunction()
-            : results.loadAsPublisher(plannedRefresh != null);
+            ? adapter.loadForSuspendFunction()
+            : adapter.loadAsPublisher(plannedRefresh != null);
   }
 
   private void reportMiss() {
@@ -469,12 +469,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   }
 
   /** Reports a miss, except in OFF or OBSERVE mode. The cache is null if the load is protected. */
-  void reportMiss(@Nullable Cache unprotected) {
+  void reportMiss(@Nullable Cache unprotectedCache) {
     if (reads.stream().noneMatch(read -> read.observer.isUnprotected())) {
       interceptor
           .protection()
           .summary()
-          .recordMiss(method, operations.get(0).getTarget(), unprotected);
+          .recordMiss(method, operations.get(0).getTarget(), unprotectedCache);
     }
   }
 
@@ -551,7 +551,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                 }));
   }
 
-  private MethodLoad newMethodLoad(Caller asking, @Nullable ActiveLoad enclosing) {
-    return new MethodLoad(interceptor, operations, loadTargets, asking, enclosing, context());
+  private MethodLoad newMethodLoad(Caller loadCaller, @Nullable ActiveLoad outerLoad) {
+    return new MethodLoad(interceptor, operations, loadTargets, loadCaller, outerLoad, context());
   }
 }

@@ -90,12 +90,12 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
      * Appends the revocation to a Mono or Flux, and returns null for any other result. Spring
      * presents a suspending function as a Mono.
      */
-    static @Nullable Object thenRevoke(@Nullable Object result, EvictingMethod evicting) {
-      Mono<?> revocation = Mono.fromFuture(evicting.newRevokeAction());
-      if (result instanceof Mono<?> mono && evicting.returnTypeAccepts(Mono.class)) {
+    static @Nullable Object thenRevoke(@Nullable Object result, EvictingMethod method) {
+      Mono<?> revocation = Mono.fromFuture(method.newRevokeAction());
+      if (result instanceof Mono<?> mono && method.returnTypeAccepts(Mono.class)) {
         return Mono.usingWhen(Mono.just(mono), work -> work, work -> revocation);
       }
-      if (result instanceof Flux<?> flux && evicting.returnTypeAccepts(Flux.class)) {
+      if (result instanceof Flux<?> flux && method.returnTypeAccepts(Flux.class)) {
         return Flux.usingWhen(Mono.just(flux), work -> work, work -> revocation);
       }
       return null;

@@ -36,8 +36,8 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
     if (caches == null && beans.containsSingleton(ProtectionContext.BEAN_NAME)) {
       caches = beans.getBean(ProtectionContext.BEAN_NAME, ProtectionContext.class).foreignCaches();
     }
-    ForeignCaches known = caches;
-    return known != null && known.isCoordinating() ? known : null;
+    ForeignCaches foreignCaches = caches;
+    return foreignCaches != null && foreignCaches.isCoordinating() ? foreignCaches : null;
   }
 
   @Override

@@ -83,7 +83,7 @@ final class IneffectiveProperties {
   }
 
   void checkAndWarn(
-      Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
+      Set<String> annotatedNames, Map<String, Verdict> verdicts, Map<String, String> firstCacheByName) {
     checkSettingsSupported(
         explicitSettings(properties.getDefaults(), name -> DEFAULTS_PREFIX + "." + name),
         null,
@@ -91,14 +91,14 @@ final class IneffectiveProperties {
     checkProcessLimits(verdicts.values());
     Set<String> names = CacheOptions.cacheNames(properties);
     names.forEach(name -> warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings()));
-    Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
+    Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotatedNames);
     for (String name : known) {
       List<Setting> own = perCacheSettings(name);
       Verdict verdict =
           verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
       checkSettingsSupported(own, verdict, false);
       checkEarlyRefresh(name, own, verdicts.get(name));
-      checkFirstCacheProperties(own, readFirst.getOrDefault(name, name));
+      checkFirstCacheProperties(own, firstCacheByName.getOrDefault(name, name));
       warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
     }
     for (String name : properties.getCaches().keySet()) {
@@ -208,9 +208,9 @@ final class IneffectiveProperties {
     }
   }
 
-  private void checkFirstCacheProperties(List<Setting> own, String first) {
-    List<Setting> ofFirst = perCacheSettings(first);
-    for (Setting setting : own) {
+  private void checkFirstCacheProperties(List<Setting> settings, String firstCache) {
+    List<Setting> ofFirst = perCacheSettings(firstCache);
+    for (Setting setting : settings) {
       if (FIRST_CACHE_PROPERTIES.contains(setting.property)
           && ofFirst.stream()
               .noneMatch(
@@ -219,14 +219,14 @@ final class IneffectiveProperties {
         warnings.add(
             setting.nameAsWritten
                 + " has no effect on calls that get their value from cache "
-                + first
+                + firstCache
                 + ", which is read first: set "
-                + CacheOptions.propertyName(first, setting.property));
+                + CacheOptions.propertyName(firstCache, setting.property));
       }
     }
   }
 
-  private void checkEarlyRefresh(String name, List<Setting> own, @Nullable Verdict verdict) {
+  private void checkEarlyRefresh(String name, List<Setting> settings, @Nullable Verdict verdict) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
     if (!Verdict.ADOPTED.equals(verdict) || !options.refreshesEarly()) {
       return;
@@ -235,21 +235,21 @@ final class IneffectiveProperties {
         CacheExpiry.whyNoEarlyRefresh(
             Beans.existingSingletons(beans, CacheManager.class), name, options);
     if (obstacle != null) {
-      addWarnings(own, property -> property.startsWith("early-refresh"), obstacle);
+      addWarnings(settings, property -> property.startsWith("early-refresh"), obstacle);
     }
   }
 
-  private void addWarnings(List<Setting> settings, Predicate<String> ignored, String reason) {
+  private void addWarnings(List<Setting> settings, Predicate<String> isIgnored, String reason) {
     for (Setting setting : settings) {
-      if (ignored.test(setting.property)) {
+      if (isIgnored.test(setting.property)) {
         warnings.add(setting.nameAsWritten + " has no effect: " + reason);
       }
     }
   }
 
-  private void checkUnknownCacheName(String name, Set<String> known) {
+  private void checkUnknownCacheName(String name, Set<String> knownNames) {
     String all = CacheOptions.propertyName(name, "*");
-    for (String cache : known) {
+    for (String cache : knownNames) {
       if (normalize(cache).equals(normalize(name))) {
         warnings.add(
             all
@@ -261,7 +261,7 @@ final class IneffectiveProperties {
         return;
       }
     }
-    if (known.stream().noneMatch(cache -> isTenantVariant(name, cache))) {
+    if (knownNames.stream().noneMatch(cache -> isTenantVariant(name, cache))) {
       warnings.add(all + UNKNOWN_CACHE_MESSAGE);
     }
   }
@@ -271,8 +271,8 @@ final class IneffectiveProperties {
     return name.matches("(.*\\P{Alnum})?" + Pattern.quote(cache) + "(\\P{Alnum}.*)?");
   }
 
-  private Set<String> knownNames(Set<String> annotated) {
-    Set<String> known = new TreeSet<>(annotated);
+  private Set<String> knownNames(Set<String> annotatedNames) {
+    Set<String> known = new TreeSet<>(annotatedNames);
     known.addAll(cacheAsideNames);
     Binder.get(beans.getBean("environment", Environment.class))
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))

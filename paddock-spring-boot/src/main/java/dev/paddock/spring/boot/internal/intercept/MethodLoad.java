@@ -120,12 +120,12 @@ final class MethodLoad {
   }
 
   private @Nullable Object getOrLoad(
-      int index, @Nullable ActiveLoad outer, Supplier<@Nullable Object> method) {
+      int index, @Nullable ActiveLoad outerLoad, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
       return onMethodResult(caller.trace().traceLoad(cacheNameForTrace(), method::get));
     }
     try {
-      return addSharedLoad(targets.get(index), outer)
+      return addSharedLoad(targets.get(index), outerLoad)
           .getOrLoad(
               load -> context.<@Nullable Object>call(() -> getOrLoad(index + 1, load, method)));
     } catch (ClaimLoop.SharedFailureException passed) {
@@ -151,26 +151,26 @@ final class MethodLoad {
 
   private CompletableFuture<@Nullable Object> getOrLoadAsync(
       int index,
-      @Nullable ActiveLoad outer,
+      @Nullable ActiveLoad outerLoad,
       SharedLoad.MethodInvoker<CompletableFuture<@Nullable Object>> method) {
     if (index == targets.size()) {
       CompletableFuture<@Nullable Object> result =
           targets.isEmpty()
-              ? method.apply(outer)
-              : caller.trace().traceLoadAsync(cacheNameForTrace(), () -> method.apply(outer));
+              ? method.apply(outerLoad)
+              : caller.trace().traceLoadAsync(cacheNameForTrace(), () -> method.apply(outerLoad));
       return result.thenApply(this::onMethodResult);
     }
-    return addSharedLoad(targets.get(index), outer)
+    return addSharedLoad(targets.get(index), outerLoad)
         .getOrLoadAsync(
             load -> context.call(() -> getOrLoadAsync(index + 1, load, method)), cancelled);
   }
 
-  private SharedLoad addSharedLoad(Target target, @Nullable ActiveLoad outer) {
+  private SharedLoad addSharedLoad(Target target, @Nullable ActiveLoad outerLoad) {
     SharedLoad load =
         new SharedLoad(
             target.entry,
             caller,
-            outer,
+            outerLoad,
             value -> storingOperations.contains(target.operation),
             value -> interceptor.putLoadedValue(target.cache, target.key, value));
     sharedLoads.add(load);
@@ -222,15 +222,15 @@ final class MethodLoad {
   }
 
   /**
-   * Brings the local caches in line with {@code current}, which was just read from the shared
+   * Brings the local caches in line with {@code currentEntry}, which was just read from the shared
    * cache. This is needed because {@link #fillLocalCaches} may have undone a newer put or eviction.
    */
-  private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper current) {
-    if (current == null) {
+  private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper currentEntry) {
+    if (currentEntry == null) {
       forEachLocalCache(value, interceptor::evict);
-    } else if (!Objects.deepEquals(current.get(), value)) {
+    } else if (!Objects.deepEquals(currentEntry.get(), value)) {
       forEachLocalCache(
-          value, (cache, key) -> interceptor.putLoadedValue(cache, key, current.get()));
+          value, (cache, key) -> interceptor.putLoadedValue(cache, key, currentEntry.get()));
     }
   }
 

@@ -24,9 +24,9 @@ final class ObservedLoad {
   private volatile List<ObserveModeStats> missedCaches = List.of();
   private volatile boolean methodRan;
 
-  void addMissedCache(@Nullable ObserveModeStats cache) {
-    if (cache != null && !missedCaches.contains(cache)) {
-      missedCaches = Stream.concat(missedCaches.stream(), Stream.of(cache)).toList();
+  void addMissedCache(@Nullable ObserveModeStats stats) {
+    if (stats != null && !missedCaches.contains(stats)) {
+      missedCaches = Stream.concat(missedCaches.stream(), Stream.of(stats)).toList();
     }
   }
 
@@ -35,24 +35,24 @@ final class ObservedLoad {
   }
 
   /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
-  <T> @Nullable T lookUp(BypassMode cache, Supplier<@Nullable T> lookup) {
-    ObserveModeStats counts = cache.observation();
-    addMissedCache(counts);
-    return counts == null ? lookup.get() : counts.readAndCount(lookup);
+  <T> @Nullable T lookUp(BypassMode bypass, Supplier<@Nullable T> lookup) {
+    ObserveModeStats stats = bypass.observation();
+    addMissedCache(stats);
+    return stats == null ? lookup.get() : stats.readAndCount(lookup);
   }
 
   /** As {@link #lookUp}, for a cache's own {@code get(key, Callable)}. */
-  <T> @Nullable T getOrLoad(BypassMode cache, Supplier<@Nullable T> getOrLoad) {
-    ObserveModeStats counts = cache.observation();
-    addMissedCache(counts);
+  <T> @Nullable T getOrLoad(BypassMode bypass, Supplier<@Nullable T> getOrLoad) {
+    ObserveModeStats stats = bypass.observation();
+    addMissedCache(stats);
     boolean returned = false;
     try {
       T value = getOrLoad.get();
       returned = true;
       return value;
     } finally {
-      if (counts != null) {
-        counts.onRead(returned && !methodRan);
+      if (stats != null) {
+        stats.onRead(returned && !methodRan);
       }
     }
   }

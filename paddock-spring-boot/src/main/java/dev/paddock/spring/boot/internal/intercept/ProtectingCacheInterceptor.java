@@ -142,28 +142,28 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       Cache.ValueWrapper hit = doGet(cache, key);
       return hit == null ? callUnchecked(method) : (T) hit.get();
     }
-    ReadObserver observed = new ReadObserver(cache, key);
-    return observed.<@Nullable T>observe(
+    ReadObserver observer = new ReadObserver(cache, key);
+    return observer.<@Nullable T>observe(
         () ->
             runSyncLookup(
                 cache,
                 key,
-                observed,
+                observer,
                 () -> {
-                  if (observed.isUnprotected()) {
+                  if (observer.isUnprotected()) {
                     return loader.call();
                   }
-                  if (ActiveLoad.current() == outer && observed.rejectSyncReply()) {
+                  if (ActiveLoad.current() == outer && observer.rejectSyncReply()) {
                     return loadAfterError(cache, key, loader);
                   }
                   if (ActiveLoad.current() != outer) {
                     call.reportMiss(null);
-                  } else if (observed.reply() != null) {
+                  } else if (observer.reply() != null) {
                     call.reportMiss(cache);
                   } else {
                     call.reportMissIfNeverProtected(cache);
                   }
-                  var limited = observed.engineIfLoadLimited();
+                  var limited = observer.engineIfLoadLimited();
                   return ActiveLoad.current() == outer && limited != null
                       ? UnsharedEntry.<@Nullable T>callWithinLoadLimit(
                           limited, () -> callUnchecked(loader))
@@ -183,7 +183,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
    * the shared value, it runs its own method, whatever the error handler says.
    */
   private <T> @Nullable T runSyncLookup(
-      Cache cache, Object key, ReadObserver observed, Callable<T> loader) {
+      Cache cache, Object key, ReadObserver observer, Callable<T> loader) {
     List<PaddockException> refusal = new ArrayList<>(1);
     AtomicBoolean ran = new AtomicBoolean();
     try {
@@ -202,7 +202,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } catch (Cache.ValueRetrievalException e) {
       throw refusal.isEmpty() ? e : new Cache.ValueRetrievalException(key, loader, refusal.get(0));
     } catch (RuntimeException e) {
-      if (observed.hasValueFromOtherLoad() && !ran.get()) {
+      if (observer.hasValueFromOtherLoad() && !ran.get()) {
         return callUnchecked(loader);
       }
       throw e;
@@ -490,9 +490,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
           : hookedCaches(null);
     }
 
-    private List<HookedCache> hookedCaches(@Nullable CachedCall updating) {
+    private List<HookedCache> hookedCaches(@Nullable CachedCall cachePutCall) {
       return caches().stream()
-          .map(cache -> new HookedCache(cache, ProtectingCacheInterceptor.this, updating))
+          .map(cache -> new HookedCache(cache, ProtectingCacheInterceptor.this, cachePutCall))
           .toList();
     }
 

@@ -87,11 +87,11 @@ public final class ProtectionSummary {
     this.classifier = new CacheClassifier(properties, adoption, foreignCaches);
   }
 
-  void inspectBeansAndLog(List<CacheAspectSupport> all) {
+  void inspectBeansAndLog(List<CacheAspectSupport> allAspects) {
     // If the application has its own interceptors, ignore the default one, which goes unused.
     List<CacheAspectSupport> custom =
-        all.stream().filter(each -> !(each instanceof ProtectingCacheInterceptor)).toList();
-    List<CacheAspectSupport> aspects = custom.isEmpty() ? all : custom;
+        allAspects.stream().filter(each -> !(each instanceof ProtectingCacheInterceptor)).toList();
+    List<CacheAspectSupport> aspects = custom.isEmpty() ? allAspects : custom;
     for (String name : beans.getSingletonNames()) {
       try {
         Object bean = beans.getSingleton(name);
@@ -165,8 +165,8 @@ public final class ProtectionSummary {
   /** Returns whether a method has a cache in observe mode, and none that is known to protect it. */
   private boolean isInObserveMode(String method) {
     Verdict verdict = requireNonNull(verdictByMethod.get(method));
-    ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
-    return cachesOf(method).stream().anyMatch(cache -> modes.get(cache) == ProtectionMode.OBSERVE)
+    ProtectionSwitch protectionSwitch = beans.getBean(ProtectionSwitch.class);
+    return cachesOf(method).stream().anyMatch(cache -> protectionSwitch.get(cache) == ProtectionMode.OBSERVE)
         && (verdict.isProtected()
             ? whySwitchedOff(method) != null
             : verdict.equals(Verdict.UNKNOWN));
@@ -241,7 +241,7 @@ public final class ProtectionSummary {
   }
 
   private @Nullable Verdict whyUnprotected(
-      Verdict cache,
+      Verdict cacheVerdict,
       Method method,
       CacheableOperation operation,
       Collection<CacheOperation> operations,
@@ -267,8 +267,8 @@ public final class ProtectionSummary {
           true);
     }
     boolean cacheLoads =
-        cache.equals(Verdict.NATIVE)
-            || (cache.equals(Verdict.ADOPTED)
+        cacheVerdict.equals(Verdict.NATIVE)
+            || (cacheVerdict.equals(Verdict.ADOPTED)
                 && SpringFeatures.WRITER_ACCEPTS_LOADER
                 && ReturnKind.of(method) == ReturnKind.BLOCKING);
     if (operation.isSync() && cacheLoads) {
@@ -322,16 +322,16 @@ public final class ProtectionSummary {
   /**
    * On a method's first miss, replaces the {@link Verdict} that was predicted for it at startup.
    *
-   * @param unprotected the cache that missed, or null if the load was protected
+   * @param unprotectedCache the cache that missed, or null if the load was protected
    */
-  void recordMiss(Method method, Object target, @Nullable Cache unprotected) {
+  void recordMiss(Method method, Object target, @Nullable Cache unprotectedCache) {
     if (methodsWithRecordedMiss.putIfAbsent(new MethodClassKey(method, target.getClass()), true)
         != null) {
       return;
     }
     Verdict verdict =
-        unprotected == null ? Verdict.ADOPTED : classifier.classifyResolved(unprotected);
-    if (unprotected != null && verdict.isProtected()) {
+        unprotectedCache == null ? Verdict.ADOPTED : classifier.classifyResolved(unprotectedCache);
+    if (unprotectedCache != null && verdict.isProtected()) {
       verdict = Verdict.UNSUPPORTED_CALL;
     }
     String name = methodSignature(method, AopProxyUtils.ultimateTargetClass(target));
@@ -394,12 +394,12 @@ public final class ProtectionSummary {
 
   /** Returns why protection is off for all of a method's caches, or null if it is on for any. */
   private @Nullable String whySwitchedOff(String method) {
-    ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
+    ProtectionSwitch protectionSwitch = beans.getBean(ProtectionSwitch.class);
     String reason = null;
     for (String cache : cachesOf(method)) {
       Verdict verdict = verdictByCache.getOrDefault(cache, Verdict.UNKNOWN);
       if (verdict.isProtected() || verdict.equals(Verdict.UNKNOWN)) {
-        ProtectionMode mode = modes.get(cache);
+        ProtectionMode mode = protectionSwitch.get(cache);
         if (mode == ProtectionMode.ON || verdict.equals(Verdict.NATIVE)) {
           return null;
         }

@@ -25,12 +25,12 @@ final class ContendedLocks {
   private ContendedLocks() {}
 
   static boolean areHeldBy(long thread) {
-    OwnerSnapshot known = latestSnapshot;
-    if (known.expiresAtNanos - System.nanoTime() <= 0) {
-      known = new OwnerSnapshot(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
-      latestSnapshot = known;
+    OwnerSnapshot snapshot = latestSnapshot;
+    if (snapshot.expiresAtNanos - System.nanoTime() <= 0) {
+      snapshot = new OwnerSnapshot(findOwners(), System.nanoTime() + SNAPSHOT_TTL_NANOS);
+      latestSnapshot = snapshot;
     }
-    return known.threadIds.contains(thread);
+    return snapshot.threadIds.contains(thread);
   }
 
   /** Skips stack traces, as taking them would pause the JVM. Virtual threads are not covered. */

@@ -114,15 +114,15 @@ public final class SharedLoad {
   }
 
   private CompletionStage<?> finishAndStore(
-      ActiveLoad load, ProtectedEntry.ResultStorer store, @Nullable Object value, boolean failed) {
+      ActiveLoad load, ProtectedEntry.ResultStorer storer, @Nullable Object value, boolean failed) {
     load.markMethodFinished();
     if (!failed && isCacheable.test(value)) {
-      return store.put(() -> cachePut.accept(value));
+      return storer.put(() -> cachePut.accept(value));
     }
     Runnable nested = load.nestedPut;
-    CompletableFuture<?> written = nested == null ? completedFuture(true) : store.put(nested);
+    CompletableFuture<?> written = nested == null ? completedFuture(true) : storer.put(nested);
     if (!failed) {
-      store.onUncacheable(value);
+      storer.onUncacheable(value);
     }
     return written;
   }
@@ -131,16 +131,16 @@ public final class SharedLoad {
     return caller.claimant().observedBy(caller.trace().waitObserver(entry.engine().name()));
   }
 
-  private @Nullable Object deferToOuterLoad(ActiveLoad outer, @Nullable Object value) {
+  private @Nullable Object deferToOuterLoad(ActiveLoad outerLoad, @Nullable Object value) {
     if (isCacheable.test(value)) {
-      outer.nestedPut = () -> cachePut.accept(value);
+      outerLoad.nestedPut = () -> cachePut.accept(value);
     }
     return value;
   }
 
   /** Returns another caller's failure in the form in which this caller's method would throw it. */
-  public static RuntimeException unwrapSharedFailure(ClaimLoop.SharedFailureException passed) {
-    return toUnchecked(unwrapFailure(passed));
+  public static RuntimeException unwrapSharedFailure(ClaimLoop.SharedFailureException sharedFailure) {
+    return toUnchecked(unwrapFailure(sharedFailure));
   }
 
   public static Throwable unwrapFailure(Throwable thrown) {

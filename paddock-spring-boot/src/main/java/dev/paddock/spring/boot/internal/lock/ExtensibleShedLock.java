@@ -19,9 +19,9 @@ public abstract class ExtensibleShedLock extends AbstractSimpleLock {
 
   /** Extends the lease, or returns empty if it was lost. Throws if the store does not respond. */
   protected final Optional<SimpleLock> tryExtend(
-      Supplier<ExtensionOutcome> extension, SimpleLock extended) {
+      Supplier<ExtensionOutcome> extension, SimpleLock extendedLock) {
     return switch (StoreRetry.extendWithRetries(extension)) {
-      case EXTENDED -> Optional.of(extended);
+      case EXTENDED -> Optional.of(extendedLock);
       case LOST -> {
         doUnlock();
         yield Optional.empty();

@@ -114,13 +114,13 @@ final class LeasedCallStarter {
     return enclosingLeases.stream().filter(outer -> outer.isFor(lock, lockName)).findFirst();
   }
 
-  LeasedCall beginCall(Lease acquired) {
-    return beginCall(new SharedLease(lock, acquired), false);
+  LeasedCall beginCall(Lease lease) {
+    return beginCall(new SharedLease(lock, lease), false);
   }
 
-  private LeasedCall beginCall(SharedLease own, boolean nested) {
+  private LeasedCall beginCall(SharedLease sharedLease, boolean nested) {
     List<SharedLease> leases = new ArrayList<>(1 + enclosingLeases.size());
-    leases.add(own);
+    leases.add(sharedLease);
     for (SharedLease outer : enclosingLeases) {
       if (outer.isInUse() && !leases.contains(outer)) {
         leases.add(outer);

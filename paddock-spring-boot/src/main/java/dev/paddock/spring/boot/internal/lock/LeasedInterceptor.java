@@ -124,13 +124,13 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
     LeasedMethod method =
         find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
     String name = method.lockName(target, invocation.getArguments());
-    Function<List<SharedLease>, LeasedCallStarter> requests =
+    Function<List<SharedLease>, LeasedCallStarter> starterFactory =
         enclosing ->
             new LeasedCallStarter(method, name, invocation, leaseLock(), enclosing, runningCalls);
     if (method.isSuspendFunction || method.reactiveAdapter != null) {
-      return LeasedPublishers.newLeasedPublisher(method, requests);
+      return LeasedPublishers.newLeasedPublisher(method, starterFactory);
     }
-    LeasedCallStarter request = requests.apply(LeaseStack.heldLeases());
-    return method.returnsCompletionStage() ? request.runAsync() : request.run();
+    LeasedCallStarter starter = starterFactory.apply(LeaseStack.heldLeases());
+    return method.returnsCompletionStage() ? starter.runAsync() : starter.run();
   }
 }

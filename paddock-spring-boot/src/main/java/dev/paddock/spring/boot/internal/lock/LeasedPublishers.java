@@ -29,7 +29,7 @@ final class LeasedPublishers {
   private LeasedPublishers() {}
 
   static Object newLeasedPublisher(
-      LeasedMethod method, Function<List<SharedLease>, LeasedCallStarter> requests) {
+      LeasedMethod method, Function<List<SharedLease>, LeasedCallStarter> starterFactory) {
     List<SharedLease> heldAtCall = LeaseStack.heldLeases();
     Flux<Object> work =
         Flux.deferContextual(
@@ -39,7 +39,7 @@ final class LeasedPublishers {
               context
                   .<HeldLeases>getOrEmpty(HeldLeases.class)
                   .ifPresent(held -> enclosing.addAll(held.leases()));
-              return runUnderLease(method, requests.apply(enclosing));
+              return runUnderLease(method, starterFactory.apply(enclosing));
             });
     ReactiveAdapter adapter = method.reactiveAdapter;
     // singleOrEmpty holds the value back until this call has stopped using the lease.
@@ -47,28 +47,28 @@ final class LeasedPublishers {
     return adapter == null ? result : adapter.fromPublisher(result);
   }
 
-  private static Flux<Object> runUnderLease(LeasedMethod method, LeasedCallStarter request) {
-    LeasedCall nested = request.tryBeginNestedCall();
+  private static Flux<Object> runUnderLease(LeasedMethod method, LeasedCallStarter starter) {
+    LeasedCall nested = starter.tryBeginNestedCall();
     if (nested != null) {
       return runAndRelease(method, Mono.just(nested));
     }
-    Optional<SharedLease> former = request.releasedEnclosingLease();
+    Optional<SharedLease> former = starter.releasedEnclosingLease();
     if (former.isEmpty()) {
-      return acquireAndRun(method, request, () -> method.failOrLogSkip(request.lockName));
+      return acquireAndRun(method, starter, () -> method.failOrLogSkip(starter.lockName));
     }
     // The enclosing call has ended, so wait until its lease is released and acquire a new one. If
     // another owner has taken the lock by then, fail instead of skipping the nested work.
     Runnable fail =
         () -> {
-          throw method.timeoutException(request.lockName);
+          throw method.timeoutException(starter.lockName);
         };
     return Mono.fromFuture(former.get().releaseOutcome, true)
-        .thenMany(Flux.defer(() -> acquireAndRun(method, request, fail)));
+        .thenMany(Flux.defer(() -> acquireAndRun(method, starter, fail)));
   }
 
   private static Flux<Object> acquireAndRun(
-      LeasedMethod method, LeasedCallStarter request, Runnable onHeld) {
-    CompletableFuture<Optional<Lease>> acquiring = request.acquireAsync();
+      LeasedMethod method, LeasedCallStarter starter, Runnable onHeld) {
+    CompletableFuture<Optional<Lease>> acquiring = starter.acquireAsync();
     AtomicBoolean claimed = new AtomicBoolean();
     return Mono.fromFuture(acquiring, true)
         .flatMapMany(
@@ -80,7 +80,7 @@ final class LeasedPublishers {
               return runAndRelease(
                   method,
                   Mono.fromSupplier(
-                      () -> claimed.getAndSet(true) ? null : request.beginCall(lease.get())));
+                      () -> claimed.getAndSet(true) ? null : starter.beginCall(lease.get())));
             })
         .doFinally(
             signal -> {
@@ -93,9 +93,9 @@ final class LeasedPublishers {
             });
   }
 
-  private static Flux<Object> runAndRelease(LeasedMethod method, Mono<LeasedCall> begun) {
+  private static Flux<Object> runAndRelease(LeasedMethod method, Mono<LeasedCall> leasedCall) {
     return Flux.usingWhen(
-        begun,
+        leasedCall,
         call -> invokeAsFlux(method, call),
         call -> Mono.create(sink -> call.releaseThen(sink::success)));
   }

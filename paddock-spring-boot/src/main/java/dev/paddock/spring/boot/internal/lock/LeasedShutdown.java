@@ -98,10 +98,10 @@ public final class LeasedShutdown
     }
   }
 
-  private void addWithDependencies(String name, Set<String> found) {
-    if (found.add(name)) {
+  private void addWithDependencies(String name, Set<String> beanNames) {
+    if (beanNames.add(name)) {
       for (String dependency : beans.getDependenciesForBean(name)) {
-        addWithDependencies(dependency, found);
+        addWithDependencies(dependency, beanNames);
       }
     }
   }
