@@ -49,18 +49,18 @@ final class NextDueRowFinder {
   }
 
   List<OutboxRow> findFirstDuePerState(long nowMillis, long roundTripNanos) throws SQLException {
-    long recent = nowMillis - LOOK_BACK_MILLIS;
+    long lookBackTo = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
         env.nanoTime() - lastSweepEndNanos >= sweepPauseNanos
             ? sweepAllStates(roundTripNanos)
-            : searchKnownStates(recent);
+            : searchKnownStates(lookBackTo);
     if (minDueAtByState.size() > heads.size() + MAX_TRACKED_EMPTY_STATES) {
       minDueAtByState.clear();
     }
-    minDueAtByState.replaceAll((state, start) -> recent);
-    minDueAtByState.put(OutboxRow.NEW, recent);
-    minDueAtByState.put(OutboxRow.CLAIMED, recent);
-    heads.forEach(head -> minDueAtByState.put(head.state(), Math.min(head.dueAt(), recent)));
+    minDueAtByState.replaceAll((state, start) -> lookBackTo);
+    minDueAtByState.put(OutboxRow.NEW, lookBackTo);
+    minDueAtByState.put(OutboxRow.CLAIMED, lookBackTo);
+    heads.forEach(head -> minDueAtByState.put(head.state(), Math.min(head.dueAt(), lookBackTo)));
     return heads;
   }
 
@@ -89,11 +89,11 @@ final class NextDueRowFinder {
     return heads;
   }
 
-  private List<OutboxRow> searchKnownStates(long recent) throws SQLException {
+  private List<OutboxRow> searchKnownStates(long lookBackTo) throws SQLException {
     List<OutboxRow> heads = new ArrayList<>();
     for (Map.Entry<Long, Long> start : minDueAtByState.entrySet()) {
       // Always include rows due in the last ten seconds, in case the database clock was set back.
-      OutboxRow head = store.findFirstDue(start.getKey(), Math.min(start.getValue(), recent));
+      OutboxRow head = store.findFirstDue(start.getKey(), Math.min(start.getValue(), lookBackTo));
       if (head != null) {
         heads.add(head);
       }

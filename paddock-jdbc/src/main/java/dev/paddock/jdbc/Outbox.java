@@ -173,11 +173,11 @@ public final class Outbox implements AutoCloseable {
       return this;
     }
 
-    private static Duration checkRange(String option, Duration value, Duration max, String shown) {
+    private static Duration checkRange(String option, Duration value, Duration max, String limit) {
       if (requireNonNull(value, option).compareTo(Duration.ofMillis(1)) < 0
           || value.compareTo(max) > 0) {
         throw new IllegalArgumentException(
-            option + " must be between 1 ms and " + shown + ", but is " + value);
+            option + " must be between 1 ms and " + limit + ", but is " + value);
       }
       return value;
     }

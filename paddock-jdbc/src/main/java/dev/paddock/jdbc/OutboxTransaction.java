@@ -178,25 +178,25 @@ public final class OutboxTransaction {
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
-    List<OutboxRow> committed = new ArrayList<>(insertedRows);
+    List<OutboxRow> rows = new ArrayList<>(insertedRows);
     // Also send rows that the caller forgot to flush. They are not in the table, so no relay can
     // retry them.
-    committed.addAll(bufferedRows);
+    rows.addAll(bufferedRows);
     boolean complete = !exceededRowLimit;
     reset();
-    committed.replaceAll(relay.delivery::withReplacementPayload);
-    return deliver(committed, Thread.currentThread().getId())
-        .thenApply(confirmed -> complete && confirmed == committed.size());
+    rows.replaceAll(relay.delivery::withReplacementPayload);
+    return deliver(rows, Thread.currentThread().getId())
+        .thenApply(confirmed -> complete && confirmed == rows.size());
   }
 
-  private CompletableFuture<Integer> deliver(List<OutboxRow> committed, long writer) {
-    if (committed.size() <= OutboxStore.BATCH_SIZE) {
-      return relay.delivery.deliver(committed, writer);
+  private CompletableFuture<Integer> deliver(List<OutboxRow> rows, long writer) {
+    if (rows.size() <= OutboxStore.BATCH_SIZE) {
+      return relay.delivery.deliver(rows, writer);
     }
-    List<OutboxRow> rest = committed.subList(OutboxStore.BATCH_SIZE, committed.size());
+    List<OutboxRow> rest = rows.subList(OutboxStore.BATCH_SIZE, rows.size());
     return relay
         .delivery
-        .deliver(committed.subList(0, OutboxStore.BATCH_SIZE), writer)
+        .deliver(rows.subList(0, OutboxStore.BATCH_SIZE), writer)
         .thenComposeAsync(
             confirmed ->
                 confirmed == 0
@@ -215,25 +215,25 @@ public final class OutboxTransaction {
     return relay.newRow(new OutboxMessage(invalidation, null));
   }
 
-  private void insertOrBuffer(List<OutboxRow> added) throws SQLException {
+  private void insertOrBuffer(List<OutboxRow> rows) throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
           "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
     }
     if (!defersInserts) {
-      insertRows(added);
+      insertRows(rows);
       return;
     }
-    bufferedRows.addAll(added);
+    bufferedRows.addAll(rows);
     if (bufferedRows.size() >= MAX_ROWS_IN_MEMORY) {
       flush();
     }
   }
 
-  private void insertRows(List<OutboxRow> added) throws SQLException {
-    table.insert(connection, added, relay.nowMillis());
+  private void insertRows(List<OutboxRow> rows) throws SQLException {
+    table.insert(connection, rows, relay.nowMillis());
     int room = MAX_ROWS_IN_MEMORY - insertedRows.size();
-    exceededRowLimit |= added.size() > room;
-    insertedRows.addAll(added.size() > room ? added.subList(0, room) : added);
+    exceededRowLimit |= rows.size() > room;
+    insertedRows.addAll(rows.size() > room ? rows.subList(0, room) : rows);
   }
 }

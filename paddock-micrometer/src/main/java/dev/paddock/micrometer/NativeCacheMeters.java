@@ -61,8 +61,8 @@ final class NativeCacheMeters {
         CacheMeters.registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
   }
 
-  static boolean isNativeOperation(CacheEvent.StoreFailed failed) {
-    return Arrays.stream(STORE_OPERATIONS).anyMatch(failed.operation()::equalsIgnoreCase);
+  static boolean isNativeOperation(CacheEvent.StoreFailed failure) {
+    return Arrays.stream(STORE_OPERATIONS).anyMatch(failure.operation()::equalsIgnoreCase);
   }
 
   void count(CacheEvent event) {
@@ -90,10 +90,10 @@ final class NativeCacheMeters {
       }
     } else if (event instanceof CacheEvent.TagInvalidated by) {
       (by.tag() == null ? cacheClears : tagInvalidations).increment();
-    } else if (event instanceof CacheEvent.StoreFailed failed) {
+    } else if (event instanceof CacheEvent.StoreFailed failure) {
       MeterFactory.meterForNameOrOther(
-              failed.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
-              failed.operation())
+              failure.error().mayHaveHappened() ? unknownOutcomesByOperation : failuresByOperation,
+              failure.operation())
           .increment();
     }
   }

@@ -26,9 +26,9 @@ final class StateGauges {
     this.meters = meters;
   }
 
-  void monitor(Paddock paddock, ToIntFunction<String> queued) {
+  void monitor(Paddock paddock, ToIntFunction<String> queueSize) {
     queueSizesByPaddock.keySet().removeIf(other -> !other.state().open());
-    queueSizesByPaddock.put(paddock, queued);
+    queueSizesByPaddock.put(paddock, queueSize);
     cachesWithEvents.clear();
     registerMissingGauges(paddock);
   }
@@ -90,7 +90,7 @@ final class StateGauges {
   }
 
   private int pendingInvalidations(String name) {
-    return queueSizesByPaddock.values().stream().mapToInt(queued -> queued.applyAsInt(name)).sum()
+    return queueSizesByPaddock.values().stream().mapToInt(size -> size.applyAsInt(name)).sum()
         + queueSizesByPaddock.keySet().stream()
             .flatMap(paddock -> paddock.caches().stream())
             .filter(cache -> cache.name().equals(name))

@@ -123,9 +123,9 @@ final class LeaseReplies {
     HELD
   }
 
-  static void requireLength(List<byte[]> reply, int wanted) throws MalformedReply {
-    if (reply.size() != wanted) {
-      throw new MalformedReply("it has " + reply.size() + " parts instead of " + wanted);
+  static void requireLength(List<byte[]> reply, int length) throws MalformedReply {
+    if (reply.size() != length) {
+      throw new MalformedReply("it has " + reply.size() + " parts instead of " + length);
     }
   }
 

@@ -170,9 +170,9 @@ public final class RedisFillStore implements FillStore {
     if (closed.get()) {
       return CompletableFuture.failedFuture(StoreErrors.storeClosed("GET", key));
     }
-    PendingRead reading = new PendingRead(key);
-    readInto(reading, mayBlock);
-    return reading;
+    PendingRead read = new PendingRead(key);
+    readInto(read, mayBlock);
+    return read;
   }
 
   @Override
@@ -196,29 +196,29 @@ public final class RedisFillStore implements FillStore {
     }
     for (int i = 0; i < keys.size(); i++) {
       StoreKey key = keys.get(i);
-      PendingRead reading = new PendingRead(key);
-      all.add(reading);
+      PendingRead read = new PendingRead(key);
+      all.add(read);
       values
           .get(i)
           .whenComplete(
               (bytes, error) -> {
                 if (error != null && StoreErrors.isNoPermission(FutureErrors.unwrapAll(error))) {
                   // Retry the key with GET, which the ACL may allow even if it denies MGET.
-                  readInto(reading, false);
+                  readInto(read, false);
                 } else {
-                  reading.accept(bytes, error);
+                  read.accept(bytes, error);
                 }
               });
     }
     return all;
   }
 
-  private void readInto(PendingRead reading, boolean mayBlock) {
-    byte[] name = form.valueKey(reading.key);
+  private void readInto(PendingRead read, boolean mayBlock) {
+    byte[] name = form.valueKey(read.key);
     try {
-      (mayBlock ? transport.getHere(name) : transport.get(name)).whenComplete(reading);
+      (mayBlock ? transport.getHere(name) : transport.get(name)).whenComplete(read);
     } catch (RuntimeException e) {
-      reading.accept(null, e);
+      read.accept(null, e);
     }
   }
 

@@ -22,14 +22,14 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   Invalidator invalidator();
 
   /** Returns whether a custom payload may affect any shard, not only that of its row's key. */
-  default boolean spansShards(byte[] custom) {
+  default boolean spansShards(byte[] payload) {
     return true;
   }
 
   /** Lets an implementation add a fallback in case reading the {@link Generation} fails. */
   default CompletionStage<Generation> generationWithFallback(
-      CompletionStage<Generation> byInvalidator) {
-    return byInvalidator;
+      CompletionStage<Generation> generation) {
+    return generation;
   }
 
   default CompletionStage<?> send(Invalidation invalidation) {
@@ -40,10 +40,10 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
    * Adds an invalidation to the change log in Redis, so that slow requests cannot store old values.
    * The outbox logs a row before sending it, and both steps must succeed for a delivery to count.
    *
-   * @param custom the payload of a custom row
+   * @param payload the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY_WRITER_ID}
    */
-  CompletionStage<?> logChange(Invalidation invalidation, byte @Nullable [] custom, long writer);
+  CompletionStage<?> logChange(Invalidation invalidation, byte @Nullable [] payload, long writer);
 
   /**
    * Returns a payload that the outbox passes to {@link #deliver} in place of this invalidation, or
@@ -51,7 +51,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
    * the values that it has put. Only the committing thread calls this method; a relay never does.
    */
   default byte @Nullable [] replacementPayload(
-      Invalidation invalidation, byte @Nullable [] custom) {
+      Invalidation invalidation, byte @Nullable [] payload) {
     return null;
   }
 

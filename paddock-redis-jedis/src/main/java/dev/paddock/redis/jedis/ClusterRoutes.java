@@ -54,29 +54,29 @@ final class ClusterRoutes implements Routes {
   private volatile boolean closed;
 
   /** Blocks while it reads the slot map and the server version. */
-  ClusterRoutes(StoreContext context, RedisTarget target, ConnectErrors failures) {
+  ClusterRoutes(StoreContext context, RedisTarget target, ConnectErrors errors) {
     this.context = context;
     this.target = target;
     this.description = target.description();
     ServerCheck check = null;
-    JedisException failed = null;
+    JedisException failure = null;
     for (HostAndPort seed : target.hosts()) {
       try (Connection connection =
           new NonReconnectingConnection(
               seed, context.withStartupTimeouts(target.clientConfig(), target.hosts().size()))) {
-        check = JedisStore.checkServer(connection, failures);
+        check = JedisStore.checkServer(connection, errors);
         if (check.version() != null && !check.isCluster()) {
-          throw failures.notACluster();
+          throw errors.notACluster();
         }
         readSlots(seed, connection);
         break;
       } catch (JedisException e) {
-        failed = e;
+        failure = e;
         check = null;
       }
     }
     if (check == null) {
-      throw failed == null ? failures.notACluster() : failed;
+      throw failure == null ? errors.notACluster() : failure;
     }
     this.shardedPubSub = check.isAtLeastVersion7();
     this.topologyRefresh =
@@ -112,7 +112,7 @@ final class ClusterRoutes implements Routes {
     }
   }
 
-  private void readSlots(HostAndPort asked, Connection connection) {
+  private void readSlots(HostAndPort source, Connection connection) {
     Object reply = connection.executeCommand(new CommandArguments(Command.CLUSTER).add("SLOTS"));
     if (!(reply instanceof List<?> ranges) || ranges.isEmpty()) {
       throw new JedisException("CLUSTER SLOTS returned no slots");
@@ -122,7 +122,7 @@ final class ClusterRoutes implements Routes {
     for (Object each : ranges) {
       List<?> range = (List<?>) each;
       for (int i = 2; i < range.size(); i++) {
-        HostAndPort address = parseAddress(asked, (List<?>) range.get(i));
+        HostAndPort address = parseAddress(source, (List<?>) range.get(i));
         if (address == null) {
           continue;
         }
@@ -145,12 +145,12 @@ final class ClusterRoutes implements Routes {
         });
   }
 
-  private static @Nullable HostAndPort parseAddress(HostAndPort asked, List<?> node) {
+  private static @Nullable HostAndPort parseAddress(HostAndPort source, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {
       return null;
     }
-    return new HostAndPort(host.isEmpty() ? asked.getHost() : host, port.intValue());
+    return new HostAndPort(host.isEmpty() ? source.getHost() : host, port.intValue());
   }
 
   private Node getOrCreateNode(HostAndPort address) {

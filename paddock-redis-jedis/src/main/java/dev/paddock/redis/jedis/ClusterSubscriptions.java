@@ -53,22 +53,22 @@ final class ClusterSubscriptions {
   }
 
   private Subscriptions subscriptionsOn(Node node) {
-    Subscriptions channels =
+    Subscriptions subscriptions =
         subscriptionsByNode.computeIfAbsent(
             node,
             absent ->
                 context.newSubscriptions(
                     sharded, "Redis at " + node.name(), () -> routes.connect(node)));
     if (closed) {
-      channels.close();
+      subscriptions.close();
     }
-    return channels;
+    return subscriptions;
   }
 
   void reconnect(Node node) {
-    Subscriptions channels = subscriptionsByNode.get(node);
-    if (channels != null) {
-      channels.reconnect();
+    Subscriptions subscriptions = subscriptionsByNode.get(node);
+    if (subscriptions != null) {
+      subscriptions.reconnect();
     }
   }
 

@@ -139,59 +139,59 @@ public final class JedisStore implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
-    Redactor secrets = target == null ? Redactor.noOp() : target.secrets();
-    ConnectErrors failures =
+    Redactor redactor = target == null ? Redactor.noOp() : target.secrets();
+    ConnectErrors errors =
         new ConnectErrors(
             toString(),
             target == null ? 0 : target.clientConfig().getDatabase(),
             target != null
                 && (target.clientConfig().isSsl() || target.clientConfig().getSslOptions() != null),
-            secrets,
+            redactor,
             options,
             JedisDataException.class::isInstance);
-    AuthXManager tokens = target == null ? null : target.clientConfig().getAuthXManager();
+    AuthXManager authManager = target == null ? null : target.clientConfig().getAuthXManager();
     JedisExecutor workers = new JedisExecutor(threadsMax);
-    StoreContext context = new StoreContext(environment, workers, options, secrets, connectionsMax);
-    CompletableFuture<Routes> connecting = new CompletableFuture<>();
+    StoreContext context = new StoreContext(environment, workers, options, redactor, connectionsMax);
+    CompletableFuture<Routes> attempt = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
     workers.trySubmit(
         () -> {
           try {
-            if (tokens != null) {
-              tokens.start();
+            if (authManager != null) {
+              authManager.start();
             }
-            Routes routes = connectRoutes(context, failures);
-            if (!connecting.complete(routes)) {
+            Routes routes = connectRoutes(context, errors);
+            if (!attempt.complete(routes)) {
               routes.close();
             }
           } catch (RuntimeException | Error e) {
-            connecting.completeExceptionally(e);
+            attempt.completeExceptionally(e);
           }
         });
     try {
-      Routes routes = connecting.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
-      return new JedisTransport(context, routes, tokens);
+      Routes routes = attempt.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
+      return new JedisTransport(context, routes, authManager);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      abandonConnect(connecting, workers, e);
+      abandonConnect(attempt, workers, e);
       throw new PaddockInterruptedException("interrupted while opening the store", e);
     } catch (ExecutionException e) {
       workers.close();
       if (e.getCause() instanceof Error error) {
         throw error;
       }
-      throw failures.translate(e.getCause() instanceof Exception cause ? cause : e);
+      throw errors.translate(e.getCause() instanceof Exception cause ? cause : e);
     } catch (Exception e) {
-      abandonConnect(connecting, workers, e);
-      throw failures.translate(e);
+      abandonConnect(attempt, workers, e);
+      throw errors.translate(e);
     }
   }
 
   /** Gives up on connecting, and closes the connections if the attempt succeeds anyway. */
   private static void abandonConnect(
-      CompletableFuture<Routes> connecting, JedisExecutor workers, Exception why) {
-    if (!connecting.completeExceptionally(why)) {
-      CompletionStage<Routes> connected = connecting;
+      CompletableFuture<Routes> attempt, JedisExecutor workers, Exception why) {
+    if (!attempt.completeExceptionally(why)) {
+      CompletionStage<Routes> connected = attempt;
       connected.whenComplete(
           (routes, failed) -> {
             if (failed == null) {
@@ -202,11 +202,11 @@ public final class JedisStore implements StoreFactory {
     workers.close();
   }
 
-  private Routes connectRoutes(StoreContext context, ConnectErrors failures) {
+  private Routes connectRoutes(StoreContext context, ConnectErrors errors) {
     if (applicationPool != null) {
       try (Connection probe = applicationPool.getResource()) {
-        if (checkServer(probe, failures).isCluster()) {
-          throw failures.unexpectedCluster(
+        if (checkServer(probe, errors).isCluster()) {
+          throw errors.unexpectedCluster(
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }
@@ -214,22 +214,22 @@ public final class JedisStore implements StoreFactory {
     }
     RedisTarget to = requireNonNull(target);
     if (to.primaryName() != null) {
-      return new SentinelRoutes(context, to, failures);
+      return new SentinelRoutes(context, to, errors);
     }
     if (!to.cluster()) {
       HostAndPort host = to.hosts().get(0);
       try (Connection probe =
           new NonReconnectingConnection(host, context.withStartupTimeouts(to.clientConfig(), 1))) {
-        if (!checkServer(probe, failures).isCluster()) {
+        if (!checkServer(probe, errors).isCluster()) {
           return new StandaloneRoutes(
               context, new OwnedPool(context, host, to.clientConfig(), made -> {}));
         }
       }
     }
-    return new ClusterRoutes(context, to, failures);
+    return new ClusterRoutes(context, to, errors);
   }
 
-  static ServerCheck checkServer(Connection connection, ConnectErrors failures) {
+  static ServerCheck checkServer(Connection connection, ConnectErrors errors) {
     return ServerCheck.run(
         words -> {
           connection.sendCommand(
@@ -243,7 +243,7 @@ public final class JedisStore implements StoreFactory {
             throw ConnectionPolicy.isUnauthenticated(text) ? e : new RedisReplyException(text);
           }
         },
-        failures);
+        errors);
   }
 
   @Override

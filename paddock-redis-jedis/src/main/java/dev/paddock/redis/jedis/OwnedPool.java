@@ -38,11 +38,11 @@ final class OwnedPool extends NodePool {
     this.address = address;
     this.config = context.withTimeouts(config);
     this.newConnectionCheck = newConnectionCheck;
-    ConnectionPoolConfig limits = new ConnectionPoolConfig();
-    limits.setMaxTotal(context.maxConnectionsPerServer());
-    limits.setMaxIdle(context.maxConnectionsPerServer());
-    limits.setJmxEnabled(false);
-    this.pool = new Pool<>(limits, new Factory());
+    ConnectionPoolConfig poolConfig = new ConnectionPoolConfig();
+    poolConfig.setMaxTotal(context.maxConnectionsPerServer());
+    poolConfig.setMaxIdle(context.maxConnectionsPerServer());
+    poolConfig.setJmxEnabled(false);
+    this.pool = new Pool<>(poolConfig, new Factory());
   }
 
   @Override

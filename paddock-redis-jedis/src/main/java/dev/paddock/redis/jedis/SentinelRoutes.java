@@ -58,7 +58,7 @@ final class SentinelRoutes implements Routes {
   private boolean closed; // guarded by lock
 
   /** Looks up the primary and checks it. Blocks. */
-  SentinelRoutes(StoreContext context, RedisTarget target, ConnectErrors failures) {
+  SentinelRoutes(StoreContext context, RedisTarget target, ConnectErrors errors) {
     this.context = context;
     this.target = target;
     this.sentinelWorkers = new JedisExecutor(target.hosts().size() + 1);
@@ -71,10 +71,10 @@ final class SentinelRoutes implements Routes {
             target.hosts().stream()
                 .map(host -> new JedisSentinel(sentinelWorkers, host, config))
                 .toList(),
-            failures,
+            errors,
             context.secrets());
     try {
-      this.primary = newNode(findPrimary(failures));
+      this.primary = newNode(findPrimary(errors));
     } catch (RuntimeException | Error e) {
       sentinelWatch.close();
       sentinelWorkers.close();
@@ -91,7 +91,7 @@ final class SentinelRoutes implements Routes {
         host -> sentinelWorkers.supplyAsync(() -> switchPrimary(address(host))));
   }
 
-  private HostAndPort findPrimary(ConnectErrors failures) {
+  private HostAndPort findPrimary(ConnectErrors errors) {
     HostAndPort address;
     try {
       address = address(sentinelWatch.start().get());
@@ -105,7 +105,7 @@ final class SentinelRoutes implements Routes {
         new NonReconnectingConnection(
             address, context.withStartupTimeouts(target.clientConfig(), STARTUP_STEP_COUNT))) {
       requirePrimary(probe);
-      JedisStore.checkServer(probe, failures);
+      JedisStore.checkServer(probe, errors);
     }
     return address;
   }

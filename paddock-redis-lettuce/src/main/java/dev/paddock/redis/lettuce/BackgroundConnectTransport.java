@@ -34,16 +34,16 @@ final class BackgroundConnectTransport implements RedisTransport {
    * Creates a transport without connecting.
    *
    * @param address the server's address, for messages
-   * @param connecting opens the transport; blocks, and runs on the environment's executor
+   * @param connector opens the transport; blocks, and runs on the environment's executor
    * @param onClosed runs once, after the connection was closed
    */
   BackgroundConnectTransport(
       String address,
       Environment environment,
-      Supplier<? extends RedisTransport> connecting,
+      Supplier<? extends RedisTransport> connector,
       Runnable onClosed) {
     this.address = address;
-    this.opener = new RetryingStoreOpener<>(environment, connecting::get, RedisTransport::close);
+    this.opener = new RetryingStoreOpener<>(environment, connector::get, RedisTransport::close);
     this.onClosed = onClosed;
   }
 

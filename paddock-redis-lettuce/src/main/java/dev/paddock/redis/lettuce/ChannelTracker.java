@@ -66,9 +66,9 @@ final class ChannelTracker {
     }
   }
 
-  void closeMatching(Predicate<Channel> which) {
+  void closeMatching(Predicate<Channel> filter) {
     for (Channel channel : channels) {
-      if (which.test(channel)) {
+      if (filter.test(channel)) {
         Future<?> unused = channel.close();
       }
     }

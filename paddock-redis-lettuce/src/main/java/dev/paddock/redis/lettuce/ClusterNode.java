@@ -68,7 +68,7 @@ final class ClusterNode {
       Environment environment,
       String host,
       int port,
-      Redactor secrets,
+      Redactor redactor,
       long graceNanos,
       Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect,
       Runnable refreshTopology,
@@ -78,14 +78,14 @@ final class ClusterNode {
     this.host = host;
     this.port = port;
     this.reauthenticate = reauthenticate;
-    this.secrets = secrets;
+    this.secrets = redactor;
     this.connect = connect;
     this.refreshTopology = refreshTopology;
     this.gate =
         new CommandGate(
             environment,
             name,
-            secrets,
+            redactor,
             graceNanos,
             ConnectionPolicy.MAX_PENDING_COMMANDS,
             this::dispatch,
@@ -158,23 +158,23 @@ final class ClusterNode {
   }
 
   private void onConnectResult(
-      @Nullable StatefulRedisConnection<byte[], byte[]> fetched, @Nullable Throwable failed) {
-    if (fetched == null) {
+      @Nullable StatefulRedisConnection<byte[], byte[]> newConnection, @Nullable Throwable error) {
+    if (newConnection == null) {
       connecting.set(false);
       gate.markUnreachable(
-          failed == null ? "no connection" : ConnectErrors.describeConnectFailure(failed, secrets));
+          error == null ? "no connection" : ConnectErrors.describeConnectFailure(error, secrets));
       return;
     }
-    boolean isNew = !fetched.equals(connection);
+    boolean isNew = !newConnection.equals(connection);
     if (isNew) {
-      connection = fetched;
-      StateListener listener = new StateListener(fetched);
+      connection = newConnection;
+      StateListener listener = new StateListener(newConnection);
       stateListener = listener;
-      fetched.addListener(listener);
+      newConnection.addListener(listener);
     }
     connecting.set(false);
     // If the connection is not open yet, StateListener notifies the gate when it opens.
-    if (isNew && fetched.isOpen()) {
+    if (isNew && newConnection.isOpen()) {
       gate.onConnected();
     }
   }

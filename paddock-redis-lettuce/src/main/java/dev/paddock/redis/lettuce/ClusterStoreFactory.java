@@ -95,14 +95,14 @@ final class ClusterStoreFactory implements StoreFactory {
     }
     PubSubPreloader.preload(environment, true);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
-    Redactor secrets = seeds.isEmpty() ? Redactor.noOp() : RedisUris.redactorFor(seeds.get(0));
+    Redactor redactor = seeds.isEmpty() ? Redactor.noOp() : RedisUris.redactorFor(seeds.get(0));
     int database = seeds.isEmpty() ? 0 : seeds.get(0).getDatabase();
-    ConnectErrors failures =
+    ConnectErrors errors =
         new ConnectErrors(
             describeCluster(),
             database,
             !seeds.isEmpty() && seeds.get(0).isSsl(),
-            secrets,
+            redactor,
             options,
             LettuceErrors.INSTANCE);
     OwnedClient owned = applicationClient == null ? createClient(environment, options) : null;
@@ -116,7 +116,7 @@ final class ClusterStoreFactory implements StoreFactory {
               owned,
               describeCluster(),
               database,
-              secrets,
+              redactor,
               ConnectionUtils.retryIfClosedEarly(() -> connect(client, environment, deadline)),
               environment,
               options);
@@ -124,7 +124,7 @@ final class ClusterStoreFactory implements StoreFactory {
       if (owned != null) {
         owned.shutdown();
       }
-      throw failures.translate(e);
+      throw errors.translate(e);
     }
     try {
       ServerCheck server =
@@ -133,12 +133,12 @@ final class ClusterStoreFactory implements StoreFactory {
                   requireNonNull(
                       LettuceStoreFactory.await(
                           transport.sendToAnyPrimary(words), environment, deadline)),
-              failures);
+              errors);
       transport.subscriptions().sharded(server.isAtLeastVersion7());
       return transport;
     } catch (Exception e) {
       transport.close();
-      throw failures.translate(e);
+      throw errors.translate(e);
     }
   }
 

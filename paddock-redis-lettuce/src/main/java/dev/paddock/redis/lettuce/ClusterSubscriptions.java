@@ -52,7 +52,7 @@ final class ClusterSubscriptions {
 
   ClusterSubscriptions(
       Environment environment,
-      Redactor secrets,
+      Redactor redactor,
       long subscribeTimeoutNanos,
       RedisClusterClient client,
       StatefulConnection<?, ?> commandConnection,
@@ -65,7 +65,7 @@ final class ClusterSubscriptions {
             servers,
             (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
     this.environment = environment;
-    this.secrets = secrets;
+    this.secrets = redactor;
     this.subscribeTimeoutNanos = subscribeTimeoutNanos;
     this.client = client;
     this.commandConnection = commandConnection;
@@ -114,14 +114,14 @@ final class ClusterSubscriptions {
   }
 
   private Subscriptions subscriptionsOn(ClusterNode primary) {
-    Subscriptions channels =
+    Subscriptions subscriptions =
         subscriptionsByNode.computeIfAbsent(
             primary.name(),
             name -> newSubscriptions("Redis at " + name, events -> connect(primary, events)));
     if (closed) {
-      channels.close();
+      subscriptions.close();
     }
-    return channels;
+    return subscriptions;
   }
 
   private Subscriptions newSubscriptions(String server, PubSubConnection.Connector connector) {
@@ -135,11 +135,11 @@ final class ClusterSubscriptions {
         });
   }
 
-  private void connectToAnyNode(PubSubConnection.Listener events) {
+  private void connectToAnyNode(PubSubConnection.Listener listener) {
     LettucePubSub.open(
         environment,
         false,
-        events,
+        listener,
         () -> client.connectPubSubAsync(ByteArrayCodec.INSTANCE).thenApply(any -> any),
         () -> {});
   }
@@ -148,7 +148,7 @@ final class ClusterSubscriptions {
    * Opens a pub/sub connection to one primary. Uses a new standalone client, because the cluster
    * client caches its node connections and would not replace a lost one.
    */
-  private void connect(ClusterNode primary, PubSubConnection.Listener events) {
+  private void connect(ClusterNode primary, PubSubConnection.Listener listener) {
     RedisClusterNode node = client.getPartitions().getPartition(primary.host(), primary.port());
     if (node == null) {
       throw new IllegalStateException("the node has left the cluster");
@@ -158,7 +158,7 @@ final class ClusterSubscriptions {
     LettucePubSub.open(
         environment,
         true,
-        events,
+        listener,
         () -> single.connectPubSubAsync(ByteArrayCodec.INSTANCE, node.getUri()),
         () -> {
           CompletableFuture<?> unused = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
@@ -172,8 +172,8 @@ final class ClusterSubscriptions {
     List<CompletableFuture<?>> ends = new ArrayList<>();
     slotSubscriptions.close();
     ends.add(unshardedSubscriptions.close().toCompletableFuture());
-    for (Subscriptions channels : subscriptionsByNode.values()) {
-      ends.add(channels.close().toCompletableFuture());
+    for (Subscriptions subscriptions : subscriptionsByNode.values()) {
+      ends.add(subscriptions.close().toCompletableFuture());
     }
     return CompletableFuture.allOf(ends.toArray(new CompletableFuture<?>[0]));
   }

@@ -40,12 +40,12 @@ final class ClusterTopology {
    */
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   ClusterTopology(
-      Environment environment, RedisClusterClient client, Redactor secrets, Runnable onRefreshed) {
+      Environment environment, RedisClusterClient client, Redactor redactor, Runnable onRefreshed) {
     // Refresh on the executor, because an application's client may block on DNS lookups.
     this.refreshScheduler =
         new TopologyRefresh(environment, environment.executor(), this::reloadPartitions);
     this.client = client;
-    this.secrets = secrets;
+    this.secrets = redactor;
     this.onRefreshed = onRefreshed;
     // Lettuce fires this event before it applies the new topology, which is too early to call
     // onRefreshed. Request a refresh instead, because every refresh ends by calling onRefreshed.

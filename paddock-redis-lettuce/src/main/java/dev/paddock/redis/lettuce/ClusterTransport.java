@@ -76,7 +76,7 @@ final class ClusterTransport
       @Nullable OwnedClient ownedClient,
       String description,
       int database,
-      Redactor secrets,
+      Redactor redactor,
       StatefulRedisClusterConnection<byte[], byte[]> connection,
       Environment environment,
       StoreOptions options) {
@@ -84,12 +84,12 @@ final class ClusterTransport
     this.connection = connection;
     this.ownedClient = ownedClient;
     this.description = description;
-    this.secrets = secrets;
+    this.secrets = redactor;
     this.commandTimeoutNanos = options.commandTimeout().toNanos();
-    this.topology = new ClusterTopology(environment, client, secrets, this::onTopologyRefreshed);
+    this.topology = new ClusterTopology(environment, client, redactor, this::onTopologyRefreshed);
     this.subscriptions =
         new ClusterSubscriptions(
-            environment, secrets, commandTimeoutNanos, client, connection, topology, this);
+            environment, redactor, commandTimeoutNanos, client, connection, topology, this);
     this.router = new CommandRouter<>(environment, this, commandTimeoutNanos);
     this.anyShardReader = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
     this.reconnectPolicy = new ConnectionPolicy(environment);
@@ -253,12 +253,12 @@ final class ClusterTransport
         : connecting.thenCompose(made -> made.async().select(database).thenApply(ok -> made));
   }
 
-  private void reconnectToAuthenticate(StatefulRedisConnection<byte[], byte[]> expired) {
+  private void reconnectToAuthenticate(StatefulRedisConnection<byte[], byte[]> nodeConnection) {
     if (reconnectPolicy.tryAcquireReconnectPermit()) {
       if (ownedClient != null) {
         ownedClient.reconnect();
       } else {
-        var unused = expired.async().quit();
+        var unused = nodeConnection.async().quit();
       }
     }
   }

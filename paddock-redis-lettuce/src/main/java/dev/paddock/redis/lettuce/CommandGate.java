@@ -105,14 +105,14 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   CommandGate(
       Environment environment,
       String address,
-      Redactor secrets,
+      Redactor redactor,
       long reconnectGraceNanos,
       int maxPending,
       Consumer<RedisCall<?>> dispatcher,
       Runnable onReconnectNeeded) {
     this.environment = environment;
     this.address = address;
-    this.secrets = secrets;
+    this.secrets = redactor;
     this.reconnectGraceNanos = reconnectGraceNanos;
     this.maxPending = maxPending;
     this.dispatcher = dispatcher;
@@ -198,16 +198,16 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     }
   }
 
-  private void scheduleStallCheck(boolean suspected) {
+  private void scheduleStallCheck(boolean wasSilent) {
     stallCheckScheduled =
-        schedule(() -> failBacklogIfStalled(suspected), reconnectGraceNanos) != null;
+        schedule(() -> failBacklogIfStalled(wasSilent), reconnectGraceNanos) != null;
   }
 
   /**
    * If two checks in a row find the server silent, fails the queued commands. One check is not
    * enough, because a pause of this JVM also makes the server look silent.
    */
-  private void failBacklogIfStalled(boolean suspected) {
+  private void failBacklogIfStalled(boolean wasSilent) {
     Deque<RedisCall<?>> stalled;
     lock.lock();
     try {
@@ -216,7 +216,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
         return;
       }
       boolean silent = silentNanos() >= reconnectGraceNanos;
-      if (!silent || !suspected) {
+      if (!silent || !wasSilent) {
         scheduleStallCheck(silent);
         return;
       }

@@ -41,20 +41,20 @@ final class ConnectionUtils {
   static <C> void connectInBackground(
       Environment environment,
       Supplier<CompletionStage<C>> connect,
-      BiConsumer<@Nullable C, @Nullable Throwable> done) {
+      BiConsumer<@Nullable C, @Nullable Throwable> callback) {
     try {
       environment
           .executor()
           .execute(
               () -> {
                 try {
-                  connect.get().whenComplete(done);
+                  connect.get().whenComplete(callback);
                 } catch (RuntimeException e) {
-                  done.accept(null, e);
+                  callback.accept(null, e);
                 }
               });
     } catch (RejectedExecutionException e) {
-      done.accept(null, e);
+      callback.accept(null, e);
     }
   }
 
@@ -64,8 +64,8 @@ final class ConnectionUtils {
   }
 
   /** Throws if the client was shut down. Connecting with it would make Netty log stack traces. */
-  static void requireClientRunning(StatefulConnection<?, ?> ofClient) {
-    if (isClosed(ofClient)) {
+  static void requireClientRunning(StatefulConnection<?, ?> connection) {
+    if (isClosed(connection)) {
       throw new IllegalStateException("the client is closed");
     }
   }

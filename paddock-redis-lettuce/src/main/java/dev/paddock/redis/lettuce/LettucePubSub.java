@@ -49,7 +49,7 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   static void open(
       Environment environment,
       boolean sharded,
-      Listener events,
+      Listener listener,
       Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect,
       Runnable cleanUp) {
     ConnectionUtils.connectInBackground(
@@ -58,9 +58,9 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
         (connection, failure) -> {
           if (connection == null) {
             cleanUp.run();
-            events.onConnectionFailed(failure);
+            listener.onConnectionFailed(failure);
           } else {
-            new LettucePubSub(connection, sharded, events, cleanUp).startListening();
+            new LettucePubSub(connection, sharded, listener, cleanUp).startListening();
           }
         });
   }

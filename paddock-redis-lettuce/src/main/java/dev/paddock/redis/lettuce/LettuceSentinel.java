@@ -69,19 +69,19 @@ final class LettuceSentinel implements SentinelWatch.SentinelClient {
   }
 
   private StatefulRedisConnection<byte[], byte[]> setCurrentConnection(
-      StatefulRedisConnection<byte[], byte[]> opened) {
-    connection.set(opened);
-    opened.addListener(
+      StatefulRedisConnection<byte[], byte[]> newConnection) {
+    connection.set(newConnection);
+    newConnection.addListener(
         new RedisConnectionStateListener() {
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
             // Close the connection to stop Lettuce's auto-reconnect. The next poll opens another.
-            if (connection.compareAndSet(opened, null)) {
-              var unused = ConnectionUtils.close(opened);
+            if (connection.compareAndSet(newConnection, null)) {
+              var unused = ConnectionUtils.close(newConnection);
             }
           }
         });
-    return opened;
+    return newConnection;
   }
 
   private CompletionStage<List<byte[]>> send(

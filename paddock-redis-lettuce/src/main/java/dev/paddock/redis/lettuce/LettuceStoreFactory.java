@@ -103,8 +103,8 @@ final class LettuceStoreFactory implements StoreFactory {
     // With Sentinels, half of the timeout is for asking them and half for reaching the primary.
     Duration step = options.connectTimeout().dividedBy(RedisUris.hasSentinels(uri) ? 2 : 1);
     RedisURI target = RedisUris.copyWithTimeout(uri, step);
-    Redactor secrets = RedisUris.redactorFor(target);
-    ConnectErrors failures = RedisUris.connectErrorsFor(target, secrets, options);
+    Redactor redactor = RedisUris.redactorFor(target);
+    ConnectErrors errors = RedisUris.connectErrorsFor(target, redactor, options);
     OwnedClient owned =
         applicationClient == null ? new OwnedClient(template, environment, step, options) : null;
     RedisClient client = owned == null ? applicationClient : owned.standaloneClient();
@@ -123,8 +123,8 @@ final class LettuceStoreFactory implements StoreFactory {
                               client,
                               target,
                               options.commandTimeout().toNanos(),
-                              failures,
-                              secrets),
+                              errors,
+                              redactor),
                           environment,
                           deadline)
                       : new PrimaryConnection.FixedPrimary(
@@ -134,26 +134,26 @@ final class LettuceStoreFactory implements StoreFactory {
                               environment,
                               deadline)));
       transport =
-          new LettuceTransport(client, owned, target, secrets, primary, environment, options);
+          new LettuceTransport(client, owned, target, redactor, primary, environment, options);
     } catch (Exception e) {
       if (owned != null) {
         owned.shutdown();
       }
-      throw failures.translate(e);
+      throw errors.translate(e);
     }
     ServerCheck server;
     try {
       server =
           ServerCheck.run(
               words -> requireNonNull(await(transport.sendCommand(words), environment, deadline)),
-              failures);
+              errors);
       if (server.isCluster() && applicationClient != null) {
-        throw failures.unexpectedCluster(
+        throw errors.unexpectedCluster(
             "make a RedisClusterClient and use LettuceRedis.using(RedisClusterClient),"
                 + " or LettuceRedis.connect");
       }
       if (server.isCluster() && readFrom != ReadFrom.UPSTREAM) {
-        throw failures.unsuitableServer(
+        throw errors.unsuitableServer(
             " is a node of a cluster, whose values are read from its primaries: leave out readFrom");
       }
       if (!server.isCluster()) {
@@ -161,7 +161,7 @@ final class LettuceStoreFactory implements StoreFactory {
       }
     } catch (Exception e) {
       transport.close();
-      throw failures.translate(e);
+      throw errors.translate(e);
     }
     if (server.isCluster()) {
       transport.close();
@@ -209,21 +209,21 @@ final class LettuceStoreFactory implements StoreFactory {
         share.compareTo(target.getTimeout()) < 0
             ? RedisUris.copyWithTimeout(target, share)
             : target;
-    CompletionStage<StatefulRedisMasterReplicaConnection<byte[], byte[]>> connecting =
+    CompletionStage<StatefulRedisMasterReplicaConnection<byte[], byte[]>> attempt =
         MasterReplica.connectAsync(client, ByteArrayCodec.INSTANCE, seed);
     StatefulRedisMasterReplicaConnection<byte[], byte[]> connection =
-        awaitConnection(connecting, environment, deadline);
+        awaitConnection(attempt, environment, deadline);
     connection.setReadFrom(readFrom);
     transport.enableReplicaReads(connection, options.commandTimeout().dividedBy(2).toNanos());
   }
 
   static <C extends StatefulConnection<byte[], byte[]>> C awaitConnection(
-      CompletionStage<C> connecting, Environment environment, long deadline) throws Exception {
+      CompletionStage<C> attempt, Environment environment, long deadline) throws Exception {
     try {
-      return requireNonNull(await(connecting, environment, deadline));
+      return requireNonNull(await(attempt, environment, deadline));
     } catch (Exception e) {
       // Close the connection if it opens after the caller has given up.
-      connecting.whenComplete(
+      attempt.whenComplete(
           (late, failed) -> {
             if (late != null) {
               CompletableFuture<?> unused = ConnectionUtils.close(late);

@@ -62,7 +62,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       RedisClient client,
       @Nullable OwnedClient ownedClient,
       RedisURI uri,
-      Redactor secrets,
+      Redactor redactor,
       PrimaryConnection primary,
       Environment environment,
       StoreOptions options) {
@@ -75,7 +75,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
         new CommandGate(
             environment,
             address,
-            secrets,
+            redactor,
             commandNanos,
             ConnectionPolicy.MAX_PENDING_COMMANDS,
             call -> primary.connection().dispatch(call),
@@ -85,7 +85,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             environment,
             commandNanos,
             new SubscriptionLog(
-                environment, "Redis at " + address, secrets, LettuceErrors.INSTANCE),
+                environment, "Redis at " + address, redactor, LettuceErrors.INSTANCE),
             events ->
                 LettucePubSub.open(
                     environment,
@@ -116,8 +116,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private <T> CompletionStage<T> read(Function<RedisCall.Owner, RedisCall<T>> command) {
-    ReplicaReader reads = replicaReader;
-    return reads == null ? gate.send(command.apply(gate)) : reads.read(command);
+    ReplicaReader reader = replicaReader;
+    return reader == null ? gate.send(command.apply(gate)) : reader.read(command);
   }
 
   static RedisCall<byte @Nullable []> newGetCall(RedisCall.Owner owner, byte[] key) {
@@ -238,8 +238,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   int pendingReplicaReads() {
-    ReplicaReader reads = replicaReader;
-    return reads == null ? 0 : reads.pendingCount();
+    ReplicaReader reader = replicaReader;
+    return reader == null ? 0 : reader.pendingCount();
   }
 
   Subscriptions subscriptions() {
@@ -268,8 +268,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private CompletableFuture<Void> closeReplicaReader() {
-    ReplicaReader reads = replicaReader;
-    return reads == null ? CompletableFuture.completedFuture(null) : reads.close();
+    ReplicaReader reader = replicaReader;
+    return reader == null ? CompletableFuture.completedFuture(null) : reader.close();
   }
 
   static void awaitShutdown(CompletableFuture<?> closed) {

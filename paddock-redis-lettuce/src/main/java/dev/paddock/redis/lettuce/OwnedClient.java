@@ -108,8 +108,8 @@ final class OwnedClient implements NettyCustomizer {
     }
   }
 
-  private static ClusterClientOptions clusterOptions(ClientOptions given, Duration connectTimeout) {
-    ClusterClientOptions.Builder builder = ClusterClientOptions.builder(given);
+  private static ClusterClientOptions clusterOptions(ClientOptions base, Duration connectTimeout) {
+    ClusterClientOptions.Builder builder = ClusterClientOptions.builder(base);
     configure(builder, connectTimeout);
     ClusterTopologyRefreshOptions refresh = builder.build().getTopologyRefreshOptions();
     if (!refresh.isPeriodicRefreshEnabled()) {
@@ -196,20 +196,20 @@ final class OwnedClient implements NettyCustomizer {
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
   CompletionStage<Void> shutdown() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
+    CompletableFuture<Void> result = new CompletableFuture<>();
     CompletionStage<Void> closing =
         channels
             .closeAll(resources.eventExecutorGroup())
             .thenCompose(
                 closed -> client.shutdownAsync(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS));
-    closing.whenComplete((nothing, failed) -> shutdownResources(done));
-    return done;
+    closing.whenComplete((nothing, failed) -> shutdownResources(result));
+    return result;
   }
 
-  private void shutdownResources(CompletableFuture<Void> done) {
+  private void shutdownResources(CompletableFuture<Void> result) {
     Future<?> unused =
         resources
             .shutdown(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .addListener(ended -> done.complete(null));
+            .addListener(ended -> result.complete(null));
   }
 }

@@ -108,12 +108,12 @@ final class RedisUris {
     return uriPerHost(RedisAddress.parse(text));
   }
 
-  static ConnectErrors connectErrorsFor(RedisURI uri, Redactor secrets, StoreOptions options) {
+  static ConnectErrors connectErrorsFor(RedisURI uri, Redactor redactor, StoreOptions options) {
     return new ConnectErrors(
         "Redis at " + address(uri),
         uri.getDatabase(),
         uri.isSsl(),
-        secrets,
+        redactor,
         options,
         LettuceErrors.INSTANCE);
   }

@@ -63,8 +63,8 @@ final class SentinelPrimary implements PrimaryConnection {
       RedisClient client,
       RedisURI sentinelUri,
       long commandTimeoutNanos,
-      ConnectErrors failures,
-      Redactor secrets) {
+      ConnectErrors errors,
+      Redactor redactor) {
     this.environment = environment;
     this.client = client;
     this.sentinelUri = sentinelUri;
@@ -75,7 +75,7 @@ final class SentinelPrimary implements PrimaryConnection {
     }
     this.sentinelWatch =
         new SentinelWatch(
-            environment, sentinelUri.getSentinelMasterId(), sentinels, failures, secrets);
+            environment, sentinelUri.getSentinelMasterId(), sentinels, errors, redactor);
   }
 
   /** Asks the Sentinels, and connects to the primary. If the stage fails, call {@link #close}. */
