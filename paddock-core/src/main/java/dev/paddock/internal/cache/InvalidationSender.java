@@ -100,7 +100,10 @@ final class InvalidationSender {
 
   /** Invalidates a tag, or the whole cache if {@code tag} is null. */
   void invalidateTag(
-      BarrierCache barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> onEnd) {
+      BarrierCache barriers,
+      String label,
+      @Nullable String tag,
+      Consumer<@Nullable Failure> onEnd) {
     sendTagInvalidation(
         barriers,
         label,
