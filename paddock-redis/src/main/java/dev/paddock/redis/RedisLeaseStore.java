@@ -376,10 +376,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   private CompletionStage<Boolean> releaseOrExpire(
-      LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
+      LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> decoder) {
     byte[][] keys = LeaseKeys.leaseKeyOnly(name);
     Supplier<CompletionStage<Boolean>> command =
-        () -> callScript(script, "RELEASE", name, keys, args, found);
+        () -> callScript(script, "RELEASE", name, keys, args, decoder);
     // Skip ResentReleaseGuard if this store has never requested a lease, as in a tool that only
     // releases. The guard would mistake the first connection to a cluster node for a reconnect.
     return hasRequestedLease

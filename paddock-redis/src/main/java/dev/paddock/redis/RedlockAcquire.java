@@ -98,8 +98,8 @@ final class RedlockAcquire {
   }
 
   static CompletionStage<LeaseReply> start(
-      RedlockGroup group, RedlockMonitor monitor, ReleaseRetrier cleanup, LeaseRequest request) {
-    RedlockAcquire attempt = new RedlockAcquire(group, monitor, cleanup, request);
+      RedlockGroup group, RedlockMonitor monitor, ReleaseRetrier retrier, LeaseRequest request) {
+    RedlockAcquire attempt = new RedlockAcquire(group, monitor, retrier, request);
     attempt.serial.execute(attempt::startVoteRound);
     return attempt.result;
   }

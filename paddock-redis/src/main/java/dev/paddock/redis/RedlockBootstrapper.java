@@ -121,27 +121,27 @@ final class RedlockBootstrapper {
         true);
   }
 
-  private void bootstrapIfNeeded(Map<RedlockServer, CountersReply> all) {
+  private void bootstrapIfNeeded(Map<RedlockServer, CountersReply> replies) {
     long voting =
-        all.values().stream().filter(each -> each.votingStatus() == VotingStatus.VOTING).count();
+        replies.values().stream().filter(one -> one.votingStatus() == VotingStatus.VOTING).count();
     if (voting >= group.majority()) {
       votingServerCount.complete((int) voting);
       return;
     }
-    List<RedlockServer> servers = List.copyOf(all.keySet());
+    List<RedlockServer> servers = List.copyOf(replies.keySet());
     if (reason == RedlockBootstrap.MEMORY_LOST) {
       waitForLeasesToExpire(servers);
       return;
     }
-    if (all.size() < group.size()) {
+    if (replies.size() < group.size()) {
       throw bootstrapFailure(
           "all servers of a new group must answer, but "
-              + all.size()
+              + replies.size()
               + " of "
               + group.size()
               + " did");
     }
-    all.forEach(
+    replies.forEach(
         (server, counters) -> {
           if (counters.votingStatus() != VotingStatus.AMNESIA
               || !counters.tokenCounters().isEmpty()) {
@@ -150,7 +150,7 @@ final class RedlockBootstrapper {
                     + " is not new, it has granted leases: use MEMORY_LOST, which waits for them");
           }
         });
-    enableVoting(servers, all, "NEW");
+    enableVoting(servers, replies, "NEW");
   }
 
   private void waitForLeasesToExpire(List<RedlockServer> servers) {

@@ -173,13 +173,13 @@ final class RedlockGroup {
   }
 
   CompletionStage<RedlockReplies.ReadmitReply> callReadmitScript(
-      RedlockServer server, byte[]... more) {
+      RedlockServer server, byte[]... extraArgs) {
     // A restarted server must wait for the longest lease, plus 1% and 2 ms for clock drift.
     long waitMillis = maxLeaseMillis + maxLeaseMillis / 100 + 2;
-    byte[][] args = new byte[2 + more.length][];
+    byte[][] args = new byte[2 + extraArgs.length][];
     args[0] = configFingerprint;
     args[1] = ScriptArguments.paddedMillis(waitMillis);
-    System.arraycopy(more, 0, args, 2, more.length);
+    System.arraycopy(extraArgs, 0, args, 2, extraArgs.length);
     return server.callScript(
         RedlockScript.REDLOCK_READMIT.text(),
         "READMIT",

@@ -162,16 +162,16 @@ final class RedlockMonitor {
           .thenCompose(this::onReadmitReply);
     }
 
-    private CompletionStage<Long> onReadmitReply(ReadmitReply asked) {
-      return switch (asked.status()) {
+    private CompletionStage<Long> onReadmitReply(ReadmitReply reply) {
+      return switch (reply.status()) {
         case VOTING, FOREIGN -> CompletableFuture.completedFuture(checkIntervalMillis);
         case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_DELAY_MILLIS);
         case WAITING -> {
           serial.execute(() -> awaitsLeaseExpiry = true);
           yield CompletableFuture.completedFuture(
-              Math.max(MIN_READMIT_POLL_MILLIS, asked.waitMillis()));
+              Math.max(MIN_READMIT_POLL_MILLIS, reply.waitMillis()));
         }
-        case READY -> restoreCounters(asked.runId());
+        case READY -> restoreCounters(reply.runId());
       };
     }
 
@@ -250,9 +250,9 @@ final class RedlockMonitor {
     }
   }
 
-  static void mergeGreatestTokens(Map<String, Long> greatest, List<TokenCounter> counters) {
+  static void mergeGreatestTokens(Map<String, Long> greatestTokens, List<TokenCounter> counters) {
     for (TokenCounter each : counters) {
-      greatest.merge(each.bucket(), each.token(), Math::max);
+      greatestTokens.merge(each.bucket(), each.token(), Math::max);
     }
   }
 }

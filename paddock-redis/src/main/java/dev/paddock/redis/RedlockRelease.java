@@ -34,8 +34,8 @@ final class RedlockRelease implements RedlockRound.Listener<Boolean> {
   }
 
   static CompletionStage<Boolean> start(
-      RedlockGroup group, ReleaseRetrier cleanup, String name, String owner) {
-    RedlockRelease release = new RedlockRelease(group, cleanup, name, owner);
+      RedlockGroup group, ReleaseRetrier retrier, String name, String owner) {
+    RedlockRelease release = new RedlockRelease(group, retrier, name, owner);
     SerialExecutor serial = new SerialExecutor(RedlockGroup::logTaskFailure);
     RedlockRound<Boolean> round =
         new RedlockRound<>(

@@ -100,8 +100,8 @@ final class RedlockServer {
 
   /** Estimates the server's time. Uses the local clock until {@link #syncClockOnce} succeeds. */
   long nowMillis(byte[] key) {
-    ConnectedState known = connectedState.get();
-    return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
+    ConnectedState state = connectedState.get();
+    return state == null ? environment.wallMillis() : state.clocks.nowMillis(key);
   }
 
   <T> CompletionStage<T> callUnlessMisconfigured(
@@ -125,11 +125,11 @@ final class RedlockServer {
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
-    ConnectedState known = connectedState.get();
-    return known == null
+    ConnectedState state = connectedState.get();
+    return state == null
         ? CompletableFuture.failedFuture(
             new StoreException("it has not been reachable yet", null, false))
-        : known.scripts.call(
+        : state.scripts.call(
             script,
             operation,
             subject,
@@ -139,9 +139,9 @@ final class RedlockServer {
   }
 
   void close() {
-    ConnectedState known = connectedState.get();
-    if (known != null) {
-      known.clocks.close();
+    ConnectedState state = connectedState.get();
+    if (state != null) {
+      state.clocks.close();
     }
     transport.close();
   }

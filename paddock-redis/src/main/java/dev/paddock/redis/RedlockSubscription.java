@@ -48,10 +48,10 @@ final class RedlockSubscription implements HintSubscription {
   }
 
   static HintSubscription subscribe(RedlockGroup group, String name, Runnable onRelease) {
-    RedlockSubscription notifications = new RedlockSubscription(group, onRelease);
+    RedlockSubscription subscription = new RedlockSubscription(group, onRelease);
     byte[] channel = RedlockKeys.forLock(name)[0];
-    notifications.serial.execute(() -> notifications.subscribeOnAllServers(channel));
-    return notifications;
+    subscription.serial.execute(() -> subscription.subscribeOnAllServers(channel));
+    return subscription;
   }
 
   private void subscribeOnAllServers(byte[] channel) {

@@ -79,7 +79,7 @@ final class ReplyParser {
     return decoder.decode(status, parser);
   }
 
-  static AcquireReply decodeAcquire(byte[] name, ReplyParser rest, ValueFormat form)
+  static AcquireReply decodeAcquire(byte[] name, ReplyParser rest, ValueFormat format)
       throws MalformedReply {
     AcquireReply.Status status = parseStatus(name, AcquireReply.Status.class);
     byte[] epoch = rest.nextField(16, "its epoch is invalid");
@@ -99,7 +99,7 @@ final class ReplyParser {
         Digits.parseHex(epoch, 0),
         seq,
         leftMillis,
-        decodeEntry(status, rest.remainingBytes(), form),
+        decodeEntry(status, rest.remainingBytes(), format),
         details.group().charAt(0) == 'U',
         parseOrZero(details.group(1)),
         parseOrZero(details.group(2)),
@@ -117,14 +117,14 @@ final class ReplyParser {
   }
 
   private static @Nullable StoredEntry decodeEntry(
-      AcquireReply.Status status, byte[] value, ValueFormat form) throws MalformedReply {
+      AcquireReply.Status status, byte[] value, ValueFormat format) throws MalformedReply {
     if (value.length == 0) {
       if (status == AcquireReply.Status.HIT) {
         throw new MalformedReply("a hit without a value");
       }
       return null;
     }
-    if (form.decodeAcquireValue(value) instanceof ReadReply.Found found) {
+    if (format.decodeAcquireValue(value) instanceof ReadReply.Found found) {
       return found.entry();
     }
     throw new MalformedReply("its value is invalid");

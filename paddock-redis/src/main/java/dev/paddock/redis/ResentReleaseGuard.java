@@ -25,13 +25,13 @@ final class ResentReleaseGuard {
       byte[] key,
       String name,
       Supplier<CompletionStage<T>> command,
-      Predicate<T> found) {
+      Predicate<T> leaseFound) {
     Object connection = transport.nodeOf(key);
     return command
         .get()
         .thenApply(
             reply -> {
-              if (!found.test(reply) && !connection.equals(transport.nodeOf(key))) {
+              if (!leaseFound.test(reply) && !connection.equals(transport.nodeOf(key))) {
                 throw new StoreException(
                     "RELEASE of the lease "
                         + name

@@ -70,15 +70,15 @@ final class ScriptArguments {
         .getBytes(US_ASCII);
   }
 
-  static byte[][] append(byte[][] args, byte[]... optional) {
-    byte[][] all = Arrays.copyOf(args, args.length + optional.length);
-    System.arraycopy(optional, 0, all, args.length, optional.length);
+  static byte[][] append(byte[][] args, byte[]... extraArgs) {
+    byte[][] all = Arrays.copyOf(args, args.length + extraArgs.length);
+    System.arraycopy(extraArgs, 0, all, args.length, extraArgs.length);
     return all;
   }
 
-  static void requireAtLeast(long least, long value, String name) {
-    if (value < least) {
-      throw new IllegalArgumentException(name + " must be at least " + least + ", is " + value);
+  static void requireAtLeast(long minimum, long value, String name) {
+    if (value < minimum) {
+      throw new IllegalArgumentException(name + " must be at least " + minimum + ", is " + value);
     }
   }
 }

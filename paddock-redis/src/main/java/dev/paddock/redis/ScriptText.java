@@ -40,18 +40,18 @@ final class ScriptText {
     return new ScriptText(preludes, rules, script);
   }
 
-  static String assemble(String prelude, @Nullable String rules, String own) {
-    int line = own.indexOf(RULES_PLACEHOLDER);
-    if (rules == null ? line >= 0 : line < 0 || own.indexOf(RULES_PLACEHOLDER, line + 1) >= 0) {
+  static String assemble(String prelude, @Nullable String rules, String body) {
+    int line = body.indexOf(RULES_PLACEHOLDER);
+    if (rules == null ? line >= 0 : line < 0 || body.indexOf(RULES_PLACEHOLDER, line + 1) >= 0) {
       throw new IllegalStateException(
           "a script needs one rules placeholder if it has rules, and otherwise none");
     }
     return rules == null
-        ? prelude + own
+        ? prelude + body
         : prelude
-            + own.substring(0, line)
+            + body.substring(0, line)
             + rules
-            + own.substring(line + RULES_PLACEHOLDER.length());
+            + body.substring(line + RULES_PLACEHOLDER.length());
   }
 
   /** Returns the script without copying it, which would be too expensive for every call. */

@@ -34,8 +34,8 @@ enum ValueFormat {
     }
 
     @Override
-    long ttlMillis(StoredEntry entry, long requested) {
-      return requested;
+    long ttlMillis(StoredEntry entry, long requestedMillis) {
+      return requestedMillis;
     }
 
     @Override
@@ -87,7 +87,7 @@ enum ValueFormat {
     }
 
     @Override
-    long ttlMillis(StoredEntry entry, long requested) {
+    long ttlMillis(StoredEntry entry, long requestedMillis) {
       return RawValues.ttlMillis(entry.payload());
     }
 
@@ -142,7 +142,7 @@ enum ValueFormat {
   abstract byte[] encode(StoredEntry entry);
 
   /** Returns the TTL to store the entry with, or 0 for no expiry. */
-  abstract long ttlMillis(StoredEntry entry, long requested);
+  abstract long ttlMillis(StoredEntry entry, long requestedMillis);
 
   /** Returns the bytes by which GET_OR_ACQUIRE recognizes an entry that the caller has seen. */
   abstract byte[] entryFingerprint(StoredEntry entry);

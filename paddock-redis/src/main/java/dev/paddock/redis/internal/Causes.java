@@ -15,9 +15,9 @@ public final class Causes {
    * Lists a failure and its causes, and then their suppressed exceptions, without duplicates. A
    * client that tries several addresses or nodes reports all but one failure as suppressed.
    */
-  public static List<Throwable> of(Throwable failed) {
+  public static List<Throwable> of(Throwable failure) {
     List<Throwable> chain = new ArrayList<>();
-    addCauses(failed, chain);
+    addCauses(failure, chain);
     for (Throwable each : List.copyOf(chain)) {
       for (Throwable suppressed : each.getSuppressed()) {
         addCauses(suppressed, chain);

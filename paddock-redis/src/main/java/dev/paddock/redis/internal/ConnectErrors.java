@@ -83,27 +83,27 @@ public final class ConnectErrors {
     return new IllegalStateException("no Redis Sentinel answered", cause);
   }
 
-  public RuntimeException translate(Exception failed) {
-    List<Throwable> chain = Causes.of(failed);
+  public RuntimeException translate(Exception failure) {
+    List<Throwable> chain = Causes.of(failure);
     for (Throwable each : chain) {
       if (each instanceof PaddockException ours && !(each instanceof StoreException)) {
         return ours;
       }
     }
-    if (failed instanceof StoreException ours && ours.getCause() == null) {
+    if (failure instanceof StoreException ours && ours.getCause() == null) {
       return ours;
     }
     return new StoreException(
         "can't open " + serverDescription + ": " + describeFailure(chain),
-        redactor.nullIfContainsPassword(failed),
+        redactor.nullIfContainsPassword(failure),
         false);
   }
 
   /** Like {@link #translate}, but blames an authentication error on the Sentinel's password. */
-  public RuntimeException translateSentinelError(Exception failed) {
-    String reply = findErrorReply(Causes.of(failed));
+  public RuntimeException translateSentinelError(Exception failure) {
+    String reply = findErrorReply(Causes.of(failure));
     boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);
-    return translate(denied ? noSentinelAnswered(List.of(failed)) : failed);
+    return translate(denied ? noSentinelAnswered(List.of(failure)) : failure);
   }
 
   private String describeFailure(List<Throwable> chain) {
@@ -177,8 +177,8 @@ public final class ConnectErrors {
         : redactor.redactedSummary(root);
   }
 
-  public static boolean wasClosedBeforeReply(Throwable failed) {
-    return Causes.of(failed).stream()
+  public static boolean wasClosedBeforeReply(Throwable failure) {
+    return Causes.of(failure).stream()
         .anyMatch(
             each ->
                 messageContains(each, "closed prematurely")
@@ -188,17 +188,17 @@ public final class ConnectErrors {
   }
 
   /** Describes why a store that is already open could not open another connection. */
-  public static String describeConnectFailure(Throwable failed, Redactor secrets) {
-    List<Throwable> chain = Causes.of(failed);
+  public static String describeConnectFailure(Throwable failure, Redactor redactor) {
+    List<Throwable> chain = Causes.of(failure);
     SSLException tls = Causes.firstOfType(chain, SSLException.class);
     return tls == null
-        ? secrets.redactedSummary(chain.get(chain.size() - 1))
-        : describeTlsFailure(tls, secrets);
+        ? redactor.redactedSummary(chain.get(chain.size() - 1))
+        : describeTlsFailure(tls, redactor);
   }
 
-  private static String describeTlsFailure(SSLException failed, Redactor secrets) {
+  private static String describeTlsFailure(SSLException failure, Redactor redactor) {
     return "TLS failed ("
-        + secrets.redactedSummary(failed)
+        + redactor.redactedSummary(failure)
         + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"
         + " server's certificate, and that the certificate names the host";
   }

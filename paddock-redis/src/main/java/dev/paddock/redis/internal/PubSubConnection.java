@@ -17,8 +17,8 @@ public interface PubSubConnection {
 
   @FunctionalInterface
   interface Connector {
-    /** Starts to connect without blocking, and reports success or failure to {@code events}. */
-    void connect(Listener events);
+    /** Starts to connect without blocking, and reports success or failure to {@code listener}. */
+    void connect(Listener listener);
   }
 
   /** Receives the events of one connection. Its methods may be called on any thread. */

@@ -34,29 +34,29 @@ public final class RedisUriText {
   private RedisUriText() {}
 
   /** Strips whitespace, adds {@code redis://} to {@code host:port}, and maps Valkey's schemes. */
-  static String normalized(String typed) {
-    String uri = requireNonNull(typed, "uri").strip();
+  static String normalized(String input) {
+    String uri = requireNonNull(input, "uri").strip();
     if (!uri.contains("://")) {
       return HOST_AND_PORT.matcher(uri).matches() ? "redis://" + uri : uri;
     }
     return uri.replaceFirst("(?i)^valkey", "redis");
   }
 
-  public static boolean isRedisUri(String typed) {
-    String uri = normalized(typed);
+  public static boolean isRedisUri(String input) {
+    String uri = normalized(input);
     return uri.regionMatches(true, 0, "redis://", 0, 8)
         || uri.regionMatches(true, 0, "rediss://", 0, 9)
         || hasSentinelScheme(uri);
   }
 
-  public static boolean hasSentinelScheme(String typed) {
-    String uri = normalized(typed);
+  public static boolean hasSentinelScheme(String input) {
+    String uri = normalized(input);
     return uri.regionMatches(true, 0, SENTINEL_SCHEME, 0, SENTINEL_SCHEME.length())
         || uri.regionMatches(true, 0, SENTINEL_TLS_SCHEME, 0, SENTINEL_TLS_SCHEME.length());
   }
 
-  public static boolean hasRedlockScheme(String typed) {
-    String uri = normalized(typed);
+  public static boolean hasRedlockScheme(String input) {
+    String uri = normalized(input);
     return uri.regionMatches(true, 0, REDLOCK_SCHEME, 0, REDLOCK_SCHEME.length())
         || uri.regionMatches(true, 0, REDLOCK_TLS_SCHEME, 0, REDLOCK_TLS_SCHEME.length());
   }
@@ -65,14 +65,14 @@ public final class RedisUriText {
    * Adds a user and password to a URI, where it lacks them. In {@code redis://name@host}, this
    * method takes {@code name} as the user, although clients take it as the password.
    *
-   * @param typed a URI, which may be malformed
+   * @param input a URI, which may be malformed
    * @param password null or empty for none
    * @throws IllegalArgumentException if the URI names a different user, or the user has no
    *     password. Without a password, a client would silently connect as the default user
    */
   public static String withCredentials(
-      String typed, @Nullable String user, @Nullable String password) {
-    String text = normalized(typed);
+      String input, @Nullable String user, @Nullable String password) {
+    String text = normalized(input);
     int slashes = text.indexOf("://");
     if (slashes < 0) {
       return text;

@@ -101,11 +101,11 @@ public final class SentinelWatch {
   /**
    * Registers the callback that switches the store to a new primary. Its calls never overlap.
    *
-   * @param move must not block or throw. Its stage fails if the server is a replica or is
+   * @param callback must not block or throw. Its stage fails if the server is a replica or is
    *     unreachable, and the switch is then retried
    */
-  public void setPrimaryChangeCallback(Function<HostPort, CompletionStage<?>> move) {
-    serial.execute(() -> this.primaryChangeCallback = move);
+  public void setPrimaryChangeCallback(Function<HostPort, CompletionStage<?>> callback) {
+    serial.execute(() -> this.primaryChangeCallback = callback);
   }
 
   public void close() {
@@ -230,60 +230,60 @@ public final class SentinelWatch {
     void poll() {
       // Read the config-epoch again after a failure, because the Sentinel may have restarted
       // without its configuration.
-      Answer known = failing ? null : lastAnswer;
+      Answer previous = failing ? null : lastAnswer;
       sentinel
           .sendCommand("GET-MASTER-ADDR-BY-NAME", primaryName)
-          .thenCompose(reply -> withConfigEpoch(parseAddress(reply), known))
-          .whenComplete((reported, failed) -> runSerially(() -> onPollResult(reported, failed)));
+          .thenCompose(reply -> withConfigEpoch(parseAddress(reply), previous))
+          .whenComplete((answer, failure) -> runSerially(() -> onPollResult(answer, failure)));
     }
 
     /**
-     * Pairs the primary with its configuration epoch. If {@code known} names the same primary, its
+     * Pairs the primary with its configuration epoch. If {@code previous} has the same primary, its
      * epoch is reused. Otherwise the epoch is read with SENTINEL MASTER. That command's reply also
      * has an address, which is ignored because it is stale during a failover.
      */
     private CompletionStage<@Nullable Answer> withConfigEpoch(
-        @Nullable HostPort primary, @Nullable Answer known) {
-      if (primary == null || (known != null && known.primary().equals(primary))) {
-        return CompletableFuture.completedFuture(primary == null ? null : known);
+        @Nullable HostPort primary, @Nullable Answer previous) {
+      if (primary == null || (previous != null && previous.primary().equals(primary))) {
+        return CompletableFuture.completedFuture(primary == null ? null : previous);
       }
       return sentinel
           .sendCommand("MASTER", primaryName)
           .exceptionallyCompose(
-              failed ->
-                  FutureErrors.unwrap(failed) instanceof RedisReplyException
+              failure ->
+                  FutureErrors.unwrap(failure) instanceof RedisReplyException
                       ? CompletableFuture.completedFuture(List.of())
-                      : CompletableFuture.failedFuture(failed))
+                      : CompletableFuture.failedFuture(failure))
           .thenApply(fields -> new Answer(primary, parseConfigEpoch(fields), 0));
     }
 
-    private void onPollResult(@Nullable Answer reported, @Nullable Throwable failed) {
+    private void onPollResult(@Nullable Answer answer, @Nullable Throwable failure) {
       polledOnce = true;
-      lastPollFailure = failed == null ? null : FutureErrors.unwrap(failed);
-      if (reported == null) {
+      lastPollFailure = failure == null ? null : FutureErrors.unwrap(failure);
+      if (answer == null) {
         recordFailure();
       } else {
-        recordAnswer(reported);
+        recordAnswer(answer);
       }
       runLater(this::poll, failing ? RETRY_DELAY_NANOS : POLL_INTERVAL_NANOS);
       if (firstPrimary.isDone()) {
         switchPrimaryIfNeeded();
       } else if (pollers.stream().allMatch(each -> each.polledOnce)) {
         completeFirstPrimary();
-      } else if (reported != null) {
+      } else if (answer != null) {
         runLater(SentinelWatch.this::completeFirstPrimary, POLL_INTERVAL_NANOS);
       }
     }
 
-    private void recordAnswer(Answer reported) {
+    private void recordAnswer(Answer answer) {
       long change = 0;
       if (lastAnswer != null) {
         change =
-            lastAnswer.primary().equals(reported.primary())
+            lastAnswer.primary().equals(answer.primary())
                 ? lastAnswer.changeSequence()
                 : ++answerChangeCount;
       }
-      lastAnswer = new Answer(reported.primary(), reported.configEpoch(), change);
+      lastAnswer = new Answer(answer.primary(), answer.configEpoch(), change);
       if (answerExpired) {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }

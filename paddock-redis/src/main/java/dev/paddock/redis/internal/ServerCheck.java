@@ -41,7 +41,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
 
   /** Checks the server, and throws a {@code StoreException} with the reason if it is unsuitable. */
   public static <E extends Exception> ServerCheck run(
-      CommandRunner<E> runner, ConnectErrors failures) throws E {
+      CommandRunner<E> runner, ConnectErrors errors) throws E {
     String info = replyOrErrorText(runner, "INFO", "server");
     ServerVersion version = ServerVersion.parseInfo(info);
     if (version == null) {
@@ -50,22 +50,22 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
       version = field.find() ? ServerVersion.parse(field.group(1)) : null;
     }
     if (info.contains("mode:sentinel")) {
-      throw failures.unsuitableServer(
+      throw errors.unsuitableServer(
           " is a Sentinel, which keeps no data: configure it as one, with the name of the"
               + " primary that it watches, as in redis-sentinel://host:port/0#name");
     }
     if (version != null && version.major() < 4) {
-      throw failures.unsuitableServer(
+      throw errors.unsuitableServer(
           " is version "
               + version.text()
               + ", which lacks commands that Paddock needs: upgrade it");
     }
-    probeScripts(runner, failures);
+    probeScripts(runner, errors);
     return new ServerCheck(version, info.contains("mode:cluster"));
   }
 
   private static <E extends Exception> void probeScripts(
-      CommandRunner<E> runner, ConnectErrors failures) throws E {
+      CommandRunner<E> runner, ConnectErrors errors) throws E {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
       reply = replyOrErrorText(runner, "EVAL", PROBE_SCRIPT, "1", key);
@@ -74,17 +74,17 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
       }
     }
     if (reply.startsWith("ERR unknown command")) {
-      throw failures.unsuitableServer(" does not support EVAL: enable Lua scripting");
+      throw errors.unsuitableServer(" does not support EVAL: enable Lua scripting");
     }
     if (reply.startsWith("TIME ")) {
-      throw failures.unsuitableServer(
+      throw errors.unsuitableServer(
           " refuses TIME in scripts ("
               + reply.substring("TIME ".length())
               + "). Paddock needs the server's clock to expire leases and reject late writes:"
               + " grant TIME, or use a node-based deployment");
     }
     if (reply.equals("VERBATIM")) {
-      throw failures.unsuitableServer(
+      throw errors.unsuitableServer(
           " does not let scripts write after TIME: upgrade it, or set lua-replicate-commands yes");
     }
   }

@@ -53,12 +53,12 @@ public final class ListenerBeans<L> {
     if (known != null) {
       deliver(event, known);
     } else if (startupEventCount.incrementAndGet() <= MAX_BUFFERED_EVENTS) {
-      whenListenersExist(all -> deliver(event, all));
+      whenListenersExist(recipients -> deliver(event, recipients));
     }
   }
 
-  private void deliver(Consumer<L> event, List<L> all) {
-    for (L listener : all) {
+  private void deliver(Consumer<L> event, List<L> recipients) {
+    for (L listener : recipients) {
       try {
         event.accept(listener);
       } catch (Throwable e) {

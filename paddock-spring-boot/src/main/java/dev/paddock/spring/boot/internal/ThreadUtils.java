@@ -22,7 +22,7 @@ public final class ThreadUtils {
   private ThreadUtils() {}
 
   /** Returns a bounded pool of daemon threads that end when idle and inherit no thread-locals. */
-  public static ThreadPoolExecutor newDaemonPool(String prefix, int threads, int queued) {
+  public static ThreadPoolExecutor newDaemonPool(String prefix, int threads, int queueCapacity) {
     AtomicLong count = new AtomicLong();
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
@@ -30,7 +30,7 @@ public final class ThreadUtils {
             threads,
             30,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(queued),
+            new LinkedBlockingQueue<>(queueCapacity),
             task -> {
               Thread thread = new Thread(null, task, prefix + count.incrementAndGet(), 0, false);
               thread.setDaemon(true);

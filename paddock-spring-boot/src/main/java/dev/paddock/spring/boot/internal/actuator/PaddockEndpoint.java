@@ -148,16 +148,16 @@ public final class PaddockEndpoint {
       return forbidden();
     }
     ProtectionMode mode = parseMode(protection);
-    CacheReport known = ReportBuilder.of(beans, cache);
-    if (known == null) {
-      known = ReportBuilder.of(beans, CacheOptions.engineCacheName(cache));
+    CacheReport report = ReportBuilder.of(beans, cache);
+    if (report == null) {
+      report = ReportBuilder.of(beans, CacheOptions.engineCacheName(cache));
     }
     Object declared = cacheKind(cache);
-    if (known == null ? "native".equals(declared) : !known.adopted()) {
+    if (report == null ? "native".equals(declared) : !report.adopted()) {
       throw new InvalidEndpointRequestException(
           "the cache is one of Paddock's own", "Paddock's own caches are always protected");
     }
-    if (known == null
+    if (report == null
         && declared == null
         && !beans.getBean(PaddockProperties.class).getCaches().containsKey(cache)) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
@@ -198,11 +198,11 @@ public final class PaddockEndpoint {
           "missing or conflicting parameters",
           "specify exactly one of key=..., tag=... and all=true");
     }
-    CacheReport known = ReportBuilder.of(beans, cache);
-    if (known == null) {
+    CacheReport report = ReportBuilder.of(beans, cache);
+    if (report == null) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
-    if (known.adopted()) {
+    if (report.adopted()) {
       if (key != null) {
         return new AdoptedKeyEvictor(beans, cache).evict(key);
       }
@@ -210,7 +210,7 @@ public final class PaddockEndpoint {
           "the cache is adopted",
           "evict one key with key=..., or all with DELETE /actuator/caches/{cache}");
     }
-    Cache<?, ?> found = known.instances().get(0).engine();
+    Cache<?, ?> found = report.instances().get(0).engine();
     try {
       if (key != null) {
         invalidate(found, key);
@@ -253,19 +253,19 @@ public final class PaddockEndpoint {
         limit.coordinated());
   }
 
-  private Map<String, Object> describe(CacheReport known) {
+  private Map<String, Object> describe(CacheReport report) {
     Map<String, Cache<?, ?>> engines = new HashMap<>();
-    known.instances().forEach(part -> engines.put(part.engine().name(), part.engine()));
+    report.instances().forEach(part -> engines.put(part.engine().name(), part.engine()));
     PaddockState state =
         PaddockHealth.mergeStates(
-            known.instances().stream()
+            report.instances().stream()
                 .map(part -> part.paddock().state(part.engine().name()))
                 .toList());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
     now.put(
         "queuedInvalidations",
-        known.instances().stream().mapToInt(part -> part.engine().queuedInvalidations()).sum());
+        report.instances().stream().mapToInt(part -> part.engine().queuedInvalidations()).sum());
     now.put("leasesHeld", state.leasesHeld());
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
@@ -275,10 +275,10 @@ public final class PaddockEndpoint {
     hot.put("mostContended", topKeys(engines, hotKeys::mostContended));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", engines.values().stream().anyMatch(Cache::isEnabled));
-    all.put("mode", known.adopted() ? "adopted" : "native");
-    all.put("protection", known.protectionName());
-    all.put("report", known.toJsonMap());
-    all.put("settings", known.settings());
+    all.put("mode", report.adopted() ? "adopted" : "native");
+    all.put("protection", report.protectionName());
+    all.put("report", report.toJsonMap());
+    all.put("settings", report.settings());
     all.put("now", now);
     all.put(
         "problems",
@@ -300,16 +300,17 @@ public final class PaddockEndpoint {
         .toList();
   }
 
-  private Map<String, Object> describe(HotKeys.HotKey hot, Cache<?, ?> cache) {
+  private Map<String, Object> describe(HotKeys.HotKey hotKey, Cache<?, ?> cache) {
     String prefix = cache.configuration().keyPrefix() + cache.name() + ":";
     Map<String, Object> one = new LinkedHashMap<>();
-    String key = hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key();
+    String key =
+        hotKey.key().startsWith(prefix) ? hotKey.key().substring(prefix.length()) : hotKey.key();
     one.put("key", showsKeys ? key : MASKED_VALUE);
-    one.put("loads", hot.loads());
-    one.put("loadTime", hot.loadTime().toString());
-    one.put("waits", hot.waits());
-    one.put("waitTime", hot.waitTime().toString());
-    one.put("contentions", hot.contentions());
+    one.put("loads", hotKey.loads());
+    one.put("loadTime", hotKey.loadTime().toString());
+    one.put("waits", hotKey.waits());
+    one.put("waitTime", hotKey.waitTime().toString());
+    one.put("contentions", hotKey.contentions());
     return one;
   }
 }

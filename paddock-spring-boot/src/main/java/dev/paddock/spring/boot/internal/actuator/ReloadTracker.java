@@ -39,11 +39,11 @@ final class ReloadTracker {
           : this;
     }
 
-    private ReloadHistory withNewestReload(long nanos, Reload newest, int replaced) {
+    private ReloadHistory withNewestReload(long nanos, Reload newest, int replacedCount) {
       return new ReloadHistory(
           cache,
           nanos,
-          Stream.concat(Stream.of(newest), reloads.stream().skip(replaced))
+          Stream.concat(Stream.of(newest), reloads.stream().skip(replacedCount))
               .limit(MAX_RELOADS_PER_KEY)
               .toList());
     }
@@ -70,12 +70,12 @@ final class ReloadTracker {
     }
   }
 
-  private void recordLoadEnd(CacheEvent event, Duration took, boolean waited) {
+  private void recordLoadEnd(CacheEvent event, Duration loadTime, boolean waited) {
     KeyId id = new KeyId(event.cache(), event.key());
-    ReloadHistory known = historyByKey.get(id);
+    ReloadHistory history = historyByKey.get(id);
     long now = nanoClock.getAsLong();
-    if (known != null) {
-      historyByKey.put(id, known.withLoad(now - took.toNanos(), now, waited));
+    if (history != null) {
+      historyByKey.put(id, history.withLoad(now - loadTime.toNanos(), now, waited));
     } else if (waited) {
       historyByKey.put(id, new ReloadHistory(event.cache(), now, List.of()));
     }

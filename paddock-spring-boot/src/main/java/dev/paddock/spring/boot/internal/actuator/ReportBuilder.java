@@ -55,8 +55,8 @@ final class ReportBuilder {
    * such as one for each tenant, they are added up under that name.
    */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
-    ReportBuilder reports = new ReportBuilder(beans);
-    return reports.buildReports(reports.protectionSwitch.aliases()::reportedName);
+    ReportBuilder builder = new ReportBuilder(beans);
+    return builder.buildReports(builder.protectionSwitch.aliases()::reportedName);
   }
 
   /** Returns a cache's report by its declared or derived (per-tenant) name, or null if unknown. */
@@ -93,7 +93,7 @@ final class ReportBuilder {
                             new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
         .forEach(
-            (name, same) -> all.putIfAbsent(name, adoptedReport(name, same, expiries.get(name))));
+            (name, group) -> all.putIfAbsent(name, adoptedReport(name, group, expiries.get(name))));
     return all;
   }
 
@@ -113,9 +113,9 @@ final class ReportBuilder {
   }
 
   private CacheReport adoptedReport(
-      String name, List<AdoptedInstance> same, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
+      String name, List<AdoptedInstance> group, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<CacheInstance> parts =
-        same.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
+        group.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
     ReportStats whileOn =
         parts.stream()
             .map(part -> part.engine().name())
@@ -124,11 +124,11 @@ final class ReportBuilder {
             .reduce(ReportStats::plus)
             .orElseThrow();
     ReportStats stats =
-        same.stream()
+        group.stream()
             .map(each -> ReportStats.of(each.cache.coordinator().observeModeStats().counts()))
             .reduce(whileOn, ReportStats::plus);
-    AdoptedCache cache = same.get(0).cache;
-    Map<String, Object> settings = effectiveSettings(same.get(0));
+    AdoptedCache cache = group.get(0).cache;
+    Map<String, Object> settings = effectiveSettings(group.get(0));
     Duration ttl = cache.options().timeToLive();
     if (ttl == null && expiry != null && expiry.timeToLive() != null) {
       ttl = expiry.timeToLive();

@@ -65,8 +65,8 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     CacheOptions.applyIfSet("report-interval", interval, this::schedule);
   }
 
-  private void schedule(Duration every) {
-    long millis = TimeUnit.MILLISECONDS.convert(every);
+  private void schedule(Duration period) {
+    long millis = TimeUnit.MILLISECONDS.convert(period);
     if (millis < 1_000) {
       throw new IllegalArgumentException("it must be at least 1s; give a unit, as in 5m");
     }
