@@ -115,7 +115,7 @@ public final class StoreCacheAside<V> implements Deleter {
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
     Predicate<KeyRange> matches = KeyRange.pattern(pattern).matcher();
-    ClearGuard due =
+    ClearGuard leaseGuard =
         new ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
@@ -124,36 +124,36 @@ public final class StoreCacheAside<V> implements Deleter {
                 .toList();
           }
         };
-    return scanAndDelete(pattern, true, due);
+    return scanAndDelete(pattern, true, leaseGuard);
   }
 
   @Override
-  public CompletableFuture<?> deleteAll(byte[] pattern, ClearGuard sweep) {
-    return scanAndDelete(pattern, false, sweep);
+  public CompletableFuture<?> deleteAll(byte[] pattern, ClearGuard guard) {
+    return scanAndDelete(pattern, false, guard);
   }
 
   private CompletableFuture<@Nullable Void> scanAndDelete(
-      byte[] pattern, boolean leased, ClearGuard sweep) {
+      byte[] pattern, boolean leasedOnly, ClearGuard guard) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    scanAndDelete(storeKey(pattern), leased, sweep, null, done);
+    scanAndDelete(storeKey(pattern), leasedOnly, guard, null, done);
     return done;
   }
 
   /** Deletes the keys of each SCAN page in turn. Pages share one future, which bounds memory. */
   private void scanAndDelete(
       StoreKey pattern,
-      boolean leased,
-      ClearGuard sweep,
+      boolean leasedOnly,
+      ClearGuard guard,
       @Nullable String cursor,
       CompletableFuture<@Nullable Void> done) {
     var unused =
-        sendCommand("SCAN", pattern, () -> gateway.store().scan(pattern, leased, cursor))
+        sendCommand("SCAN", pattern, () -> gateway.store().scan(pattern, leasedOnly, cursor))
             .thenCompose(
                 page ->
                     delete(
-                            sweep.beginBatch(
+                            guard.beginBatch(
                                 KeyWriter.withoutPaddockKeys(requireNonNull(page).keys())))
-                        .whenComplete((deleted, failure) -> sweep.endBatch())
+                        .whenComplete((deleted, failure) -> guard.endBatch())
                         .thenApply(deleted -> page))
             .whenComplete(
                 (page, failure) -> {
@@ -162,7 +162,7 @@ public final class StoreCacheAside<V> implements Deleter {
                   } else if (requireNonNull(page).next() == null) {
                     done.complete(null);
                   } else {
-                    scanAndDelete(pattern, leased, sweep, page.next(), done);
+                    scanAndDelete(pattern, leasedOnly, guard, page.next(), done);
                   }
                 });
   }

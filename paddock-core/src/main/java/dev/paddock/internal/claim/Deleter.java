@@ -20,8 +20,8 @@ public interface Deleter {
   /** Keeps a clear from deleting keys that this process wrote after the clear began. */
   interface ClearGuard {
     /** Returns which of the found keys to delete. Writes to them wait until {@link #endBatch}. */
-    default List<byte[]> beginBatch(List<byte[]> found) {
-      return found;
+    default List<byte[]> beginBatch(List<byte[]> foundKeys) {
+      return foundKeys;
     }
 
     default void endBatch() {}
@@ -67,18 +67,18 @@ public interface Deleter {
    * Revokes the other loads of a key when a loader writes that key itself. {@code owner} and {@code
    * epoch} identify the writing load. If no other load got a lease, the lease record stays.
    *
-   * @param replaces the digest of a value that the owner's fill may then replace, or null
+   * @param replaceableDigest the digest of a value that the owner's fill may then replace, or null
    */
   default CompletionStage<?> revokeOthers(
-      KeyRange key, String owner, long epoch, @Nullable String replaces) {
+      KeyRange key, String owner, long epoch, @Nullable String replaceableDigest) {
     return revoke(List.of(key));
   }
 
   /**
    * Deletes the leases of matching keys and their {@linkplain KeyRange#SIGNAL_PREFIX signal keys},
-   * except for keys that {@code spared} accepts.
+   * except for keys that {@code isSpared} accepts.
    */
-  CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
+  CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> isSpared);
 
   /** Deletes a value and the leases of all loads of it, in one command if possible. */
   default CompletionStage<?> evict(KeyRange key) {
@@ -87,9 +87,9 @@ public interface Deleter {
   }
 
   /** Deletes a value, unless it has the given {@link RawValues#digest digest}. */
-  CompletionStage<?> delete(byte[] key, @Nullable String keep);
+  CompletionStage<?> delete(byte[] key, @Nullable String keptDigest);
 
-  CompletionStage<?> deleteAll(byte[] pattern, ClearGuard sweep);
+  CompletionStage<?> deleteAll(byte[] pattern, ClearGuard guard);
 
   /** Returns the pattern of the cache that a range is in, or null if the key prefix is unknown. */
   @Nullable CachePattern cachePatternOf(KeyRange range);

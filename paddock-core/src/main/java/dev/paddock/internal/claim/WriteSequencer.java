@@ -110,7 +110,8 @@ public interface WriteSequencer {
    *
    * @param timeToLive null, zero or negative for no expiry
    */
-  boolean putMustRevokeLeases(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
+  boolean putMustRevokeLeases(
+      @Nullable Duration timeToLive, Deleter deleter, List<Grant> ownGrants);
 
   /** Stops new callers in this process from joining the key's running loads. Sends no command. */
   void stopSharingLoads(KeyRange key);
@@ -138,10 +139,10 @@ public interface WriteSequencer {
    * connection is stuck at shutdown. It skips values that only the application can write, and does
    * not wait for commands in progress.
    */
-  CompletableFuture<?> resendUnconfirmed(Deleter spare);
+  CompletableFuture<?> resendUnconfirmed(Deleter spareDeleter);
 
-  /** Revokes leases in the background, except for the caller's {@code own}. Deletes no values. */
-  Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
+  /** Revokes leases in the background, except for {@code ownGrants}. Deletes no values. */
+  Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> ownGrants);
 
   default Pending revokeLeases(Change change) {
     return revokeLeases(List.of(change.range()), change.deleter(), change.ownGrants());

@@ -264,20 +264,20 @@ public final class ActiveLoad {
   /**
    * Lets the engine store the value.
    *
-   * @param current completes with false if the value may already be outdated
+   * @param isCurrent completes with false if the value may already be outdated
    * @param sends whether this thread may block to send the fill's commands; see {@link AppKey#send}
    */
   public CompletableFuture<Fill> fill(
       byte[] bytes,
       @Nullable Duration timeToLive,
-      CompletableFuture<Boolean> current,
+      CompletableFuture<Boolean> isCurrent,
       boolean sends) {
     if (abandoned) {
       return completedFuture(Fill.SKIPPED);
     }
     Supplier<CompletableFuture<Fill>> fill =
         () ->
-            current.thenCompose(
+            isCurrent.thenCompose(
                 storable -> storable ? grant().fill(bytes, timeToLive) : discardValue());
     CompletableFuture<Fill> outcome = recordFill(key.send(fill, sent -> !sends || sent.isDone()));
     if (uncommittedLoad == null) {

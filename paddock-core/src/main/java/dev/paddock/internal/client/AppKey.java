@@ -115,9 +115,9 @@ public interface AppKey<V> {
 
   /**
    * Starts an engine operation. An implementation may send the operation's Redis commands on this
-   * thread, until {@code done} returns true for the operation's result.
+   * thread, until {@code isDone} returns true for the operation's result.
    */
-  default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
+  default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> isDone) {
     return work.get();
   }
 

@@ -249,14 +249,14 @@ public final class ClaimLoop<V> {
 
   private LoadOrValue<V> onGranted(Claim claim, Grant grant, boolean blocking) {
     LoadOrValue<V> step = openLoad(grant, blocking);
-    AppKey.SignalledValue<V> signals = permitOnly ? null : key.signalledValue();
-    if (signals == null || !signals.needsReread(claim, grant) || needsOwnLoad()) {
+    AppKey.SignalledValue<V> signalledValue = permitOnly ? null : key.signalledValue();
+    if (signalledValue == null || !signalledValue.needsReread(claim, grant) || needsOwnLoad()) {
       return step;
     }
     ActiveLoad load = requireNonNull(step.load);
     AppKey.Found<V> found;
     try {
-      found = signals.readAgain();
+      found = signalledValue.readAgain();
     } catch (RuntimeException | Error e) {
       load.close(e, false);
       throw e;
@@ -290,8 +290,8 @@ public final class ClaimLoop<V> {
   }
 
   private @Nullable V valueToReturn(ActiveLoad load, @Nullable V value) {
-    AppKey.Hit<V> old = load.fillResult() == null ? unexpiredHit(load) : null;
-    return old == null ? value : old.value();
+    AppKey.Hit<V> oldHit = load.fillResult() == null ? unexpiredHit(load) : null;
+    return oldHit == null ? value : oldHit.value();
   }
 
   /** Returns the old value to serve after a failed refresh, or null if the call must fail. */
@@ -320,14 +320,14 @@ public final class ClaimLoop<V> {
       value = loader.load(load);
     } catch (Throwable e) {
       load.close(e, Thread.currentThread().isInterrupted()).join();
-      AppKey.Hit<V> old = fallbackAfterFailure(load, e);
-      if (old == null) {
+      AppKey.Hit<V> oldHit = fallbackAfterFailure(load, e);
+      if (oldHit == null) {
         throw e;
       }
       if (e instanceof InterruptedException || e.getCause() instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      return old.value();
+      return oldHit.value();
     }
     load.close(null, false).join();
     return valueToReturn(load, value);
@@ -336,27 +336,28 @@ public final class ClaimLoop<V> {
   /**
    * Returns the value asynchronously, and holds no thread while it waits.
    *
-   * @param left completes when nobody wants the result any longer
+   * @param callerLeft completes when nobody wants the result any longer
    */
   public CompletableFuture<@Nullable V> getAsync(
-      Function<ActiveLoad, CompletableFuture<@Nullable V>> loader, CompletableFuture<?> left) {
+      Function<ActiveLoad, CompletableFuture<@Nullable V>> loader,
+      CompletableFuture<?> callerLeft) {
     Claim claim = claim(false);
     CompletableFuture<?> answer = claim == null ? completedFuture(true) : claim.answer();
-    left.thenRun(() -> answer.cancel(false));
+    callerLeft.thenRun(() -> answer.cancel(false));
     boolean here = claim == null || (answer.isDone() && key.mayLoadOnThisThread());
     return answer
         .handleAsync(
             (found, failure) -> {
-              if (left.isDone() && !(found instanceof Grant)) {
+              if (callerLeft.isDone() && !(found instanceof Grant)) {
                 throw new CancellationException();
               }
               LoadOrValue<V> step = handleAnswer(claim, false);
               if (step == null) {
-                return getAsync(loader, left);
+                return getAsync(loader, callerLeft);
               }
               return step.load == null
                   ? CompletableFuture.<@Nullable V>completedFuture(step.value)
-                  : runLoadAsync(step.load, loader, left);
+                  : runLoadAsync(step.load, loader, callerLeft);
             },
             here ? Runnable::run : coordinator.executor())
         .thenCompose(result -> result);
@@ -365,21 +366,21 @@ public final class ClaimLoop<V> {
   private CompletableFuture<@Nullable V> runLoadAsync(
       ActiveLoad load,
       Function<ActiveLoad, CompletableFuture<@Nullable V>> loader,
-      CompletableFuture<?> left) {
+      CompletableFuture<?> callerLeft) {
     CompletableFuture<@Nullable V> loaded = completedFuture(load).thenCompose(loader);
     return loaded
         .handle(
             (value, thrown) -> {
               Throwable failure = thrown == null ? null : FutureErrors.unwrap(thrown);
               // If the caller is still waiting, a CancellationException counts as a failed load.
-              load.close(failure, left.isDone() && failure instanceof CancellationException);
+              load.close(failure, callerLeft.isDone() && failure instanceof CancellationException);
               if (failure == null) {
                 return CompletableFuture.<@Nullable V>completedFuture(valueToReturn(load, value));
               }
-              AppKey.Hit<V> old = fallbackAfterFailure(load, failure);
-              return old == null
+              AppKey.Hit<V> oldHit = fallbackAfterFailure(load, failure);
+              return oldHit == null
                   ? loaded
-                  : CompletableFuture.<@Nullable V>completedFuture(old.value());
+                  : CompletableFuture.<@Nullable V>completedFuture(oldHit.value());
             })
         .thenCompose(result -> result);
   }

@@ -81,18 +81,18 @@ public final class UncommittedLoad {
   /**
    * Starts tracking a load that is about to run on this thread.
    *
-   * @param evicted whether the caller's transaction has evicted the key
+   * @param keyEvicted whether the caller's transaction has evicted the key
    * @return null if the load needs none of the steps in the class comment
    */
   static @Nullable UncommittedLoad trackIfNeeded(
-      AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
+      AppKey<?> key, Grant grant, boolean keyEvicted, boolean blocking) {
     // Skip tracking in an outage: there is no lease, and each command could cost a timeout.
     if (grant.isDegraded()
         || key.isWriteDeferred()
-        || !(evicted || grant.isInDoubt() || grant.isConfirmingLoad())) {
+        || !(keyEvicted || grant.isInDoubt() || grant.isConfirmingLoad())) {
       return null;
     }
-    if (evicted && !key.storesAtCommit()) {
+    if (keyEvicted && !key.storesAtCommit()) {
       key.send(
           () -> {
             grant.releaseLeaseEarly();
@@ -100,7 +100,7 @@ public final class UncommittedLoad {
           },
           sent -> true);
     }
-    UncommittedLoad load = new UncommittedLoad(key, grant, evicted, blocking);
+    UncommittedLoad load = new UncommittedLoad(key, grant, keyEvicted, blocking);
     evictAtRollback(key, load.evictsAtRollback);
     return load;
   }
@@ -125,8 +125,8 @@ public final class UncommittedLoad {
         });
   }
 
-  boolean wasRefilledSinceEviction(AppKey.SignalledValue<?> signals) {
-    return evictedByTransaction && signals.readAgain() != null;
+  boolean wasRefilledSinceEviction(AppKey.SignalledValue<?> signalledValue) {
+    return evictedByTransaction && signalledValue.readAgain() != null;
   }
 
   /**

@@ -315,9 +315,9 @@ public final class BarrierCache {
       return true;
     }
     for (int i = -1; i < entry.tags().size(); i++) {
-      KnownTimestamp state =
+      KnownTimestamp timestamp =
           (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).timestamp.get();
-      if (state != null && entry.loadStartMillis() <= state.invalidatedAtMillis) {
+      if (timestamp != null && entry.loadStartMillis() <= timestamp.invalidatedAtMillis) {
         return true;
       }
     }
@@ -334,10 +334,10 @@ public final class BarrierCache {
   public long adjustedLoadStart(List<String> tags, long earliestMillis, long nanos) {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
-      KnownTimestamp state =
+      KnownTimestamp timestamp =
           (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).timestamp.get();
-      if (state != null && state.loadsValidFromNanos - nanos <= 0) {
-        start = Math.max(start, state.invalidatedAtMillis + 1);
+      if (timestamp != null && timestamp.loadsValidFromNanos - nanos <= 0) {
+        start = Math.max(start, timestamp.invalidatedAtMillis + 1);
       }
     }
     return start;

@@ -112,7 +112,7 @@ final class BatchedChangeLog {
         new CompletableFuture<>());
   }
 
-  private void submit(List<QueuedRequest> calls) {
+  private void submit(List<QueuedRequest> requests) {
     boolean full;
     boolean idle;
     lock.lock();
@@ -120,7 +120,7 @@ final class BatchedChangeLog {
       full = queue.size() >= MAX_QUEUED;
       idle = !sending;
       if (!full) {
-        queue.addAll(calls);
+        queue.addAll(requests);
         sending = true;
       }
     } finally {
@@ -128,23 +128,23 @@ final class BatchedChangeLog {
     }
     if (full) {
       fail(
-          calls,
+          requests,
           new StoreException("too many commands are queued for the change log", null, false));
     } else if (idle) {
       sendNext();
     }
   }
 
-  private List<QueuedRequest> dequeueUpTo(int most) {
+  private List<QueuedRequest> dequeueUpTo(int maxCount) {
     List<QueuedRequest> taken = new ArrayList<>();
     lock.lock();
     try {
-      while (taken.size() < most && !queue.isEmpty()) {
+      while (taken.size() < maxCount && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
       // Only the failure handler in sendNext() asks for more than BATCH_SIZE. Keep `sending` set in
       // that case, because the handler is about to call sendNext() again.
-      sending = !taken.isEmpty() || most > BATCH_SIZE;
+      sending = !taken.isEmpty() || maxCount > BATCH_SIZE;
     } finally {
       lock.unlock();
     }
@@ -179,8 +179,8 @@ final class BatchedChangeLog {
             });
   }
 
-  private static void fail(List<QueuedRequest> calls, Throwable error) {
-    calls.forEach(call -> call.reply.completeExceptionally(error));
+  private static void fail(List<QueuedRequest> requests, Throwable error) {
+    requests.forEach(call -> call.reply.completeExceptionally(error));
   }
 
   private void complete(List<QueuedRequest> batch, List<Long> times, long sentNanos) {

@@ -53,9 +53,9 @@ public final class EntryFactory {
   }
 
   /** Computes a TTL with jitter. A null duration selects the cache's setting. */
-  public Ttl ttl(@Nullable Duration own, boolean negative, @Nullable Duration staleWindow) {
+  public Ttl ttl(@Nullable Duration ownTtl, boolean negative, @Nullable Duration staleWindow) {
     Duration base =
-        own != null ? own : negative ? config.negativeTimeToLive() : config.timeToLive();
+        ownTtl != null ? ownTtl : negative ? config.negativeTimeToLive() : config.timeToLive();
     long soft = applyJitter(Checks.millisRoundedUp(base), config.jitter(), engine.randomDouble());
     Duration window = staleWindow == null ? EntryPolicy.staleRetention(config) : staleWindow;
     long hard = negative ? soft : soft + Checks.millisRoundedUp(window);
@@ -81,39 +81,42 @@ public final class EntryFactory {
    * @param inherit whether to keep the replaced entry's tags in any case
    */
   public List<String> mergeTags(
-      List<String> ofLoader, List<String> ofCall, @Nullable StoredEntry replaced, boolean inherit) {
+      List<String> loaderTags,
+      List<String> callTags,
+      @Nullable StoredEntry oldEntry,
+      boolean inherit) {
     if (barriers == null) {
       return List.of();
     }
-    Set<String> all = new LinkedHashSet<>(ofLoader);
-    all.addAll(ofCall);
-    if (replaced != null
+    Set<String> all = new LinkedHashSet<>(loaderTags);
+    all.addAll(callTags);
+    if (oldEntry != null
         && (inherit || all.isEmpty())
-        && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
-      all.addAll(replaced.tags());
+        && !oldEntry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
+      all.addAll(oldEntry.tags());
     }
     // If there are too many tags, drop inherited tags, starting with the first. The last inherited
     // tags matter more: they come from the options of the call that loaded the replaced entry.
     List<String> tags = new ArrayList<>(all);
     while (tags.size() > 2 * Checks.MAX_TAGS) {
-      tags.remove(ofLoader.size() + ofCall.size());
+      tags.remove(loaderTags.size() + callTags.size());
     }
     return tags;
   }
 
   public StoredEntry create(
-      StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags, LoadMetadata origin) {
+      StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags, LoadMetadata metadata) {
     space.recordWrite(key);
     return new StoredEntry(
         payload.negative,
         payload.compressed,
         ttl.softMillis() == 0 ? 0 : engine.gateway().store().nowMillis(key) + ttl.softMillis(),
         barriers == null
-            ? origin.startMillis
-            : barriers.adjustedLoadStart(tags, origin.startMillis, origin.startNanos),
-        origin.durationNanos / 1_000_000L,
-        origin.epoch,
-        origin.seq,
+            ? metadata.startMillis
+            : barriers.adjustedLoadStart(tags, metadata.startMillis, metadata.startNanos),
+        metadata.durationNanos / 1_000_000L,
+        metadata.epoch,
+        metadata.seq,
         schemaVersion,
         tags,
         payload.bytes);
@@ -131,7 +134,7 @@ public final class EntryFactory {
 
   private void snapshotMarkers(
       List<String> tags, long ttlMillis, boolean put, StoreCallback<MarkerSnapshot> then) {
-    BarrierCache markers = Objects.requireNonNull(barriers);
+    BarrierCache barrierCache = Objects.requireNonNull(barriers);
     long usualMillis =
         config
             .timeToLive()
@@ -139,7 +142,7 @@ public final class EntryFactory {
             .plus(config.maxLoadTime())
             .toMillis();
     long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.TTL_MARGIN_MILLIS;
-    markers.commands.createOrExtend(
+    barrierCache.commands.createOrExtend(
         BarrierCache.labelsOf(tags),
         keepMillis,
         put,
@@ -147,7 +150,7 @@ public final class EntryFactory {
             then.accept(
                 replies == null
                     ? null
-                    : new MarkerSnapshot(engine.env(), markers, keepMillis, replies),
+                    : new MarkerSnapshot(engine.env(), barrierCache, keepMillis, replies),
                 error));
   }
 

@@ -64,7 +64,8 @@ public final class EntryPolicy<V> {
 
   /**
    * Checks whether an entry's tags or its whole cache were invalidated. If the cache has no tags,
-   * checks the key invalidations that were dropped because the replay queue was full.
+   * checks instead whether the entry may be older than a failed invalidation of its key that was
+   * dropped because the replay queue was full.
    *
    * @param sinceNanos when the call began
    * @param checked whether this call has already validated the entry. If true, only a known
@@ -107,21 +108,21 @@ public final class EntryPolicy<V> {
 
   private void readMarkers(
       StoredEntry entry, long sinceNanos, StoreCallback<BarrierCache.Verdict> then) {
-    BarrierCache known = requireNonNull(barriers);
-    if (known.commands.isSupported()
-        && known.checkTimestamps(entry, sinceNanos) == BarrierCache.Verdict.VALID) {
-      known.versions.checkOrAskPrimary(entry, then);
+    BarrierCache barrierCache = requireNonNull(barriers);
+    if (barrierCache.commands.isSupported()
+        && barrierCache.checkTimestamps(entry, sinceNanos) == BarrierCache.Verdict.VALID) {
+      barrierCache.versions.checkOrAskPrimary(entry, then);
       return;
     }
-    known.fetchTimestamps(
+    barrierCache.fetchTimestamps(
         entry.tags(),
         error -> {
           if (error != null) {
             then.accept(null, error);
-          } else if (known.isOutdated(entry)) {
+          } else if (barrierCache.isOutdated(entry)) {
             then.accept(BarrierCache.Verdict.OUTDATED, null);
           } else {
-            known.versions.checkOrAskPrimary(entry, then);
+            barrierCache.versions.checkOrAskPrimary(entry, then);
           }
         });
   }

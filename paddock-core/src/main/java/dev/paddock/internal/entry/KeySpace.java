@@ -43,8 +43,8 @@ public final class KeySpace {
   }
 
   /** Prefixes a formatted key. Throws if the result starts with another cache's longer prefix. */
-  public StoreKey key(byte[] formatted) {
-    StoreKey key = StoreKey.of(prefix, formatted);
+  public StoreKey key(byte[] formattedKey) {
+    StoreKey key = StoreKey.of(prefix, formattedKey);
     for (int i = 0; i < nestedSpaces.size(); i++) {
       if (nestedSpaces.get(i).contains(key.bytes())) {
         throw new IllegalArgumentException(collisionMessage("the key " + key, nestedSpaces.get(i)));

@@ -99,13 +99,13 @@ public final class MarkerSnapshot {
       then.accept(true);
       return;
     }
-    Marker cache = marker(BarrierCache.CACHE_LABEL);
+    Marker cacheMarker = marker(BarrierCache.CACHE_LABEL);
     barriers.commands.readLog(
-        cache.logLength(),
+        cacheMarker.logLength(),
         (log, error) ->
             then.accept(
                 log != null
-                    && log.version() == cache.version()
+                    && log.version() == cacheMarker.version()
                     && doubtful.stream().noneMatch(label -> mayBeInvalidated(label, log))));
   }
 

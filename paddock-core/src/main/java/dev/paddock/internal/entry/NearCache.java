@@ -77,32 +77,32 @@ public final class NearCache<K, V> {
             ? builder.maximumSize(maximum).build()
             : builder
                 .maximumWeight(maximum)
-                .weigher((K key, Entry<V> near) -> Math.max(0, weigh(key, near)))
+                .weigher((K key, Entry<V> entry) -> Math.max(0, weigh(key, entry)))
                 .build();
   }
 
-  private int weigh(K key, Entry<V> near) {
+  private int weigh(K key, Entry<V> entry) {
     NearWeigher<? super K, ? super V> by = weigher;
-    return by == null ? 1 : by.weigh(key, near.answer.value());
+    return by == null ? 1 : by.weigh(key, entry.answer.value());
   }
 
   public @Nullable Lookup<V> get(K key) {
     // Read the clock first. That call is most of a hit's cost, and is slower after the map lookup.
     long now = env.nanoTime();
-    Entry<V> near = values.getIfPresent(key);
-    if (near == null) {
+    Entry<V> entry = values.getIfPresent(key);
+    if (entry == null) {
       return null;
     }
-    if (isValid(near, now)) {
-      return near.answer;
+    if (isValid(entry, now)) {
+      return entry.answer;
     }
-    values.asMap().remove(key, near);
+    values.asMap().remove(key, entry);
     return null;
   }
 
   public @Nullable StoreKey storeKey(K key) {
-    Entry<V> near = values.getIfPresent(key);
-    return near == null ? null : near.key;
+    Entry<V> entry = values.getIfPresent(key);
+    return entry == null ? null : entry.key;
   }
 
   private boolean isValid(Entry<V> near, long now) {

@@ -91,7 +91,7 @@ final class AcquireStage<K, V> {
     poller.onPollSent();
     staleEntry = null;
     setSkipStore(storeCondition == StoreCondition.FAILED && mode != FlightMode.UNCACHED);
-    Hedging.AcquireArgs terms = hedging.nextAcquireArgs(flight.backgroundLoad());
+    Hedging.AcquireArgs args = hedging.nextAcquireArgs(flight.backgroundLoad());
     if (mode == FlightMode.UNCACHED) {
       flight.queueLoad();
     } else if (storeCondition == StoreCondition.FAILED) {
@@ -104,7 +104,7 @@ final class AcquireStage<K, V> {
           callers.earlyArrivals(),
           parts.entryToRefresh(),
           mode == FlightMode.DEGRADED,
-          terms,
+          args,
           reply -> parts.serial().execute(() -> onReply(reply)));
     }
   }

@@ -176,14 +176,14 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> loadContext) {
     // LoadRun is the engine's only LoadContext.
     LoadRun<K, V> run = (LoadRun<K, V>) loadContext;
-    KeyLoad<K, V> part = new KeyLoad<>(run);
+    KeyLoad<K, V> load = new KeyLoad<>(run);
     boolean late;
     boolean all = false;
     lock.lock();
     try {
       late = callerLeft;
       if (!late) {
-        readyLoads.add(part);
+        readyLoads.add(load);
         idleReported = false;
         all = expectedKeys.remove(run.storeKey()) && expectedKeys.isEmpty();
       }
@@ -198,7 +198,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       }
       startNextBatch();
     }
-    return part.result;
+    return load.result;
   }
 
   /** Starts no more batches. Other callers take over the keys that are not in a batch yet. */
@@ -215,8 +215,8 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     cancelLoads(given);
   }
 
-  private void cancelLoads(List<KeyLoad<K, V>> parts) {
-    parts.forEach(part -> part.run.cancel());
+  private void cancelLoads(List<KeyLoad<K, V>> loads) {
+    loads.forEach(load -> load.run.cancel());
   }
 
   private void startNextBatch() {
@@ -247,55 +247,55 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
-  private void awaitPermit(List<KeyLoad<K, V>> parts, long number) {
+  private void awaitPermit(List<KeyLoad<K, V>> loads, long number) {
     BatchPermit<K, V> batch =
         cache.limiter() == null
             ? null
-            : BatchPermit.of(cache, parts.stream().map(part -> part.run).toList());
+            : BatchPermit.of(cache, loads.stream().map(load -> load.run).toList());
     if (batch == null) {
-      dispatchBatch(parts, number, List.of());
+      dispatchBatch(loads, number, List.of());
     } else {
       batch.request(
           runs ->
               dispatchBatch(
-                  parts.stream().filter(part -> runs.contains(part.run)).toList(),
+                  loads.stream().filter(load -> runs.contains(load.run)).toList(),
                   number,
                   List.of(batch.permit)));
     }
   }
 
-  private void dispatchBatch(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
+  private void dispatchBatch(List<KeyLoad<K, V>> loads, long number, List<Permit> permits) {
     Call.Step step =
         new Call.Step() {
           @Override
           public void run() {
-            load(parts, number, permits);
+            load(loads, number, permits);
           }
 
           @Override
           public void onDropped() {
             permits.forEach(Permit::release);
-            cancelLoads(parts);
+            cancelLoads(loads);
             onBatchEnded(number);
           }
         };
-    if (parts.isEmpty() || !stepExecutor.execute(step)) {
+    if (loads.isEmpty() || !stepExecutor.execute(step)) {
       step.onDropped();
     }
   }
 
-  private void load(List<KeyLoad<K, V>> parts, long number, List<Permit> permits) {
+  private void load(List<KeyLoad<K, V>> loads, long number, List<Permit> permits) {
     if (isNonBlocking()) {
       permits.forEach(
           permit -> permit.scheduleExpiry(cache.config().maxLoadTime(), cache.events()));
     }
-    Environment.Timer overdue = scheduleBatchTimeout(number);
+    Environment.Timer timer = scheduleBatchTimeout(number);
     Map<K, KeyLoad<K, V>> byKey = new LinkedHashMap<>();
-    for (KeyLoad<K, V> part : parts) {
-      KeyLoad<K, V> equal = byKey.putIfAbsent(part.run.key(), part);
+    for (KeyLoad<K, V> load : loads) {
+      KeyLoad<K, V> equal = byKey.putIfAbsent(load.run.key(), load);
       if (equal != null) {
         // Share one result between equal keys that the key format maps to different store keys.
-        var unused = equal.result.whenComplete(part::end);
+        var unused = equal.result.whenComplete(load::end);
       }
     }
     Set<K> keys = Collections.unmodifiableSet(new LinkedHashSet<>(byKey.keySet()));
@@ -311,23 +311,23 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
                     "the asynchronous bulk loader returned null instead of a stage");
               }
               stage.whenComplete(
-                  (values, error) -> completeBatch(byKey, values, error, overdue, number, permits));
+                  (values, error) -> completeBatch(byKey, values, error, timer, number, permits));
             } else {
-              completeBatch(byKey, loader.load(keys, all), null, overdue, number, permits);
+              completeBatch(byKey, loader.load(keys, all), null, timer, number, permits);
             }
           } catch (Error e) {
-            completeBatch(byKey, null, e, overdue, number, permits);
+            completeBatch(byKey, null, e, timer, number, permits);
             throw e;
           } catch (Throwable e) {
-            completeBatch(byKey, null, e, overdue, number, permits);
+            completeBatch(byKey, null, e, timer, number, permits);
           }
         };
-    List<StoreKey> storeKeys = parts.stream().map(part -> part.run.storeKey()).toList();
+    List<StoreKey> storeKeys = loads.stream().map(load -> load.run.storeKey()).toList();
     List<Permit> scope =
-        parts.stream().map(part -> part.run.borrowablePermits()).reduce(permits, Permit::union);
+        loads.stream().map(load -> load.run.borrowablePermits()).reduce(permits, Permit::union);
     callerContext.run(
         () -> LoadStack.run(space, storeKeys, usesConfiguredLoader, scope, loading),
-        error -> completeBatch(byKey, null, error, overdue, number, permits));
+        error -> completeBatch(byKey, null, error, timer, number, permits));
   }
 
   /** Lets the next batch start after {@code maxLoadTime}. Returns null if the engine is closed. */
@@ -344,7 +344,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       Map<K, KeyLoad<K, V>> byKey,
       @Nullable Map<? extends K, ? extends @Nullable V> values,
       @Nullable Throwable error,
-      Environment.@Nullable Timer overdue,
+      Environment.@Nullable Timer timer,
       long number,
       List<Permit> permits) {
     permits.forEach(Permit::release);
@@ -369,8 +369,8 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
           }
           part.result.complete(value);
         });
-    if (overdue != null) {
-      overdue.cancel();
+    if (timer != null) {
+      timer.cancel();
     }
     onBatchEnded(number);
   }
@@ -393,12 +393,12 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
   private record BatchContext<K, V>(Map<K, KeyLoad<K, V>> byKey) implements BulkContext<K, V> {
     private KeyLoad<K, V> loadOf(K key) {
-      KeyLoad<K, V> part = byKey.get(key);
-      if (part == null) {
+      KeyLoad<K, V> load = byKey.get(key);
+      if (load == null) {
         throw new IllegalArgumentException(
             "this load was not asked for the key " + key + ": use the keys that it was given");
       }
-      return part;
+      return load;
     }
 
     @Override

@@ -326,14 +326,14 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /**
    * Registers a nested call's wait with each limiter whose permit an enclosing loader holds. Skips
-   * {@code own}, the limiter of the call's own cache.
+   * {@code ownLimiter}, the limiter of the call's own cache.
    */
-  void registerWaitWithOtherLimits(@Nullable LoadLimiter own) {
+  void registerWaitWithOtherLimits(@Nullable LoadLimiter ownLimiter) {
     if (!enclosingLoadPermits.isEmpty()) {
       endOtherLimitWaits =
           enclosingLoadPermits.stream()
               .map(permit -> permit.limiter)
-              .filter(limiter -> limiter != own)
+              .filter(limiter -> limiter != ownLimiter)
               .distinct()
               .map(limiter -> limiter.registerWait(this, null))
               .toList();

@@ -118,15 +118,15 @@ final class CallerResponder<K, V> {
    * Decides whether each caller keeps waiting, loads or fails, after the loads that it waited for
    * have ended without storing a value.
    *
-   * @param tally the packed counts of loads per outcome; see {@link UnstoredOutcome#decodeCount}
+   * @param counts the packed counts of loads per outcome; see {@link UnstoredOutcome#decodeCount}
    * @param granted whether this flight has the lease now, so that one caller can load here
    */
-  void onOtherLoadsStoredNothing(long tally, long loadNanos, boolean granted) {
+  void onOtherLoadsStoredNothing(long counts, long loadNanos, boolean granted) {
     // Process OVERLOADED first, so that any other outcome resets the key's overloaded state.
-    for (UnstoredOutcome ending :
+    for (UnstoredOutcome outcome :
         List.of(
             UnstoredOutcome.OVERLOADED, UnstoredOutcome.FAILED, UnstoredOutcome.NOT_CACHEABLE)) {
-      long loads = ending.decodeCount(tally);
+      long loads = outcome.decodeCount(counts);
       if (loads > 0) {
         List<Call<K, V>> waiters =
             callers.all().stream()
@@ -134,7 +134,7 @@ final class CallerResponder<K, V> {
                 .toList();
         table.waitPolicy.onNothingStored(
             key,
-            ending,
+            outcome,
             loads,
             loadNanos,
             waiters,
@@ -143,7 +143,7 @@ final class CallerResponder<K, V> {
                   granted && next.loadsAlone() && call == waiters.get(waiters.size() - 1);
               if (!loadsHere && !next.retries()) {
                 callers.remove(call);
-                redirect(call, next, ending);
+                redirect(call, next, outcome);
               }
             });
       }

@@ -21,8 +21,8 @@ final class CurrentLease {
     this.key = key;
   }
 
-  void set(FillLease granted) {
-    lease = granted;
+  void set(FillLease newLease) {
+    lease = newLease;
   }
 
   @Nullable FillLease get() {
@@ -68,18 +68,18 @@ final class CurrentLease {
   /**
    * Stops using the lease, and releases it in the store unless it is borrowed.
    *
-   * @param ending why the load stored nothing, for waiters in other processes; null to omit that
-   * @param coolDownMillis the failure backoff to start if {@code ending} is null
+   * @param outcome why the load stored nothing, for waiters in other processes; null to omit that
+   * @param coolDownMillis the failure backoff to start if {@code outcome} is null
    */
-  void release(@Nullable UnstoredOutcome ending, long coolDownMillis) {
+  void release(@Nullable UnstoredOutcome outcome, long coolDownMillis) {
     FillLease held = lease;
     lease = null;
     if (held == null) {
       return;
     }
     held.stopRenewing();
-    if (!held.borrowed && ending != null) {
-      writer.release(key, held.owner, ending);
+    if (!held.borrowed && outcome != null) {
+      writer.release(key, held.owner, outcome);
     } else if (!held.borrowed) {
       writer.release(key, held.owner, coolDownMillis);
     }

@@ -138,16 +138,17 @@ public final class FailureClassifier {
   /**
    * Returns whether a load has timed out or found its source unavailable. If a security exception
    * or a refused database login is among the failure's causes, the result is always false. That
-   * holds even for the types in {@code added}.
+   * holds even for the types in {@code overloadTypes}.
    *
-   * @param added further exception types that the application counts as an overload
+   * @param overloadTypes further exception types that the application counts as an overload
    */
-  public static boolean isOverload(Throwable failure, List<Class<? extends Throwable>> added) {
-    return classify(failure, added).overload();
+  public static boolean isOverload(
+      Throwable failure, List<Class<? extends Throwable>> overloadTypes) {
+    return classify(failure, overloadTypes).overload();
   }
 
   private static boolean matchesRules(
-      List<Throwable> causes, List<Class<? extends Throwable>> added) {
+      List<Throwable> causes, List<Class<? extends Throwable>> overloadTypes) {
     boolean counts = false;
     for (Throwable cause : causes) {
       for (Rule rule : RULES) {
@@ -158,7 +159,7 @@ public final class FailureClassifier {
           counts = true;
         }
       }
-      counts |= added.stream().anyMatch(type -> type.isInstance(cause));
+      counts |= overloadTypes.stream().anyMatch(type -> type.isInstance(cause));
     }
     return counts;
   }

@@ -55,16 +55,16 @@ final class FillWriter {
   /**
    * Stores a value. Callers do not wait for retries.
    *
-   * @param owned whether there is a lease to release if the value is not stored
+   * @param ownsLease whether there is a lease to release if the value is not stored
    * @param then receives the first outcome, or null if the store failed
    */
   void fill(
       FillRequest request,
       @Nullable MarkerSnapshot markers,
-      boolean owned,
+      boolean ownsLease,
       Consumer<@Nullable FillOutcome> then) {
     if (markers == null) {
-      fill(request, owned, then, FILL_RETRIES);
+      fill(request, ownsLease, then, FILL_RETRIES);
       return;
     }
     long ttl = request.ttlMillis();
@@ -74,13 +74,13 @@ final class FillWriter {
         entry ->
             fill(
                 new FillRequest(request.key(), request.owner(), entry, ttl),
-                owned,
+                ownsLease,
                 then,
                 FILL_RETRIES));
   }
 
   private void fill(
-      FillRequest request, boolean owned, Consumer<@Nullable FillOutcome> then, int retries) {
+      FillRequest request, boolean ownsLease, Consumer<@Nullable FillOutcome> then, int retries) {
     StoreKey key = request.key();
     // Never retry in an adopted cache, as that could restore a value that another client deleted.
     boolean adopted = cache.config().keyFormat() instanceof RawValues;
@@ -91,12 +91,12 @@ final class FillWriter {
         () -> gateway.store().fill(request),
         (outcome, error) -> {
           if (outcome == null && retries > 0 && !adopted && !engine.isClosed()) {
-            retryLater(() -> fill(request, owned, ignored -> {}, retries - 1), retries);
+            retryLater(() -> fill(request, ownsLease, ignored -> {}, retries - 1), retries);
           } else {
             cache.events().fillEnded(key, outcome);
             if (provesNotInvalidated(outcome)) {
               cache.local().dropLocalCopies(key);
-            } else if (owned) {
+            } else if (ownsLease) {
               releaseAfterFailedFill(request, outcome == null ? retries : 0);
             }
           }

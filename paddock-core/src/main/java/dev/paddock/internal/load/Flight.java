@@ -82,27 +82,27 @@ public final class Flight<K, V> {
     this.responder = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);
     this.hedging = new Hedging<>(this, table, callers, responder, serial);
-    FlightContext<K, V> parts =
+    FlightContext<K, V> context =
         new FlightContext<>(
             table, key, mode, entryToRefresh, serial, callers, responder, hedging, timeouts, lease);
-    this.acquireStage = new AcquireStage<>(this, parts, lastReadMissed);
-    this.supervisor = new LoadSupervisor<>(this, parts);
+    this.acquireStage = new AcquireStage<>(this, context, lastReadMissed);
+    this.supervisor = new LoadSupervisor<>(this, context);
   }
 
   // Any thread may call the methods from here up to and including detachOtherFlights.
 
   /** Starts the flight as soon as {@code limit}, if any, has a permit for it. */
   void begin(
-      List<Call<K, V>> first,
+      List<Call<K, V>> firstCalls,
       @Nullable BackgroundLoad<K, V> refresh,
       Bulkhead.@Nullable CacheLimit limit) {
     serial.execute(
         () -> {
           boolean joined = !callers.isEmpty();
           backgroundLoad = refresh;
-          first.forEach(this::addLateCaller);
+          firstCalls.forEach(this::addLateCaller);
           acquireStage.setSkipStore(
-              !first.isEmpty()
+              !firstCalls.isEmpty()
                   && callers.all().stream().allMatch(call -> call.nextAttempt.skipsStore()));
           if (engine.isClosed()) {
             abort();
