@@ -156,7 +156,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runIfAcquired(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return newWorkRunner(name).run(name, options, withoutResult(work));
+    return newWorkRunner(name).run(name, options, toLeaseWork(work));
   }
 
   /**
@@ -184,7 +184,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runExclusively(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return newWorkRunner(name).runExclusively(name, options, withoutResult(work));
+    return newWorkRunner(name).runExclusively(name, options, toLeaseWork(work));
   }
 
   /**
@@ -199,7 +199,7 @@ public final class LeaseLock implements AutoCloseable {
     return newWorkRunner(name).runExclusively(name, options, requireNonNull(work, "work"));
   }
 
-  private static <X extends Exception> LeaseWork<Void, X> withoutResult(LeaseTask<X> work) {
+  private static <X extends Exception> LeaseWork<Void, X> toLeaseWork(LeaseTask<X> work) {
     requireNonNull(work, "work");
     return lease -> {
       work.run(lease);

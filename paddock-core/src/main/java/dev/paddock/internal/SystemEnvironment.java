@@ -21,12 +21,12 @@ public final class SystemEnvironment implements Environment {
   private static final int MAX_WORKERS = 1024;
 
   private final SecureRandom random = new SecureRandom();
-  private final ScheduledThreadPoolExecutor timers;
+  private final ScheduledThreadPoolExecutor timerExecutor;
   private final ExecutorService threadPool;
   private final Executor executor;
 
-  private SystemEnvironment(ScheduledThreadPoolExecutor timers, ExecutorService executor) {
-    this.timers = timers;
+  private SystemEnvironment(ScheduledThreadPoolExecutor timerExecutor, ExecutorService executor) {
+    this.timerExecutor = timerExecutor;
     this.threadPool = executor;
     this.executor =
         executor instanceof ThreadPoolExecutor
@@ -36,7 +36,7 @@ public final class SystemEnvironment implements Environment {
 
   public static SystemEnvironment create() {
     ScheduledThreadPoolExecutor timers =
-        new ScheduledThreadPoolExecutor(1, daemonThreadFactory("paddock-timer"));
+        new ScheduledThreadPoolExecutor(1, newDaemonFactory("paddock-timer"));
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return new SystemEnvironment(timers, newExecutor());
@@ -48,11 +48,11 @@ public final class SystemEnvironment implements Environment {
           Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
     } catch (ReflectiveOperationException e) {
       // Use platform threads on Java 17 to 20, which have no virtual threads.
-      return Executors.newCachedThreadPool(daemonThreadFactory("paddock-worker"));
+      return Executors.newCachedThreadPool(newDaemonFactory("paddock-worker"));
     }
   }
 
-  private static ThreadFactory daemonThreadFactory(String name) {
+  private static ThreadFactory newDaemonFactory(String name) {
     AtomicLong count = new AtomicLong();
     return task -> {
       Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
@@ -74,7 +74,7 @@ public final class SystemEnvironment implements Environment {
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
     Future<?> future =
-        timers.schedule(() -> runTimer(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+        timerExecutor.schedule(() -> runTimer(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
     return () -> cancel(future);
   }
 
@@ -84,7 +84,7 @@ public final class SystemEnvironment implements Environment {
       task.run();
     } catch (RuntimeException | Error e) {
       // Report no failures after close(), because any task that submits more work then fails.
-      if (!timers.isShutdown()) {
+      if (!timerExecutor.isShutdown()) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
       }
@@ -114,7 +114,7 @@ public final class SystemEnvironment implements Environment {
 
   @Override
   public void close() {
-    timers.shutdown();
+    timerExecutor.shutdown();
     threadPool.shutdown();
   }
 }

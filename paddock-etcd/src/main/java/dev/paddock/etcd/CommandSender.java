@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 final class CommandSender {
   private static final int MAX_HEDGED_ATTEMPTS = 5;
 
-  private final EtcdClients members;
+  private final EtcdClients clients;
   private final Environment environment;
   private final Duration timeout;
 
-  CommandSender(EtcdClients members, Environment environment, Duration timeout) {
-    this.members = members;
+  CommandSender(EtcdClients clients, Environment environment, Duration timeout) {
+    this.clients = clients;
     this.environment = environment;
     this.timeout = timeout;
   }
@@ -61,7 +61,7 @@ final class CommandSender {
     private final String lockName;
     private final Function<Client, ? extends CompletionStage<T>> command;
     private final Consumer<T> onExtraReply;
-    private final int firstMember = members.preferredIndex();
+    private final int firstMember = clients.preferredIndex();
     private final AtomicInteger attempts = new AtomicInteger();
     private final Set<Integer> membersWithTlsFailure = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable lastError;
@@ -94,14 +94,14 @@ final class CommandSender {
         result.completeExceptionally(EtcdErrors.closed(operation, lockName));
         return;
       }
-      sendToNextMember(members.size() - 1);
+      sendToNextMember(clients.size() - 1);
     }
 
     private void sendToNextMember(int failoversLeft) {
       int member = firstMember + attempts.getAndIncrement();
       CompletionStage<T> sent;
       try {
-        sent = command.apply(members.client(member));
+        sent = command.apply(clients.client(member));
       } catch (RuntimeException e) {
         sent = CompletableFuture.failedFuture(e);
       }
@@ -112,24 +112,24 @@ final class CommandSender {
               return;
             }
             if (!result.isDone()) {
-              members.recordFailover(firstMember, member);
+              clients.recordFailover(firstMember, member);
             }
             if (!result.complete(reply)) {
               onExtraReply.accept(reply);
             }
           });
       if (member != firstMember) {
-        members.resetReconnectBackoff();
+        clients.resetReconnectBackoff();
       }
     }
 
     private void onError(int member, Throwable error, int failoversLeft) {
       lastError = error;
       if (EtcdErrors.tlsCause(error) != null) {
-        membersWithTlsFailure.add(member % members.size());
+        membersWithTlsFailure.add(member % clients.size());
       }
-      if (!EtcdErrors.isUnavailable(error) || membersWithTlsFailure.size() == members.size()) {
-        members.resetReconnectBackoff();
+      if (!EtcdErrors.isUnavailable(error) || membersWithTlsFailure.size() == clients.size()) {
+        clients.resetReconnectBackoff();
         result.completeExceptionally(EtcdErrors.of(operation, lockName, error));
       } else if (failoversLeft > 0 && !result.isDone()) {
         sendToNextMember(failoversLeft - 1);

@@ -66,7 +66,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
   private static final int MAX_ROUND_TRIPS = 3;
 
-  private final EtcdClients members;
+  private final EtcdClients clients;
   private final long operationTimeoutMillis;
   private final boolean ownsClients;
   private final String address;
@@ -83,23 +83,23 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       String address,
       Environment environment,
       StoreOptions options) {
-    this.members = new EtcdClients(clientList, environment);
+    this.clients = new EtcdClients(clientList, environment);
     this.operationTimeoutMillis = options.commandTimeout().toMillis() * MAX_ROUND_TRIPS;
     this.ownsClients = ownsClients;
     this.address = address;
     this.environment = environment;
-    this.commands = new CommandSender(members, environment, options.commandTimeout());
-    this.watches = new WatchRegistry(members, environment);
+    this.commands = new CommandSender(clients, environment, options.commandTimeout());
+    this.watches = new WatchRegistry(clients, environment);
   }
 
   /** Tests the connection with a read, which needs a majority of the members. */
   CompletionStage<?> checkConnection(Duration timeout) {
-    return new CommandSender(members, environment, timeout)
+    return new CommandSender(clients, environment, timeout)
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
   }
 
   CompletableFuture<Boolean> checkVersions(Duration timeout) {
-    return new VersionChecker(members, address, timeout).warnIfUnsafe();
+    return new VersionChecker(clients, address, timeout).warnIfUnsafe();
   }
 
   @Override
@@ -404,7 +404,8 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       removeAttempt(owner, attempt);
       return CompletableFuture.completedFuture(false);
     }
-    ByteSequence value = new LeaseRecord(owner, attempt.initialTtlSeconds(), attempt.holderLabel()).value();
+    ByteSequence value =
+        new LeaseRecord(owner, attempt.initialTtlSeconds(), attempt.holderLabel()).value();
     return deleteIfValueMatches(name, value)
         .thenCompose(
             deleted -> {
@@ -612,7 +613,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       watches.close();
       attempts.clear();
       if (ownsClients) {
-        members.close();
+        clients.close();
       }
     }
   }

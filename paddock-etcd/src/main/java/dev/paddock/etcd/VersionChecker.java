@@ -23,13 +23,13 @@ final class VersionChecker {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final Pattern VERSION = Pattern.compile("(\\d{1,6})\\.(\\d{1,6})\\.(\\d{1,6})");
 
-  private final EtcdClients members;
+  private final EtcdClients clients;
   private final String address;
   private final Duration timeout;
   private final Set<String> warnedVersions = ConcurrentHashMap.newKeySet();
 
-  VersionChecker(EtcdClients members, String address, Duration timeout) {
-    this.members = members;
+  VersionChecker(EtcdClients clients, String address, Duration timeout) {
+    this.clients = clients;
     this.address = address;
     this.timeout = timeout;
   }
@@ -50,8 +50,8 @@ final class VersionChecker {
    * other, unreachable members do not delay connecting. The future never fails.
    */
   CompletableFuture<Boolean> warnIfUnsafe() {
-    int preferred = members.preferredIndex();
-    for (int i = 1; i < members.size(); i++) {
+    int preferred = clients.preferredIndex();
+    for (int i = 1; i < clients.size(); i++) {
       var unused = warnIfUnsafe(preferred + i);
     }
     return warnIfUnsafe(preferred);
@@ -63,7 +63,7 @@ final class VersionChecker {
       // Call gRPC directly. jetcd's status call needs the member's address, which an application's
       // client does not reveal.
       ClientCalls.asyncUnaryCall(
-          members
+          clients
               .channel(member)
               .newCall(
                   MaintenanceGrpc.getStatusMethod(),

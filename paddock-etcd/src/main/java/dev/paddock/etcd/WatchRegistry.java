@@ -16,13 +16,13 @@ import java.util.function.Consumer;
 
 /** Notifies a lock's waiters and holder when its key is deleted from etcd. Thread-safe. */
 final class WatchRegistry {
-  private final EtcdClients members;
+  private final EtcdClients clients;
   private final Environment environment;
   private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
-  WatchRegistry(EtcdClients members, Environment environment) {
-    this.members = members;
+  WatchRegistry(EtcdClients clients, Environment environment) {
+    this.clients = clients;
     this.environment = environment;
   }
 
@@ -108,7 +108,7 @@ final class WatchRegistry {
   private Runnable watch(String name, long revision, KeyWatch.Listener listener) {
     KeyWatch watch =
         new KeyWatch(
-            () -> members.client(members.preferredIndex()).getWatchClient(),
+            () -> clients.client(clients.preferredIndex()).getWatchClient(),
             environment,
             LeaseRecord.key(name),
             listener);

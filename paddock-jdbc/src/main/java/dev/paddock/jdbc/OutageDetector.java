@@ -22,31 +22,31 @@ final class OutageDetector {
   private static final long SLOW_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Environment env;
-  private final AtomicLong successes = new AtomicLong();
+  private final AtomicLong successCount = new AtomicLong();
   private final AtomicBoolean probing = new AtomicBoolean();
 
   /** A function that pings the failed server, or null if there is no outage. */
-  private volatile @Nullable Supplier<CompletionStage<?>> pingFailedServer;
+  private volatile @Nullable Supplier<CompletionStage<?>> serverPing;
 
   OutageDetector(Environment env) {
     this.env = env;
   }
 
   boolean isInOutage() {
-    return pingFailedServer != null;
+    return serverPing != null;
   }
 
   CompletableFuture<Integer> observe(
       CompletableFuture<Integer> delivery, Supplier<CompletionStage<?>> pingItsServer) {
-    long before = successes.get();
+    long before = successCount.get();
     long beganNanos = env.nanoTime();
     return delivery.thenApply(
         confirmed -> {
           if (confirmed > 0) {
             recordSuccess();
-          } else if (successes.get() == before
+          } else if (successCount.get() == before
               && env.nanoTime() - beganNanos >= SLOW_FAILURE_NANOS) {
-            pingFailedServer = pingItsServer;
+            serverPing = pingItsServer;
           }
           return confirmed;
         });
@@ -58,7 +58,7 @@ final class OutageDetector {
    * late, and evict a value that the thread has put since its commit.
    */
   void probe() {
-    Supplier<CompletionStage<?>> ping = pingFailedServer;
+    Supplier<CompletionStage<?>> ping = serverPing;
     if (ping != null && probing.compareAndSet(false, true)) {
       ping.get()
           .whenComplete(
@@ -72,7 +72,7 @@ final class OutageDetector {
   }
 
   private void recordSuccess() {
-    successes.incrementAndGet();
-    pingFailedServer = null;
+    successCount.incrementAndGet();
+    serverPing = null;
   }
 }

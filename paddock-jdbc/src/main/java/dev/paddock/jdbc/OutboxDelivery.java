@@ -133,7 +133,7 @@ final class OutboxDelivery {
   }
 
   /** Reads the {@link Generation} of a row's Redis server. The result is null if that fails. */
-  CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
+  CompletableFuture<@Nullable Generation> tryReadGeneration(OutboxRow row) {
     return decode(row)
         .thenCompose(
             message ->

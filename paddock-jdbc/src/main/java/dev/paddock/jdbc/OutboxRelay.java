@@ -182,7 +182,7 @@ final class OutboxRelay {
     }
     // All rows in this state went to the same server, so one check for a restart covers them all.
     return thenOnExecutor(
-        delivery.currentGeneration(head),
+        delivery.tryReadGeneration(head),
         generation -> {
           if (generation == null) {
             return completedFuture(false);

@@ -125,7 +125,7 @@ final class CacheMeters {
     String aboutStarted = "Loads started, with or without a lease";
     loadsWithLease = meters.counter(started, aboutStarted, "leased", "true");
     loadsWithoutLease = meters.counter(started, aboutStarted, "leased", "false");
-    meters.gauge("paddock.load.active", "Loads in progress in this process", loadsActive);
+    meters.registerGauge("paddock.load.active", "Loads in progress in this process", loadsActive);
     for (LoadEnd end : EnumSet.complementOf(EnumSet.of(LoadEnd.AVOIDED))) {
       loadTimeByOutcome.put(
           end, meters.timer("paddock.load", "Loads, by how they ended", "end", end));
@@ -145,13 +145,13 @@ final class CacheMeters {
     String fill = "paddock.fill";
     String aboutFill = "Attempts to store a loaded value, by outcome";
     fillsByOutcome =
-        MeterFactory.meterPerEnumConstant(
+        MeterFactory.createPerConstant(
             FillOutcome.class, outcome -> meters.counter(fill, aboutFill, "outcome", outcome));
     fillsWithUnknownOutcome = meters.counter(fill, aboutFill, "outcome", "unknown");
     valuesNotStored = meters.counter("paddock.not.stored", "Loaded values that may not be stored");
 
     waitTimeByOutcome =
-        MeterFactory.meterPerEnumConstant(
+        MeterFactory.createPerConstant(
             WaitEnd.class,
             end ->
                 meters.timer(
@@ -159,7 +159,7 @@ final class CacheMeters {
     degradedToFailure = registerDegradedCounter(meters, Degraded.How.FAILED);
     degradedToLoad = registerDegradedCounter(meters, Degraded.How.LOAD);
     extraLoads =
-        MeterFactory.meterPerEnumConstant(
+        MeterFactory.createPerConstant(
             ExtraLoad.Cause.class,
             cause ->
                 meters.counter(
@@ -180,7 +180,7 @@ final class CacheMeters {
     failuresByOperation = registerFailureCounters(meters, "failed", STORE_OPERATIONS);
     unknownOutcomesByOperation = registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
     if (!adopted) {
-      var unused = nativeMeters();
+      var unused = getOrCreateNativeMeters();
     }
   }
 
@@ -197,7 +197,7 @@ final class CacheMeters {
       MeterFactory meters, String outcome, String[] operations) {
     String about = "Commands that failed, or had no answer in time (unknown)";
     MeterFactory ended = meters.withTag("outcome", outcome);
-    return MeterFactory.meterPerName(
+    return MeterFactory.createPerName(
         operations, op -> ended.counter("paddock.store.failed", about, "operation", op));
   }
 
@@ -205,7 +205,7 @@ final class CacheMeters {
    * Returns the {@link NativeCacheMeters}. They are registered on first use, because an adopted
    * cache rarely needs them. If two threads race, registering twice is harmless.
    */
-  private NativeCacheMeters nativeMeters() {
+  private NativeCacheMeters getOrCreateNativeMeters() {
     NativeCacheMeters known = nativeMeters;
     if (known == null) {
       known = new NativeCacheMeters(meters, springCounters);
@@ -223,7 +223,7 @@ final class CacheMeters {
       misses.increment();
       springCounters.recordMiss();
     } else if (event instanceof CacheEvent.NearHit) {
-      nativeMeters().count(event);
+      getOrCreateNativeMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
       MeterFactory.meterFor(waitTimeByOutcome, wait.end()).record(wait.duration());
     } else if (!countIfLoadEvent(event) && !countIfLeaseEvent(event)) {
@@ -326,7 +326,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
       invalidationQueueOverflows.increment();
     } else {
-      nativeMeters().count(event);
+      getOrCreateNativeMeters().count(event);
     }
   }
 }

@@ -35,9 +35,9 @@ final class LeaseMeters {
     String aboutWait = "How long callers asked and waited for a lease, by outcome";
     acquiredWaitTime = meters.timer(wait, aboutWait, "outcome", "acquired");
     refusedWaitTime = meters.timer(wait, aboutWait, "outcome", "refused");
-    meters.gauge("paddock.lease.active", "Leases held by this process", activeLeases);
+    meters.registerGauge("paddock.lease.active", "Leases held by this process", activeLeases);
     holdTimeByOutcome =
-        MeterFactory.meterPerEnumConstant(
+        MeterFactory.createPerConstant(
             LeaseOutcome.class,
             outcome ->
                 meters.timer(
@@ -47,7 +47,7 @@ final class LeaseMeters {
             "paddock.lease.margin", "Validity remaining when leases were released; 0 if expired");
     extensionCount = meters.counter("paddock.lease.extended", "Extensions of leases");
     lossesByReason =
-        MeterFactory.meterPerEnumConstant(
+        MeterFactory.createPerConstant(
             LeaseEvent.LossReason.class,
             reason ->
                 meters.counter(
@@ -57,10 +57,10 @@ final class LeaseMeters {
     MeterFactory surelyFailed = meters.withTag("outcome", "failed");
     MeterFactory perhapsDone = meters.withTag("outcome", "unknown");
     failuresByOperation =
-        MeterFactory.meterPerName(
+        MeterFactory.createPerName(
             STORE_OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
     unknownOutcomesByOperation =
-        MeterFactory.meterPerName(
+        MeterFactory.createPerName(
             STORE_OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
     String aboutCleaned = "Releases retried after an unknown outcome, by result";

@@ -95,7 +95,7 @@ final class MeterFactory {
     return builder.register(registry);
   }
 
-  void gauge(String name, String description, AtomicInteger value) {
+  void registerGauge(String name, String description, AtomicInteger value) {
     Gauge.builder(name, value, AtomicInteger::get)
         .description(description)
         .tags(tags)
@@ -103,7 +103,7 @@ final class MeterFactory {
         .register(registry);
   }
 
-  void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
+  void registerGauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
     Gauge.builder(name, value::getAsDouble)
         .description(description)
         .baseUnit(unit)
@@ -111,7 +111,7 @@ final class MeterFactory {
         .register(registry);
   }
 
-  void functionCounter(String name, String description, DoubleSupplier value) {
+  void registerCounter(String name, String description, DoubleSupplier value) {
     // Micrometer holds the observed object only weakly. Pass the registry as a stand-in, because
     // the registry is not garbage-collected while the counter is in use.
     FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
@@ -120,8 +120,7 @@ final class MeterFactory {
         .register(registry);
   }
 
-  static <E extends Enum<E>, M> Map<E, M> meterPerEnumConstant(
-      Class<E> values, Function<E, M> meter) {
+  static <E extends Enum<E>, M> Map<E, M> createPerConstant(Class<E> values, Function<E, M> meter) {
     Map<E, M> all = new EnumMap<>(values);
     for (E value : values.getEnumConstants()) {
       all.put(value, meter.apply(value));
@@ -129,7 +128,7 @@ final class MeterFactory {
     return all;
   }
 
-  static <M> Map<String, M> meterPerName(String[] names, Function<String, M> meter) {
+  static <M> Map<String, M> createPerName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {
       all.put(name.toUpperCase(Locale.ROOT), meter.apply(name));

@@ -24,7 +24,7 @@ final class NativeCacheMeters {
   private final Counter readsServedDuringOutage;
   private final Timer staleAge;
   private final Counter outdatedEntries;
-  private final Counter lostMarkerMisses;
+  private final Counter missesFromLostMarkers;
   private final Counter degradedToFallback;
   private final Counter degradedToStale;
   private final Counter hardInvalidations;
@@ -44,7 +44,7 @@ final class NativeCacheMeters {
     outdatedEntries =
         meters.counter(
             "paddock.outdated", "Stored entries outdated by a tag, or by clearing the cache");
-    lostMarkerMisses =
+    missesFromLostMarkers =
         meters.counter("paddock.marker.lost", "Misses caused by a lost tag or cache marker");
     degradedToFallback = CacheMeters.registerDegradedCounter(meters, Degraded.How.FALLBACK);
     degradedToStale = CacheMeters.registerDegradedCounter(meters, Degraded.How.STALE);
@@ -80,7 +80,7 @@ final class NativeCacheMeters {
     } else if (event instanceof CacheEvent.Outdated) {
       outdatedEntries.increment();
     } else if (event instanceof CacheEvent.MarkerLost) {
-      lostMarkerMisses.increment();
+      missesFromLostMarkers.increment();
     } else if (event instanceof Degraded how) {
       (how.how() == Degraded.How.STALE ? degradedToStale : degradedToFallback).increment();
     } else if (event instanceof CacheEvent.Invalidated invalidated) {

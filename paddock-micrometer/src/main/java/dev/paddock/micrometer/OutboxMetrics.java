@@ -22,10 +22,10 @@ public final class OutboxMetrics {
    */
   public static void monitor(PaddockMetrics metrics, String name, Supplier<OutboxState> state) {
     requireNonNull(state, "state");
-    MeterFactory meters = metrics.meters().withTag("outbox", name);
-    meters.gauge(
+    MeterFactory meters = metrics.meterFactory().withTag("outbox", name);
+    meters.registerGauge(
         "paddock.outbox.backlog", "Undelivered rows", null, () -> (double) state.get().backlog());
-    meters.gauge(
+    meters.registerGauge(
         "paddock.outbox.age",
         "Age of the oldest undelivered row",
         "seconds",
@@ -34,12 +34,12 @@ public final class OutboxMetrics {
     String about = "Deliveries by this process, by outcome";
     meters
         .withTag("outcome", "delivered")
-        .functionCounter(delivery, about, () -> (double) state.get().delivered());
+        .registerCounter(delivery, about, () -> (double) state.get().delivered());
     meters
         .withTag("outcome", "repeated")
-        .functionCounter(delivery, about, () -> (double) state.get().repeated());
+        .registerCounter(delivery, about, () -> (double) state.get().repeated());
     meters
         .withTag("outcome", "failed")
-        .functionCounter(delivery, about, () -> (double) state.get().failures());
+        .registerCounter(delivery, about, () -> (double) state.get().failures());
   }
 }

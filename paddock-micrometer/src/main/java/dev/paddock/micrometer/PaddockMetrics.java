@@ -49,7 +49,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   private final MeterRegistry registry;
   private final Tags tags;
-  private final MeterFactory meters;
+  private final MeterFactory meterFactory;
   private final StateGauges stateGauges;
   private final @Nullable String cacheManagerName;
   private final @Nullable Function<? super String, String> leaseTagMapper;
@@ -64,18 +64,18 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private PaddockMetrics(Builder builder) {
     registry = builder.registry;
     tags = builder.tags;
-    meters = new MeterFactory(registry, tags, builder.histograms);
-    stateGauges = new StateGauges(meters);
+    meterFactory = new MeterFactory(registry, tags, builder.publishesHistograms);
+    stateGauges = new StateGauges(meterFactory);
     cacheManagerName = builder.publishesSpringMeters ? builder.cacheManagerOrDefault() : null;
     leaseTagMapper = builder.leaseTag;
-    meters.gauge(
+    meterFactory.registerGauge(
         "paddock.breaker.open",
         "Open circuit breakers; each shard has one",
         null,
         () -> stateGauges.openBreakerCount().orElseGet(openBreakerCount::get));
     breakerOpenings =
-        meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
-    builder.caches.forEach(this::cacheMeters);
+        meterFactory.counter("paddock.breaker.opened", "How often a circuit breaker opened");
+    builder.caches.forEach(this::getOrCreateMeters);
   }
 
   /** Creates a listener with default settings that registers its meters in the given registry. */
@@ -126,8 +126,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     metersByCache.computeIfAbsent(cache, absent -> createMeters(cache, adopted));
   }
 
-  MeterFactory meters() {
-    return meters;
+  MeterFactory meterFactory() {
+    return meterFactory;
   }
 
   @Override
@@ -142,7 +142,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       }
       return;
     }
-    cacheMeters(event.cache()).count(event);
+    getOrCreateMeters(event.cache()).count(event);
     if (!(event instanceof CacheEvent.Hit || event instanceof CacheEvent.NearHit)) {
       stateGauges.registerOnFirstEvent(event.cache());
     }
@@ -150,10 +150,10 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   @Override
   public void onEvent(LeaseEvent event) {
-    leaseMeters(event.name()).count(event);
+    getOrCreateLeaseMeters(event.name()).count(event);
   }
 
-  private CacheMeters cacheMeters(String cache) {
+  private CacheMeters getOrCreateMeters(String cache) {
     CacheMeters known = metersByCache.get(cache);
     return known != null
         ? known
@@ -163,7 +163,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   private CacheMeters createMeters(String cache, boolean adopted) {
     return new CacheMeters(
-        meters,
+        meterFactory,
         cache,
         cacheManagerName == null
             ? SpringCounters.noOp(cache)
@@ -171,12 +171,12 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         adopted);
   }
 
-  private LeaseMeters leaseMeters(String name) {
+  private LeaseMeters getOrCreateLeaseMeters(String name) {
     if (leaseTagMapper == null) {
       LeaseMeters known = metersByLeaseTag.get("");
       return known != null
           ? known
-          : metersByLeaseTag.computeIfAbsent("", all -> new LeaseMeters(meters));
+          : metersByLeaseTag.computeIfAbsent("", all -> new LeaseMeters(meterFactory));
     }
     String value = leaseTagMapper.apply(name);
     if (value == null || value.isEmpty()) {
@@ -189,7 +189,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     String bounded =
         metersByLeaseTag.size() < MAX_LEASE_TAG_VALUES ? value : MeterFactory.OTHER_TAG_VALUE;
     return metersByLeaseTag.computeIfAbsent(
-        bounded, tag -> new LeaseMeters(meters.withTag("lease", tag)));
+        bounded, tag -> new LeaseMeters(meterFactory.withTag("lease", tag)));
   }
 
   /** Builds a {@link PaddockMetrics}. Not thread-safe. */
@@ -198,7 +198,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
     private final MeterRegistry registry;
     private Tags tags = Tags.empty();
-    private boolean histograms = true;
+    private boolean publishesHistograms = true;
     private boolean publishesSpringMeters = true;
     private @Nullable String cacheManager;
     private @Nullable Function<? super String, String> leaseTag;
@@ -225,7 +225,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
      * time series. They do by default.
      */
     public Builder histograms(boolean on) {
-      histograms = on;
+      publishesHistograms = on;
       return this;
     }
 

@@ -16,14 +16,14 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 final class StateGauges {
-  private final MeterFactory meters;
+  private final MeterFactory meterFactory;
   private final Map<Paddock, ToIntFunction<String>> queueSizesByPaddock = new ConcurrentHashMap<>();
   private final Set<String> cachesWithEvents = ConcurrentHashMap.newKeySet();
   private final Set<String> registeredCaches = ConcurrentHashMap.newKeySet();
   private final Set<String> registeredLimits = ConcurrentHashMap.newKeySet();
 
-  StateGauges(MeterFactory meters) {
-    this.meters = meters;
+  StateGauges(MeterFactory meterFactory) {
+    this.meterFactory = meterFactory;
   }
 
   void monitor(Paddock paddock, ToIntFunction<String> queueSize) {
@@ -73,9 +73,9 @@ final class StateGauges {
     for (var cache : paddock.caches()) {
       String name = cache.name();
       if (registeredCaches.add(name)) {
-        meters
+        meterFactory
             .withTag("cache", name)
-            .gauge(
+            .registerGauge(
                 "paddock.invalidation.pending",
                 "Invalidations waiting for replay",
                 null,
@@ -99,8 +99,8 @@ final class StateGauges {
   }
 
   private void registerLoadLimitGauges(String name) {
-    MeterFactory limit = meters.withTag("limit", name);
-    limit.gauge(
+    MeterFactory limit = meterFactory.withTag("limit", name);
+    limit.registerGauge(
         "paddock.limit.permits",
         "Size of the fleet-wide limit",
         null,
@@ -109,11 +109,13 @@ final class StateGauges {
     String about = "Loads of this process under the limit";
     limit
         .withTag("state", "running")
-        .gauge(loads, about, null, () -> limitStates(name).mapToInt(LoadLimitState::running).sum());
+        .registerGauge(
+            loads, about, null, () -> limitStates(name).mapToInt(LoadLimitState::running).sum());
     limit
         .withTag("state", "queued")
-        .gauge(loads, about, null, () -> limitStates(name).mapToInt(LoadLimitState::queued).sum());
-    limit.gauge(
+        .registerGauge(
+            loads, about, null, () -> limitStates(name).mapToInt(LoadLimitState::queued).sum());
+    limit.registerGauge(
         "paddock.limit.degraded",
         "1 while this process uses its last known share",
         null,

@@ -31,7 +31,7 @@ final class ChangePublisher {
   private final Environment environment;
 
   /** For each channel, the nanoTime when Redis last rejected a PUBLISH, for example by ACL. */
-  private final Map<ByteBuffer, Long> lastRejectionNanos = new ConcurrentHashMap<>();
+  private final Map<ByteBuffer, Long> rejectedAtNanos = new ConcurrentHashMap<>();
 
   ChangePublisher(RedisTransport transport, Environment environment) {
     this.transport = transport;
@@ -39,7 +39,7 @@ final class ChangePublisher {
   }
 
   void publish(byte[] channel, byte[] message) {
-    Long refused = lastRejectionNanos.get(ByteBuffer.wrap(channel));
+    Long refused = rejectedAtNanos.get(ByteBuffer.wrap(channel));
     if (refused != null && environment.nanoTime() - refused < REJECTION_BACKOFF_NANOS) {
       return;
     }
@@ -57,7 +57,7 @@ final class ChangePublisher {
     boolean first =
         error instanceof RedisReplyException reply
             && ClusterError.of(reply).kind() == ClusterError.Kind.OTHER
-            && lastRejectionNanos.put(ByteBuffer.wrap(channel), environment.nanoTime()) == null;
+            && rejectedAtNanos.put(ByteBuffer.wrap(channel), environment.nanoTime()) == null;
     log.log(
         first ? System.Logger.Level.INFO : System.Logger.Level.DEBUG,
         () ->

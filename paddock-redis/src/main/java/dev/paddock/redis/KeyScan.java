@@ -27,10 +27,10 @@ record KeyScan(
     RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean scansLeases) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
 
-  CompletionStage<KeyPage> nextPage(@Nullable String cursor) {
+  CompletionStage<KeyPage> readPage(@Nullable String cursor) {
     if (cursor != null) {
       int space = cursor.indexOf(' ');
-      return nextPage(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
+      return readPage(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
     }
     return new ServerGenerations(transport, scripts, ValueFormat.ADOPTED)
         .isTopologyKnown(routingKeyFor(0))
@@ -42,11 +42,11 @@ record KeyScan(
                     null,
                     false);
               }
-              return nextPage(0, "0");
+              return readPage(0, "0");
             });
   }
 
-  private CompletionStage<KeyPage> nextPage(int slot, String cursor) {
+  private CompletionStage<KeyPage> readPage(int slot, String cursor) {
     byte[] values = ValueFormat.ADOPTED.valueKey(pattern);
     byte[][] args = {
       bytes(cursor),

@@ -550,7 +550,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
     return form == ValueFormat.ADOPTED
-        ? new KeyScan(transport, scripts, pattern, leased).nextPage(cursor)
+        ? new KeyScan(transport, scripts, pattern, leased).readPage(cursor)
         : FillStore.super.scan(pattern, leased, cursor);
   }
 

@@ -382,7 +382,7 @@ final class RedlockAcquire {
 
   private void completeAsHeld() {
     abortAndRelease();
-    result.complete(heldReply());
+    result.complete(buildHeldReply());
   }
 
   private void resolveSplitVote() {
@@ -390,7 +390,7 @@ final class RedlockAcquire {
     List<RedlockServer> unsure = serversThatMayHoldLease();
     unsure.removeIf(server -> isGrantedBy(server.index()));
     retrier.release(unsure, request.name(), request.owner(), request.leaseMillis());
-    LeaseReply held = heldReply();
+    LeaseReply held = buildHeldReply();
     new SplitVoteResolver(
             group, retrier, request, votes, startNanos + 2 * group.commandTimeoutNanos())
         .releaseAndCheckHeld(lastVoteNanos - startNanos)
@@ -398,7 +398,7 @@ final class RedlockAcquire {
   }
 
   /** Builds a HELD reply with the time until the lock is free on a majority of the servers. */
-  private LeaseReply heldReply() {
+  private LeaseReply buildHeldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
       if (isHeldByOther(i) || isGrantedBy(i)) {

@@ -207,7 +207,7 @@ final class RedlockBootstrapper {
               CountersReply own = all.get(server);
               return group.callReadmitScript(
                   server,
-                  RedlockMonitor.readmitArguments(what, own == null ? "" : own.runId(), counters));
+                  RedlockMonitor.encodeReadmitArgs(what, own == null ? "" : own.runId(), counters));
             }),
         replies -> {
           List<String> others = new ArrayList<>();

@@ -181,7 +181,7 @@ final class RedlockMonitor {
           .start()
           .thenCompose(
               counters ->
-                  group.callReadmitScript(server, readmitArguments("REPAIR", runId, counters)))
+                  group.callReadmitScript(server, encodeReadmitArgs("REPAIR", runId, counters)))
           .thenApply(
               repaired ->
                   repaired.status() == ReadmitStatus.VOTING
@@ -190,7 +190,7 @@ final class RedlockMonitor {
     }
   }
 
-  static byte[][] readmitArguments(String action, String runId, Map<String, Long> counters) {
+  static byte[][] encodeReadmitArgs(String action, String runId, Map<String, Long> counters) {
     List<byte[]> all = new ArrayList<>();
     all.add(RedlockGroup.ascii(action));
     all.add(RedlockGroup.ascii(runId));

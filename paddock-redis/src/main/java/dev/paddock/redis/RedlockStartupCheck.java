@@ -29,7 +29,7 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
   private final List<RedlockServer> responders = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
   private Environment.@Nullable Timer slowServerTimer;
-  private boolean majorityIsEnough;
+  private boolean slowServerWaitOver;
   private int answerCount;
 
   RedlockStartupCheck(RedlockGroup group, Duration connectTimeout) {
@@ -65,7 +65,7 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
                   () ->
                       serial.execute(
                           () -> {
-                            majorityIsEnough = true;
+                            slowServerWaitOver = true;
                             completeIfDecided();
                           }),
                   waitForAll
@@ -112,7 +112,7 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
       }
     }
     if (responders.size() == group.size()
-        || (responders.size() >= group.majority() && majorityIsEnough)) {
+        || (responders.size() >= group.majority() && slowServerWaitOver)) {
       result.complete(List.copyOf(responders));
     } else if (answerCount == group.size()) {
       if (responders.size() >= group.majority()) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedlockSubscription implements HintSubscription {
   private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
-  private static final long WAIT_FOR_MAJORITY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long MAJORITY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final RedlockGroup group;
   private final Runnable onRelease;
@@ -39,7 +39,7 @@ final class RedlockSubscription implements HintSubscription {
   private boolean onlyMinorityReleased;
   private boolean closed;
   private int subscribedCount;
-  private int failedSubscriptions;
+  private int failedCount;
 
   private RedlockSubscription(RedlockGroup group, Runnable onRelease) {
     this.group = group;
@@ -73,11 +73,11 @@ final class RedlockSubscription implements HintSubscription {
     if (ok) {
       subscribedCount++;
     } else {
-      failedSubscriptions++;
+      failedCount++;
     }
     if (subscribedCount >= group.majority()) {
       ready.complete(true);
-    } else if (group.size() - failedSubscriptions < group.majority()) {
+    } else if (group.size() - failedCount < group.majority()) {
       ready.complete(false);
     }
   }
@@ -98,8 +98,7 @@ final class RedlockSubscription implements HintSubscription {
       notifyWaiterAfter((long) (MAX_JITTER_NANOS * group.randomFraction()), false);
     } else if (timer == null) {
       notifyWaiterAfter(
-          WAIT_FOR_MAJORITY_NANOS / 2 + (long) (WAIT_FOR_MAJORITY_NANOS * group.randomFraction()),
-          true);
+          MAJORITY_WAIT_NANOS / 2 + (long) (MAJORITY_WAIT_NANOS * group.randomFraction()), true);
     }
   }
 

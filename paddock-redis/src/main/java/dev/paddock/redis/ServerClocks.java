@@ -57,7 +57,7 @@ final class ServerClocks {
     this.transport = transport;
     this.environment = environment;
     this.latestSample = first;
-    clockOf(server, key).offerSample(first);
+    getOrCreateClock(server, key).offerSample(first);
   }
 
   long nowMillis(byte[] key) {
@@ -91,12 +91,12 @@ final class ServerClocks {
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }
-    clockOf(server, key).offerSample(sample);
+    getOrCreateClock(server, key).offerSample(sample);
     latestSample = sample;
   }
 
   private ServerClock markInUse(Object server, byte[] key, long now) {
-    ServerClock clock = clockOf(server, key);
+    ServerClock clock = getOrCreateClock(server, key);
     if (!clock.recentlyUsed) {
       clock.routingKey = key;
       clock.recentlyUsed = true;
@@ -108,7 +108,7 @@ final class ServerClocks {
     return clock;
   }
 
-  private ServerClock clockOf(Object server, byte[] key) {
+  private ServerClock getOrCreateClock(Object server, byte[] key) {
     ServerClock clock = clocks.get(server);
     if (clock != null) {
       return clock;

@@ -68,7 +68,7 @@ final class ServerGenerations {
                         .mapToObj(i -> i * SlotTags.SLOT_COUNT / PROBED_SLOT_COUNT)
                         .toList();
               }
-              return combinedGeneration(valueKey, slots);
+              return readAcrossShards(valueKey, slots);
             });
   }
 
@@ -108,7 +108,7 @@ final class ServerGenerations {
    * Combines the generations of the shards that own these slots. A dummy key routes each request to
    * its shard. The key is named like a lease record, so that the ACL permits the request.
    */
-  private CompletionStage<Generation> combinedGeneration(byte[] valueKey, List<Integer> slots) {
+  private CompletionStage<Generation> readAcrossShards(byte[] valueKey, List<Integer> slots) {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<?>> replies = new ArrayList<>();
     for (int slot : slots) {

@@ -48,7 +48,7 @@ final class SplitVoteResolver {
   private final long deadlineNanos;
   private final List<RedlockServer> grantingServers = new ArrayList<>();
   private final Map<String, List<RedlockServer>> votersByOtherOwner = new TreeMap<>();
-  private int unknownVotes;
+  private int unknownVoteCount;
 
   SplitVoteResolver(
       RedlockGroup group,
@@ -67,7 +67,7 @@ final class SplitVoteResolver {
       } else if (vote != null && vote.status() == VoteStatus.HELD) {
         votersByOtherOwner.computeIfAbsent(vote.owner(), owner -> new ArrayList<>()).add(server);
       } else {
-        unknownVotes++;
+        unknownVoteCount++;
       }
     }
   }
@@ -127,7 +127,7 @@ final class SplitVoteResolver {
   }
 
   private boolean mayBeMajority(int votes) {
-    return votes + unknownVotes >= group.majority();
+    return votes + unknownVoteCount >= group.majority();
   }
 
   private CompletionStage<Boolean> stillVotesFor(RedlockServer server, String owner) {

@@ -27,10 +27,10 @@ final class StoreErrors {
   private static final Pattern PARTLY_WRITTEN_CODE = errorCodePattern("PARTIAL");
   private static final Pattern WRITE_STATUS_PREFIX =
       Pattern.compile("(?<![A-Za-z0-9_])(?:UNDONE|PARTIAL) ");
-  private static final Pattern READ_ONLY = errorCodePattern("READONLY");
-  private static final Pattern NO_SCRIPT = errorCodePattern("NOSCRIPT");
-  private static final Pattern WRONG_TYPE = errorCodePattern("WRONGTYPE");
-  private static final Pattern NO_PERMISSION = errorCodePattern("NOPERM");
+  private static final Pattern READ_ONLY_CODE = errorCodePattern("READONLY");
+  private static final Pattern NO_SCRIPT_CODE = errorCodePattern("NOSCRIPT");
+  private static final Pattern WRONG_TYPE_CODE = errorCodePattern("WRONGTYPE");
+  private static final Pattern NO_PERMISSION_CODE = errorCodePattern("NOPERM");
 
   private StoreErrors() {}
 
@@ -39,15 +39,16 @@ final class StoreErrors {
   }
 
   static boolean isNoScript(Throwable error) {
-    return error instanceof RedisReplyException && NO_SCRIPT.matcher(messageOf(error)).find();
+    return error instanceof RedisReplyException && NO_SCRIPT_CODE.matcher(messageOf(error)).find();
   }
 
   static boolean isWrongType(Throwable error) {
-    return error instanceof RedisReplyException && WRONG_TYPE.matcher(messageOf(error)).find();
+    return error instanceof RedisReplyException && WRONG_TYPE_CODE.matcher(messageOf(error)).find();
   }
 
   static boolean isNoPermission(Throwable error) {
-    return error instanceof RedisReplyException && NO_PERMISSION.matcher(messageOf(error)).find();
+    return error instanceof RedisReplyException
+        && NO_PERMISSION_CODE.matcher(messageOf(error)).find();
   }
 
   static StoreException of(String operation, Object key, Throwable error) {
@@ -62,7 +63,7 @@ final class StoreErrors {
               + abbreviate(key)
               + ": the server answered "
               + stripWriteStatus(message)
-              + (READ_ONLY.matcher(message).find()
+              + (READ_ONLY_CODE.matcher(message).find()
                   ? "; it is a replica: connect to the primary, directly or through Sentinel"
                   : ""),
           error,

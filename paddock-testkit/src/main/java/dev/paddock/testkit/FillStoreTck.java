@@ -71,7 +71,7 @@ public abstract class FillStoreTck {
   /** A duration in milliseconds that a test can wait out. */
   private static final long SHORT_MILLIS = 40;
 
-  private static final Duration PAST_SHORT_EXPIRY = Duration.ofMillis(SHORT_MILLIS + 20);
+  private static final Duration EXPIRY_WAIT = Duration.ofMillis(SHORT_MILLIS + 20);
   private static final long CLIENT_PAUSE_MILLIS = 2_000;
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int HEADER_MUTATION_COUNT = 250;
@@ -248,7 +248,7 @@ public abstract class FillStoreTck {
     assertThat(reply.seq()).isEqualTo(1);
     assertThat(reply.entry()).isNull();
     assertThat(reply.unreadable()).isFalse();
-    assertThat(leaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
+    assertThat(readLeaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
   }
 
   @Test
@@ -297,7 +297,7 @@ public abstract class FillStoreTck {
             randomBytes(3)));
     Status status = Status.HIT;
     for (int i = 0; i < 1000 && status == Status.HIT; i++) {
-      harness.passTime(PAST_SHORT_EXPIRY);
+      harness.passTime(EXPIRY_WAIT);
       status = acquire(requestBy("a")).status();
     }
     assertThat(status).isEqualTo(Status.STALE_GRANTED);
@@ -450,25 +450,25 @@ public abstract class FillStoreTck {
     acquireLease("a");
     acquire(requestBy("a").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
     assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
-    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
+    assertThat(readLeaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
   }
 
   @Test
   public final void acquire_leaseRanOut_isGrantedInTheSameEpochWithTheNextSeq() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply second = acquire(requestBy("b").lease(SHORT_MILLIS, GRACE_MILLIS).epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(2);
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     assertThat(acquireLease("c").seq()).isEqualTo(3);
   }
 
   @Test
   public final void acquire_graceRanOut_beginsANewEpoch() {
     assertNewEpoch(acquire(requestBy("a").epoch(1).lease(SHORT_MILLIS, SHORT_MILLIS + 10)));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply second = acquire(requestBy("b").epoch(2));
     assertNewEpoch(second);
     assertThat(second.seq()).isEqualTo(1);
@@ -477,9 +477,9 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_graceOfANewGrant_shortensNothing() {
     acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     acquire(requestBy("b").lease(SHORT_MILLIS, 2 * SHORT_MILLIS));
-    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
+    assertThat(readLeaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
   }
 
   @Test
@@ -576,7 +576,7 @@ public abstract class FillStoreTck {
     AcquireReply degraded = acquire(requestBy("b").degraded());
     assertThat(fill("b", entry(degraded, randomBytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(6);
-    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("a"));
     assertThat(fill("a", entry(holder, randomBytes(7)))).isEqualTo(FillOutcome.SUPERSEDED);
     assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseKey()).isNull();
@@ -620,7 +620,7 @@ public abstract class FillStoreTck {
     StoredEntry second = entry(lease, randomBytes(8));
     assertThat(fill("a", first)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), first);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
     assertThat(fill("b", second)).isEqualTo(FillOutcome.STORED);
     assertThat(fill("a", first)).isEqualTo(FillOutcome.INVALIDATED);
     assertEqualEntries(readEntry(), second);
@@ -629,7 +629,7 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_laterThanItsLease_isStored() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     StoredEntry entry = entry(lease, randomBytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), entry);
@@ -639,11 +639,11 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_lateWithANewerOwner_isStoredAndLeavesThatAlone() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply second = acquireLease("b");
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(readEntry().payload()).hasSize(9);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
     StoredEntry newer = entry(second, randomBytes(8));
     assertThat(fill("b", newer)).isEqualTo(FillOutcome.STORED);
     assertEqualEntries(readEntry(), newer);
@@ -652,12 +652,12 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_lateReplayed_isRecognised() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     acquireLease("b");
     StoredEntry late = entry(first, randomBytes(9));
     fill("a", late);
     assertThat(fill("a", late)).isEqualTo(FillOutcome.STORED);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
@@ -671,7 +671,7 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_lowerSeqThanStored_isSuperseded() {
     AcquireReply first = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply second = acquireLease("b");
     StoredEntry newer = entry(second, randomBytes(8));
     fill("b", newer);
@@ -696,7 +696,7 @@ public abstract class FillStoreTck {
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
     assertThat(fill("b", entry(second, randomBytes(8)))).isEqualTo(FillOutcome.STORED);
   }
 
@@ -712,7 +712,7 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_afterTheGrace_storesNothing() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, SHORT_MILLIS + 10));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
     assertThat(read()).isEqualTo(ReadReply.MISSING);
   }
@@ -721,7 +721,7 @@ public abstract class FillStoreTck {
   public final void fill_underAForeignOwner_neverFreesTheLease() {
     AcquireReply lease = acquireLease("a");
     fill("somebody else", entry(lease, randomBytes(9)));
-    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("a"));
   }
 
   @Test
@@ -793,13 +793,13 @@ public abstract class FillStoreTck {
     assertThat(reply.leftMillis()).isBetween(1L, LONG_MILLIS);
     assertThat(reply.entry()).isNull();
     assertThat(acquire(requestBy("b").degraded()).status()).isEqualTo(Status.HOLDOFF);
-    assertThat(leaseTtl()).isBetween(1L, LONG_MILLIS);
+    assertThat(readLeaseTtl()).isBetween(1L, LONG_MILLIS);
   }
 
   @Test
   public final void invalidate_holdOffThatIsOver_letsTheNextOneLoad() {
     await(store.invalidate(key, SHORT_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     assertThat(acquire(requestBy("a")).status()).isEqualTo(Status.GRANTED);
   }
 
@@ -877,7 +877,7 @@ public abstract class FillStoreTck {
   public final void extend_ownLease_lastsItsFullLengthFromNow() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, 2 * LONG_MILLIS));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply other = acquire(requestBy("b"));
     assertThat(other.status()).isEqualTo(Status.WAIT);
     assertThat(other.leftMillis()).isBetween(LONG_MILLIS / 2, LONG_MILLIS);
@@ -887,7 +887,7 @@ public abstract class FillStoreTck {
   @Test
   public final void extend_ownLeaseThatRanOut_isLiveAgain() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.EXTENDED);
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
   }
@@ -897,18 +897,18 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquireLease("a");
     assertThat(extend("a", lease, SHORT_MILLIS, 2 * SHORT_MILLIS))
         .isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(leaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
-    harness.passTime(PAST_SHORT_EXPIRY);
+    assertThat(readLeaseTtl()).isGreaterThan(GRACE_MILLIS - LONG_MILLIS);
+    harness.passTime(EXPIRY_WAIT);
     assertThat(acquire(requestBy("b")).leftMillis()).isGreaterThan(SHORT_MILLIS);
   }
 
   @Test
   public final void extend_leaseOfANewerOwner_isLost() {
     AcquireReply lease = acquire(requestBy("a").lease(SHORT_MILLIS, GRACE_MILLIS));
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     acquireLease("b");
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.LOST);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
@@ -946,7 +946,7 @@ public abstract class FillStoreTck {
     await(store.invalidate(key, 0));
     acquire(requestBy("b").epoch(2));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
@@ -954,7 +954,7 @@ public abstract class FillStoreTck {
     AcquireReply first = acquireLease("a");
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(release("a", 0)).isTrue();
-    assertThat(leaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
+    assertThat(readLeaseTtl()).isBetween(GRACE_MILLIS - LONG_MILLIS, GRACE_MILLIS);
     AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -974,7 +974,7 @@ public abstract class FillStoreTck {
   @Test
   public final void release_secondGrant_letsTheFirstLoadFill() {
     AcquireReply first = acquireLease("a", SHORT_MILLIS, GRACE_MILLIS);
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     acquireLease("b");
     assertThat(release("b", 0)).isTrue();
     assertThat(fill("a", entry(first, randomBytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
@@ -992,7 +992,7 @@ public abstract class FillStoreTck {
   public final void releaseEarly_leaseOfAnother_isLeftAlone() {
     acquireLease("a");
     assertThat(await(store.releaseEarly(key, ownerId("b"), GRACE_MILLIS))).isFalse();
-    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("a"));
   }
 
   @Test
@@ -1002,14 +1002,14 @@ public abstract class FillStoreTck {
     assertThat(release("a", 0)).isFalse();
     acquireLease("b");
     assertThat(release("a", 0)).isFalse();
-    assertThat(leaseOwner()).isEqualTo(ownerId("b"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("b"));
   }
 
   @Test
   public final void release_leaseOfAnother_isLeftAlone() {
     acquireLease("a");
     assertThat(release("b", LONG_MILLIS)).isFalse();
-    assertThat(leaseOwner()).isEqualTo(ownerId("a"));
+    assertThat(readLeaseOwner()).isEqualTo(ownerId("a"));
     assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
   }
 
@@ -1044,7 +1044,7 @@ public abstract class FillStoreTck {
   public final void release_coolDownThatIsOver_grantsInTheSameEpochWithTheNextSeq() {
     AcquireReply first = acquireLease("a");
     release("a", SHORT_MILLIS);
-    harness.passTime(PAST_SHORT_EXPIRY);
+    harness.passTime(EXPIRY_WAIT);
     AcquireReply second = acquire(requestBy("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -1055,7 +1055,7 @@ public abstract class FillStoreTck {
   public final void release_coolDownLongerThanTheGrace_keepsTheRecordAsLong() {
     acquireLease("a", SHORT_MILLIS, LONG_MILLIS);
     assertThat(await(store.release(key, ownerId("a"), 4 * LONG_MILLIS, LONG_MILLIS))).isTrue();
-    assertThat(leaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
+    assertThat(readLeaseTtl()).isBetween(3 * LONG_MILLIS, 4 * LONG_MILLIS);
   }
 
   @Test
@@ -1229,7 +1229,7 @@ public abstract class FillStoreTck {
     AcquireReply first = acquire(requestBy("b").epoch(3));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertNewEpoch(first);
-    assertThat(leaseTtl()).isBetween(1L, GRACE_MILLIS);
+    assertThat(readLeaseTtl()).isBetween(1L, GRACE_MILLIS);
     await(store.invalidate(key, 0));
 
     for (String malformed :
@@ -1239,7 +1239,7 @@ public abstract class FillStoreTck {
       assertThat(second.status()).isEqualTo(Status.GRANTED);
       assertNewEpoch(second);
       assertThat(second.seq()).isEqualTo(1);
-      assertThat(leaseTtl()).isBetween(1L, GRACE_MILLIS);
+      assertThat(readLeaseTtl()).isBetween(1L, GRACE_MILLIS);
       await(store.invalidate(key, 0));
     }
   }
@@ -1247,7 +1247,7 @@ public abstract class FillStoreTck {
   @Test
   public final void garbage_eachByteOfTheLeaseRecord_isJudgedByItsForm() {
     acquire(requestBy("a"));
-    byte[] record = leaseRecord().getBytes(ISO_8859_1);
+    byte[] record = readLeaseRecord().getBytes(ISO_8859_1);
     byte[] name = requireLeaseKey();
     for (int at = 0; at < record.length; at++) {
       byte[] broken = record.clone();
@@ -1269,7 +1269,7 @@ public abstract class FillStoreTck {
     assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
     assertThat(await(store.extend(key, ownerId("a"), lease.epoch(), LONG_MILLIS, GRACE_MILLIS)))
         .isEqualTo(ExtendOutcome.EXTENDED);
-    assertThat(leaseRecord()).endsWith(" more");
+    assertThat(readLeaseRecord()).endsWith(" more");
     assertThat(fill("a", entry(lease, randomBytes(3)))).isEqualTo(FillOutcome.STORED);
   }
 
@@ -1554,7 +1554,7 @@ public abstract class FillStoreTck {
     long raised = invalidateTestTag(500);
     assertThat(readInvalidationTime()).isEqualTo(raised);
     assertThat(raised).isGreaterThanOrEqualTo(before + 500);
-    assertThat(raised - 500).isLessThanOrEqualTo(serverMillis() + 1);
+    assertThat(raised - 500).isLessThanOrEqualTo(readServerMillis() + 1);
   }
 
   /** Tests that an invalidation timestamp never decreases. */
@@ -1607,9 +1607,9 @@ public abstract class FillStoreTck {
     assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG_MILLIS);
 
     harness.console().command("DEL", TAG_KEY.toString());
-    harness.awaitUntil("a later time", () -> serverMillis() > created.nowMillis());
+    harness.awaitUntil("a later time", () -> readServerMillis() > created.nowMillis());
     MarkerStore.Marker recreated = await(markers.keep(request));
-    harness.awaitUntil("a later time", () -> serverMillis() > recreated.nowMillis());
+    harness.awaitUntil("a later time", () -> readServerMillis() > recreated.nowMillis());
     invalidateTestTag(0);
     assertThat(
             List.of(
@@ -1725,9 +1725,9 @@ public abstract class FillStoreTck {
     FillStore ahead = open(new SkewedEnvironment(base, Duration.ofDays(1)));
     FillStore behind = open(new SkewedEnvironment(base, Duration.ofDays(-400)));
     for (FillStore each : List.of(ahead, behind)) {
-      long before = serverMillis();
+      long before = readServerMillis();
       long estimate = each.nowMillis(key);
-      assertThat(estimate).isBetween(before - 60_000, serverMillis() + 60_000);
+      assertThat(estimate).isBetween(before - 60_000, readServerMillis() + 60_000);
     }
 
     AcquireReply lease = await(ahead.acquire(requestBy("a").build()));
@@ -1759,7 +1759,8 @@ public abstract class FillStoreTck {
     SkewedEnvironment stepping = new SkewedEnvironment(harness.environment(), Duration.ZERO);
     FillStore other = open(stepping);
     stepping.stepWall(Duration.ofDays(-1000));
-    assertThat(other.nowMillis(key)).isBetween(serverMillis() - 60_000, serverMillis() + 60_000);
+    assertThat(other.nowMillis(key))
+        .isBetween(readServerMillis() - 60_000, readServerMillis() + 60_000);
     assertThat(await(other.acquire(requestBy("a").build())).status()).isEqualTo(Status.GRANTED);
   }
 
@@ -1925,7 +1926,7 @@ public abstract class FillStoreTck {
     harness.console().command("CONFIG", "SET", "maxmemory", full ? "1" : "0");
   }
 
-  private long serverMillis() {
+  private long readServerMillis() {
     List<?> time = (List<?>) requireNonNull(harness.console().command("TIME"), "TIME");
     byte[] seconds = (byte[]) requireNonNull(time.get(0), "seconds");
     byte[] micros = (byte[]) requireNonNull(time.get(1), "micros");
@@ -1965,15 +1966,15 @@ public abstract class FillStoreTck {
     return new String(name.bytes(), ISO_8859_1);
   }
 
-  private long leaseTtl() {
+  private long readLeaseTtl() {
     return ttl(StoreKey.of(requireLeaseKey()));
   }
 
-  private String leaseOwner() {
-    return leaseRecord().substring(0, 32);
+  private String readLeaseOwner() {
+    return readLeaseRecord().substring(0, 32);
   }
 
-  private String leaseRecord() {
+  private String readLeaseRecord() {
     Map<StoreKey, KeyState> all = harness.console().snapshot();
     return requireNonNull(
         requireNonNull(all.get(StoreKey.of(requireLeaseKey())), "lease").string(), "record");

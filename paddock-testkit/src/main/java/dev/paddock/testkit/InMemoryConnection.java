@@ -65,12 +65,12 @@ final class InMemoryConnection implements RedisTransport {
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return send(server.evalshaCommand(sha1), keys, args, InMemoryConnection::decodeBulkStrings);
+    return send(server.newEvalshaCommand(sha1), keys, args, InMemoryConnection::decodeBulkStrings);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return send(server.evalCommand(script), keys, args, InMemoryConnection::decodeBulkStrings);
+    return send(server.newEvalCommand(script), keys, args, InMemoryConnection::decodeBulkStrings);
   }
 
   @Override
@@ -141,7 +141,7 @@ final class InMemoryConnection implements RedisTransport {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       String name, byte[][] keys, Function<@Nullable Object, T> decode) {
-    return send(server.keysOnlyCommand(name), keys, new byte[0][], decode);
+    return send(server.newKeysOnlyCommand(name), keys, new byte[0][], decode);
   }
 
   private <T extends @Nullable Object> CompletionStage<T> send(

@@ -523,7 +523,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     RedisKeyspace.CommandContext call = newCommandContext(keys);
     try {
       return LuaInterpreter.run(
-          script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
+          script.prototype(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
     } finally {
       messages.addAll(call.publishedMessages);
     }
@@ -540,7 +540,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     @Nullable Object run(List<RedisKeyspace.PubSubMessage> messages, byte[][] keys, byte[][] args);
   }
 
-  Command keysOnlyCommand(String name) {
+  Command newKeysOnlyCommand(String name) {
     return new Command(
         name,
         () -> null,
@@ -552,14 +552,14 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         });
   }
 
-  Command evalshaCommand(String sha1) {
+  Command newEvalshaCommand(String sha1) {
     return new Command(
         "EVALSHA",
         () -> scriptText(sha1),
         (messages, keys, args) -> runScript(scripts.get(sha1), keys, args, messages));
   }
 
-  Command evalCommand(byte[] script) {
+  Command newEvalCommand(byte[] script) {
     byte[] copy = ScriptCache.cachedBytesOrCopy(script);
     return new Command(
         "EVAL",

@@ -86,19 +86,19 @@ final class LuaInterpreter {
     }
     base.set("math", copyEntries(stock.get("math").checktable(), MATH_FUNCTIONS));
     LuaTable string = copyEntries(stock.get("string").checktable(), STRING_FUNCTIONS);
-    string.set("format", luaFunction(CNumbers::format));
-    string.set("lower", luaFunction(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
-    string.set("upper", luaFunction(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
+    string.set("format", toLuaFunction(CNumbers::format));
+    string.set("lower", toLuaFunction(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
+    string.set("upper", toLuaFunction(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
     base.set("string", string);
     LuaTable table =
         copyEntries(stock.get("table").checktable(), new String[] {"insert", "remove", "sort"});
-    table.set("concat", luaFunction(LuaInterpreter::tableConcat));
+    table.set("concat", toLuaFunction(LuaInterpreter::tableConcat));
     base.set("table", table);
     base.set("unpack", stock.get("table").get("unpack"));
-    base.set("tostring", luaFunction(args -> CNumbers.toLuaString(args.checkvalue(1))));
-    base.set("tonumber", luaFunction(LuaInterpreter::tonumber));
-    base.set("error", luaFunction(LuaInterpreter::raiseError));
-    base.set("pcall", luaFunction(LuaInterpreter::pcall));
+    base.set("tostring", toLuaFunction(args -> CNumbers.toLuaString(args.checkvalue(1))));
+    base.set("tonumber", toLuaFunction(LuaInterpreter::tonumber));
+    base.set("error", toLuaFunction(LuaInterpreter::raiseError));
+    base.set("pcall", toLuaFunction(LuaInterpreter::pcall));
     return base;
   }
 
@@ -156,7 +156,7 @@ final class LuaInterpreter {
     LuaTable guard = new LuaTable();
     guard.set(
         LuaValue.INDEX,
-        luaFunction(
+        toLuaFunction(
             lookup -> {
               LuaValue found = BASE_GLOBALS.get(lookup.arg(2));
               if (found.isnil()) {
@@ -169,7 +169,7 @@ final class LuaInterpreter {
             }));
     guard.set(
         LuaValue.NEWINDEX,
-        luaFunction(
+        toLuaFunction(
             ignored -> {
               throw new LuaError("Attempt to modify a readonly table");
             }));
@@ -198,7 +198,7 @@ final class LuaInterpreter {
     ReadOnlyTable library = new ReadOnlyTable();
     library.set(
         "call",
-        luaFunction(
+        toLuaFunction(
             args -> {
               LuaValue reply = executeCommand(args);
               if (isError(reply)) {
@@ -206,11 +206,11 @@ final class LuaInterpreter {
               }
               return reply;
             }));
-    library.set("pcall", luaFunction(LuaInterpreter::executeCommand));
-    library.set("error_reply", luaFunction(args -> singleFieldTable(ERROR_FIELD, args)));
-    library.set("status_reply", luaFunction(args -> singleFieldTable(STATUS_FIELD, args)));
-    library.set("sha1hex", luaFunction(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
-    library.set("log", luaFunction(args -> LuaValue.NONE));
+    library.set("pcall", toLuaFunction(LuaInterpreter::executeCommand));
+    library.set("error_reply", toLuaFunction(args -> newSingleFieldTable(ERROR_FIELD, args)));
+    library.set("status_reply", toLuaFunction(args -> newSingleFieldTable(STATUS_FIELD, args)));
+    library.set("sha1hex", toLuaFunction(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
+    library.set("log", toLuaFunction(args -> LuaValue.NONE));
     library.set("LOG_DEBUG", 0);
     library.set("LOG_VERBOSE", 1);
     library.set("LOG_NOTICE", 2);
@@ -221,7 +221,7 @@ final class LuaInterpreter {
     return library;
   }
 
-  private static LuaTable singleFieldTable(LuaString name, Varargs args) {
+  private static LuaTable newSingleFieldTable(LuaString name, Varargs args) {
     LuaTable table = new LuaTable();
     table.set(name, args.checkstring(1));
     return table;
@@ -229,20 +229,20 @@ final class LuaInterpreter {
 
   private static LuaValue executeCommand(Varargs args) {
     if (args.narg() == 0) {
-      return errorTable("ERR Please specify at least one argument for this redis.call() call");
+      return newErrorTable("ERR Please specify at least one argument for this redis.call() call");
     }
     byte[][] words = new byte[args.narg()][];
     for (int i = 0; i < words.length; i++) {
       LuaValue word = args.arg(i + 1);
       if (word.type() != LuaValue.TSTRING && word.type() != LuaValue.TNUMBER) {
-        return errorTable("ERR Lua redis lib command arguments must be strings or integers");
+        return newErrorTable("ERR Lua redis lib command arguments must be strings or integers");
       }
       words[i] = bytes(word);
     }
     try {
       return toLua(COMMAND_EXECUTOR.get().apply(words));
     } catch (RedisReplyException e) {
-      return errorTable(String.valueOf(e.getMessage()));
+      return newErrorTable(String.valueOf(e.getMessage()));
     }
   }
 
@@ -250,7 +250,7 @@ final class LuaInterpreter {
     return reply.istable() && !reply.get(ERROR_FIELD).isnil();
   }
 
-  private static LuaTable errorTable(String message) {
+  private static LuaTable newErrorTable(String message) {
     LuaTable table = new LuaTable();
     table.set(ERROR_FIELD, LuaString.valueOf(message));
     return table;
@@ -389,7 +389,7 @@ final class LuaInterpreter {
     return LuaString.valueUsing(bytes);
   }
 
-  private static VarArgFunction luaFunction(Function<Varargs, Varargs> body) {
+  private static VarArgFunction toLuaFunction(Function<Varargs, Varargs> body) {
     return new VarArgFunction() {
       @Override
       public Varargs invoke(Varargs args) {

@@ -29,7 +29,7 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if a server fails to start or to synchronize
    */
   public static PrimaryWithReplicas start(int replicas, String... settings) {
-    return start(List.of(RedisServerProcess.configuredBinary().toString()), replicas, settings);
+    return start(List.of(RedisServerProcess.resolveBinary().toString()), replicas, settings);
   }
 
   /**

@@ -26,14 +26,14 @@ import java.util.concurrent.TimeUnit;
  */
 public final class RealTimeEnvironment implements Environment {
   private final SecureRandom random = new SecureRandom();
-  private final ScheduledThreadPoolExecutor timers =
-      new ScheduledThreadPoolExecutor(1, daemonThreads("paddock-test-timer"));
+  private final ScheduledThreadPoolExecutor scheduler =
+      new ScheduledThreadPoolExecutor(1, newDaemonFactory("paddock-test-timer"));
   private final ExecutorService executor =
-      Executors.newCachedThreadPool(daemonThreads("paddock-test-worker"));
+      Executors.newCachedThreadPool(newDaemonFactory("paddock-test-worker"));
 
   private RealTimeEnvironment() {
-    timers.setRemoveOnCancelPolicy(true);
-    timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    scheduler.setRemoveOnCancelPolicy(true);
+    scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /** Creates an environment, whose threads start on demand. */
@@ -41,7 +41,7 @@ public final class RealTimeEnvironment implements Environment {
     return new RealTimeEnvironment();
   }
 
-  private static ThreadFactory daemonThreads(String name) {
+  private static ThreadFactory newDaemonFactory(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -62,7 +62,7 @@ public final class RealTimeEnvironment implements Environment {
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
     requireNonNull(task, "task");
-    Future<?> future = timers.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+    Future<?> future = scheduler.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
     return () -> future.cancel(false);
   }
 
@@ -78,7 +78,7 @@ public final class RealTimeEnvironment implements Environment {
 
   @Override
   public void close() {
-    timers.shutdown();
+    scheduler.shutdown();
     executor.shutdown();
   }
 }

@@ -66,7 +66,7 @@ public final class RedisClusterProcess implements AutoCloseable {
    * @throws IllegalStateException if the cluster fails to start
    */
   public static RedisClusterProcess start(String... settings) {
-    return start(RedisServerProcess.configuredBinary(), settings);
+    return start(RedisServerProcess.resolveBinary(), settings);
   }
 
   /** Like {@link #start(String...)}, with the given server binary. */
@@ -97,11 +97,12 @@ public final class RedisClusterProcess implements AutoCloseable {
     SplittableRandom random = new SplittableRandom();
     for (int i = 0; i < NODE_COUNT; i++) {
       nodes.add(
-          RedisServerProcess.start(program, () -> freePort(random), all.toArray(new String[0])));
+          RedisServerProcess.start(
+              program, () -> findFreePort(random), all.toArray(new String[0])));
     }
   }
 
-  private static int freePort(SplittableRandom random) {
+  private static int findFreePort(SplittableRandom random) {
     for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
       if (isPortFree(port) && isPortFree(port + BUS_PORT_OFFSET)) {
@@ -134,10 +135,10 @@ public final class RedisClusterProcess implements AutoCloseable {
           "all nodes to know each other",
           () ->
               clusterInfoHas(node, "cluster_known_nodes:" + NODE_COUNT)
-                  && !clusterNodes(node).contains("handshake"));
+                  && !readClusterNodes(node).contains("handshake"));
     }
     for (int i = MASTER_COUNT; i < NODE_COUNT; i++) {
-      String master = nodeId(nodes.get(i - MASTER_COUNT));
+      String master = readNodeId(nodes.get(i - MASTER_COUNT));
       nodes.get(i).console().command("CLUSTER", "REPLICATE", master);
     }
   }
@@ -182,7 +183,7 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   /** Describes the roles and slots of all healthy nodes, as the given node sees them. */
   private static String topologySeenBy(RedisServerProcess node) {
-    return clusterNodes(node)
+    return readClusterNodes(node)
         .lines()
         .filter(line -> !line.contains("fail"))
         .map(RedisClusterProcess::describeNode)
@@ -206,11 +207,11 @@ public final class RedisClusterProcess implements AutoCloseable {
     return node.console().text("CLUSTER", "INFO").contains(line + "\r\n");
   }
 
-  private static String clusterNodes(RedisServerProcess node) {
+  private static String readClusterNodes(RedisServerProcess node) {
     return node.console().text("CLUSTER", "NODES");
   }
 
-  private static String nodeId(RedisServerProcess node) {
+  private static String readNodeId(RedisServerProcess node) {
     return node.console().text("CLUSTER", "MYID");
   }
 
@@ -278,7 +279,7 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   private @Nullable RedisServerProcess findMaster(int slot) {
     for (RedisServerProcess node : runningNodes()) {
-      for (String line : clusterNodes(node).split("\n", -1)) {
+      for (String line : readClusterNodes(node).split("\n", -1)) {
         String[] words = line.split(" ", -1);
         if (words.length > 8 && words[2].equals("myself,master") && servesSlot(words, slot)) {
           return node;
@@ -304,7 +305,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** Returns the running masters that serve slots, in no particular order. */
   public List<RedisServerProcess> masters() {
     return runningNodes().stream()
-        .filter(node -> clusterNodes(node).lines().anyMatch(RedisClusterProcess::isServingMaster))
+        .filter(
+            node -> readClusterNodes(node).lines().anyMatch(RedisClusterProcess::isServingMaster))
         .collect(Collectors.toList());
   }
 
@@ -375,8 +377,8 @@ public final class RedisClusterProcess implements AutoCloseable {
 
     /** Marks the slot as importing on its new master and as migrating on its old master. */
     public void begin() {
-      target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", nodeId(source));
-      source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", nodeId(target));
+      target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", readNodeId(source));
+      source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", readNodeId(target));
     }
 
     /**
@@ -411,7 +413,7 @@ public final class RedisClusterProcess implements AutoCloseable {
      * moved.
      */
     public void finish() {
-      String id = nodeId(target);
+      String id = readNodeId(target);
       target.console().command("CLUSTER", "SETSLOT", slot, "NODE", id);
       source.console().command("CLUSTER", "SETSLOT", slot, "NODE", id);
       awaitStable();
@@ -445,13 +447,13 @@ public final class RedisClusterProcess implements AutoCloseable {
       return switch (words[0].toString().toUpperCase(Locale.ROOT)) {
         case "ACL" -> sendToAll(runningNodes(), words);
         case "CONFIG", "FLUSHALL", "SCRIPT", "CLIENT" -> sendToAll(masters(), words);
-        case "KEYS" -> keysFromAllMasters(words);
+        case "KEYS" -> collectKeys(words);
         case "TIME" -> masters().get(0).console().command(words);
         default -> masterOf(firstKey(words)).console().command(words);
       };
     }
 
-    private List<@Nullable Object> keysFromAllMasters(Object... words) {
+    private List<@Nullable Object> collectKeys(Object... words) {
       List<@Nullable Object> keys = new ArrayList<>();
       for (RedisServerProcess node : masters()) {
         keys.addAll((List<?>) requireNonNull(node.console().command(words), "keys"));

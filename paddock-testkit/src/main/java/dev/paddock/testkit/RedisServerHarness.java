@@ -86,11 +86,11 @@ public final class RedisServerHarness implements FillStoreHarness {
 
   @Override
   public void passTime(Duration atLeast) {
-    long end = serverMicros() + TimeUnit.NANOSECONDS.toMicros(atLeast.toNanos());
-    awaitUntil("the server's clock to reach " + end, () -> serverMicros() >= end);
+    long end = readServerMicros() + TimeUnit.NANOSECONDS.toMicros(atLeast.toNanos());
+    awaitUntil("the server's clock to reach " + end, () -> readServerMicros() >= end);
   }
 
-  private long serverMicros() {
+  private long readServerMicros() {
     List<?> time = (List<?>) requireNonNull(console.command("TIME"), "TIME");
     return parseNumber(time.get(0)) * 1_000_000 + parseNumber(time.get(1));
   }

@@ -99,7 +99,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws IllegalStateException if it fails to start; the message includes its log
    */
   public static RedisServerProcess start(String... settings) {
-    return start(configuredBinary(), settings);
+    return start(resolveBinary(), settings);
   }
 
   /**
@@ -128,7 +128,7 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   private static RedisServerProcess launch(RedisServerProcess server) {
-    return launch(server, RedisServerProcess::freePort);
+    return launch(server, RedisServerProcess::findFreePort);
   }
 
   private static RedisServerProcess launch(RedisServerProcess server, IntSupplier ports) {
@@ -187,7 +187,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  static Path configuredBinary() {
+  static Path resolveBinary() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
     return choice == null || choice.isEmpty() || choice.equals(BUNDLED_PROPERTY_VALUE)
@@ -363,7 +363,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private static int freePort() {
+  private static int findFreePort() {
     try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return probe.getLocalPort();
     } catch (IOException e) {
@@ -375,7 +375,7 @@ public final class RedisServerProcess implements AutoCloseable {
   private boolean launch(int onPort) {
     List<String> command = new ArrayList<>(launchCommand);
     command.addAll(
-        sentinelConfiguration == null ? serverArguments(onPort) : sentinelArguments(onPort));
+        sentinelConfiguration == null ? serverArguments(onPort) : prepareSentinelArguments(onPort));
     Process started;
     try {
       started =
@@ -414,7 +414,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * Returns a Sentinel's arguments, and creates its config file if there is none. An existing file
    * is kept, because the Sentinel saves its state there.
    */
-  private List<String> sentinelArguments(int onPort) {
+  private List<String> prepareSentinelArguments(int onPort) {
     Path file = folder.resolve("sentinel-" + onPort + ".conf");
     try {
       if (!Files.exists(file)) {

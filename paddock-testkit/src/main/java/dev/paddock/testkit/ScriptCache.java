@@ -104,21 +104,21 @@ final class ScriptCache {
     private final byte[] bytes;
     private final String sha1;
     private final String text;
-    private final Prototype compiled;
+    private final Prototype prototype;
 
     Script(byte[] bytes) {
       this.bytes = bytes;
       this.sha1 = Sha1.hex(bytes);
       this.text = new String(bytes, UTF_8);
-      this.compiled = LuaInterpreter.compile(bytes);
+      this.prototype = LuaInterpreter.compile(bytes);
     }
 
     String sha1() {
       return sha1;
     }
 
-    Prototype compiled() {
-      return compiled;
+    Prototype prototype() {
+      return prototype;
     }
   }
 

@@ -56,7 +56,7 @@ public final class SentinelGroup implements AutoCloseable {
    */
   public static SentinelGroup start(String... settings) {
     return start(
-        DEFAULT_DOWN_AFTER, List.of(RedisServerProcess.configuredBinary().toString()), settings);
+        DEFAULT_DOWN_AFTER, List.of(RedisServerProcess.resolveBinary().toString()), settings);
   }
 
   /**
@@ -66,7 +66,7 @@ public final class SentinelGroup implements AutoCloseable {
    *     ms. Use a minute to pause a primary without causing a failover.
    */
   public static SentinelGroup start(Duration downAfter, String... settings) {
-    return start(downAfter, List.of(RedisServerProcess.configuredBinary().toString()), settings);
+    return start(downAfter, List.of(RedisServerProcess.resolveBinary().toString()), settings);
   }
 
   /**
@@ -107,11 +107,11 @@ public final class SentinelGroup implements AutoCloseable {
           "a Sentinel to know all others",
           () ->
               sentinel.console().text("SENTINEL", "CKQUORUM", NAME).startsWith("OK 3 ")
-                  && knownReplicaCount(sentinel) == REPLICA_COUNT);
+                  && queryReplicaCount(sentinel) == REPLICA_COUNT);
     }
   }
 
-  private static int knownReplicaCount(RedisServerProcess sentinel) {
+  private static int queryReplicaCount(RedisServerProcess sentinel) {
     return ((List<?>)
             requireNonNull(sentinel.console().command("SENTINEL", "REPLICAS", NAME), "REPLICAS"))
         .size();
@@ -155,7 +155,7 @@ public final class SentinelGroup implements AutoCloseable {
         "the Sentinels to agree",
         () -> {
           List<Integer> ports =
-              sentinels.stream().map(SentinelGroup::primaryPort).distinct().toList();
+              sentinels.stream().map(SentinelGroup::queryPrimaryPort).distinct().toList();
           found.clear();
           servers.stream().filter(each -> ports.equals(List.of(each.port()))).forEach(found::add);
           return found.size() == 1;
@@ -163,7 +163,7 @@ public final class SentinelGroup implements AutoCloseable {
     return found.get(0);
   }
 
-  private static int primaryPort(RedisServerProcess sentinel) {
+  private static int queryPrimaryPort(RedisServerProcess sentinel) {
     Object reply = sentinel.console().command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", NAME);
     List<?> hostAndPort = (List<?>) requireNonNull(reply, "no such primary");
     return Integer.parseInt(new String((byte[]) requireNonNull(hostAndPort.get(1)), UTF_8));
@@ -205,7 +205,7 @@ public final class SentinelGroup implements AutoCloseable {
     ReplicationInfo.awaitUntil(
         "a new primary",
         () -> {
-          int port = primaryPort(sentinels.get(0));
+          int port = queryPrimaryPort(sentinels.get(0));
           return port != old.port() && ReplicationInfo.of(serverOnPort(port)).primary();
         });
     return primary();

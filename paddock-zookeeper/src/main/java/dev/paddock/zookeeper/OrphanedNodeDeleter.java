@@ -20,11 +20,11 @@ import org.apache.zookeeper.ZooKeeper;
 final class OrphanedNodeDeleter {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final NodeLayout nodes;
+  private final NodeLayout layout;
   private final Acquisition lease;
 
-  OrphanedNodeDeleter(NodeLayout nodes, Acquisition lease) {
-    this.nodes = nodes;
+  OrphanedNodeDeleter(NodeLayout layout, Acquisition lease) {
+    this.layout = layout;
     this.lease = lease;
   }
 
@@ -44,7 +44,7 @@ final class OrphanedNodeDeleter {
         });
     if (current == newRelease) {
       try {
-        delete(nodes.absolutePath(lease.lockName()), newRelease);
+        delete(layout.absolutePath(lease.lockName()), newRelease);
       } catch (Exception e) {
         // Stop retrying. The client was closed, which ended its session and removed the node.
         newRelease.complete(false);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The client restores watches after a reconnect, but a new session needs {@link #ensureWatching}.
  */
 final class ReleaseSubscription implements HintSubscription {
-  private final SessionTracker sessions;
+  private final SessionTracker sessionTracker;
   private final String path;
   private final Runnable onRelease;
   private final Runnable onClose;
@@ -29,8 +29,9 @@ final class ReleaseSubscription implements HintSubscription {
   private boolean closed;
   private @Nullable Session watchedSession;
 
-  ReleaseSubscription(SessionTracker sessions, String path, Runnable onRelease, Runnable onClose) {
-    this.sessions = sessions;
+  ReleaseSubscription(
+      SessionTracker sessionTracker, String path, Runnable onRelease, Runnable onClose) {
+    this.sessionTracker = sessionTracker;
     this.path = path;
     this.onRelease = onRelease;
     this.onClose = onClose;
@@ -38,7 +39,7 @@ final class ReleaseSubscription implements HintSubscription {
 
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   void ensureWatching() {
-    Session session = sessions.current();
+    Session session = sessionTracker.current();
     lock.lock();
     try {
       if (closed || session == null || watchedSession == session) {

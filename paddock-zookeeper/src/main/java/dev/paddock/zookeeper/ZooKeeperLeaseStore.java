@@ -55,10 +55,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   private final CuratorFramework client;
   private final DetachableZooKeeper.@Nullable Factory ownedClientFactory;
-  private final NodeLayout nodes;
+  private final NodeLayout layout;
   private final String address;
   private final Environment environment;
-  private final SessionTracker sessions;
+  private final SessionTracker sessionTracker;
   private final Duration leaseTimeMax;
   private final Map<String, Acquisition> acquisitionsByOwner = new ConcurrentHashMap<>();
   private final Set<ReleaseSubscription> subscriptions = ConcurrentHashMap.newKeySet();
@@ -68,17 +68,17 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private ZooKeeperLeaseStore(
       CuratorFramework client,
       DetachableZooKeeper.@Nullable Factory ownedClientFactory,
-      NodeLayout nodes,
+      NodeLayout layout,
       String address,
       Environment environment,
-      SessionTracker sessions,
+      SessionTracker sessionTracker,
       Duration leaseTimeMax) {
     this.client = client;
     this.ownedClientFactory = ownedClientFactory;
-    this.nodes = nodes;
+    this.layout = layout;
     this.address = address;
     this.environment = environment;
-    this.sessions = sessions;
+    this.sessionTracker = sessionTracker;
     this.leaseTimeMax = leaseTimeMax;
   }
 
@@ -183,14 +183,14 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(ZkErrors.storeClosed("ACQUIRE", name));
     }
-    Session session = sessions.current();
+    Session session = sessionTracker.current();
     if (session == null) {
       return failed(ZkErrors.notConnected("ACQUIRE", name));
     }
     CreateRequest create;
     try {
       create =
-          nodes.newCreateRequest(
+          layout.newCreateRequest(
               name,
               NodeLayout.encodeData(request.owner(), request.leaseMillis(), request.holder()));
     } catch (Exception e) {
@@ -295,7 +295,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           .create()
           .creatingParentsIfNeeded()
           .inBackground((curator, event) -> made.complete(true))
-          .forPath(nodes.relativeParentPath(), new byte[0]);
+          .forPath(layout.relativeParentPath(), new byte[0]);
     } catch (Exception e) {
       made.completeExceptionally(e);
     }
@@ -314,7 +314,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         || !acquisition.lockName().equals(name)) {
       return CompletableFuture.completedFuture(LeaseExtension.LOST);
     }
-    Session session = sessions.current();
+    Session session = sessionTracker.current();
     if (session == null) {
       return failed(ZkErrors.notConnected("EXTEND", name));
     }
@@ -359,7 +359,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       String operation, Session session, String name) {
     String path;
     try {
-      path = nodes.absolutePath(name);
+      path = layout.absolutePath(name);
     } catch (Exception e) {
       return failed(new StoreException(operation + " of the lease " + name + " failed", e, false));
     }
@@ -397,7 +397,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (acquisition != null) {
       return release(acquisition);
     }
-    Session session = sessions.current();
+    Session session = sessionTracker.current();
     return session == null
         ? failed(ZkErrors.notConnected("RELEASE", name))
         : translateErrors("RELEASE", name, deleteIfOwned(session, name, owner));
@@ -418,7 +418,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       if (!acquisition.session().handle().getState().isAlive()) {
         acquisitionsByOwner.remove(acquisition.owner(), acquisition);
         newRelease.complete(false);
-      } else if (sessions.current() == null) {
+      } else if (sessionTracker.current() == null) {
         // Fail now and retry later, because a disconnected client would queue the request.
         newRelease.completeExceptionally(ZkErrors.notConnected("RELEASE", acquisition.lockName()));
       } else {
@@ -459,7 +459,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private CompletionStage<Boolean> deleteNode(Session session, String name, int version) {
     String path;
     try {
-      path = nodes.absolutePath(name);
+      path = layout.absolutePath(name);
     } catch (Exception e) {
       return failed(new StoreException("RELEASE of the lease " + name + " failed", e, false));
     }
@@ -508,7 +508,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   public HintSubscription subscribe(String name, Runnable onHint) {
     String path;
     try {
-      path = nodes.absolutePath(name);
+      path = layout.absolutePath(name);
     } catch (Exception e) {
       return NoOpSubscription.INSTANCE;
     }
@@ -517,7 +517,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
     ReleaseSubscription[] self = new ReleaseSubscription[1];
     ReleaseSubscription made =
-        new ReleaseSubscription(sessions, path, onHint, () -> subscriptions.remove(self[0]));
+        new ReleaseSubscription(sessionTracker, path, onHint, () -> subscriptions.remove(self[0]));
     self[0] = made;
     subscriptions.add(made);
     made.ensureWatching();
@@ -549,7 +549,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   private void watchNode(Acquisition acquisition, AtomicBoolean watchEnded) {
     String path;
     try {
-      path = nodes.absolutePath(acquisition.lockName());
+      path = layout.absolutePath(acquisition.lockName());
     } catch (Exception e) {
       acquisition.notifyWatchers(Signal.SUSPECT);
       return;
@@ -586,7 +586,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       case SUSPENDED ->
           acquisitionsByOwner.values().forEach(own -> own.notifyWatchers(Signal.SUSPECT));
       case LOST -> {
-        sessions.onSessionLost();
+        sessionTracker.onSessionLost();
         endOldSessionLeases();
       }
       case CONNECTED, RECONNECTED -> {
@@ -601,7 +601,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
 
   /** Reports the leases of earlier sessions as lost. If disconnected, all leases count as lost. */
   private void endOldSessionLeases() {
-    Session now = sessions.current();
+    Session now = sessionTracker.current();
     for (Acquisition acquisition : acquisitionsByOwner.values()) {
       if (now == null || !isSameSession(now, acquisition.session())) {
         endLostLease(acquisition);
@@ -614,7 +614,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (closed.get()) {
       return failed(ZkErrors.storeClosed("INSPECT", name));
     }
-    Session session = sessions.current();
+    Session session = sessionTracker.current();
     if (session == null) {
       return failed(ZkErrors.notConnected("INSPECT", name));
     }
@@ -625,8 +625,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             .thenApply(
                 found ->
                     found == null
-                        ? inspection(name, LeaseInspection.Verdict.FREE, null, 0, 0, null)
-                        : inspection(
+                        ? newInspection(name, LeaseInspection.Verdict.FREE, null, 0, 0, null)
+                        : newInspection(
                             name,
                             LeaseInspection.Verdict.HELD,
                             NodeLayout.parseOwner(found.value().text()),
@@ -637,7 +637,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                             NodeLayout.parseHolder(found.value().text()))));
   }
 
-  private LeaseInspection inspection(
+  private LeaseInspection newInspection(
       String name,
       LeaseInspection.Verdict verdict,
       @Nullable String owner,
@@ -658,7 +658,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       return;
     }
     client.getConnectionStateListenable().removeListener(listener);
-    sessions.close();
+    sessionTracker.close();
     List.copyOf(subscriptions).forEach(ReleaseSubscription::close);
     boolean holding = false;
     for (Acquisition acquisition : acquisitionsByOwner.values()) {
@@ -666,7 +666,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       acquisition.markEnded();
       holding |= leftNanos > 0;
       if (ownedClientFactory == null) {
-        new OrphanedNodeDeleter(nodes, acquisition).deleteAfter(leftNanos);
+        new OrphanedNodeDeleter(layout, acquisition).deleteAfter(leftNanos);
       }
     }
     acquisitionsByOwner.clear();

@@ -45,7 +45,7 @@ final class AdoptedRefresher implements EarlyRefresher {
   private final Environment env;
   private final long maxLoadNanos;
   private final String cacheName;
-  private final RefreshLimiter runningRefreshes;
+  private final RefreshLimiter refreshLimiter;
   private final RefreshSchedule schedule;
   private final SelfReadDetector selfReadDetector = new SelfReadDetector();
   private final RefreshRequester requester;
@@ -56,7 +56,7 @@ final class AdoptedRefresher implements EarlyRefresher {
   AdoptedRefresher(
       EngineContext engine, CacheConfiguration<?, ?> config, RefreshRequester requester) {
     this.env = engine.env();
-    this.runningRefreshes = engine.refreshLimiter();
+    this.refreshLimiter = engine.refreshLimiter();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
     this.cacheName = config.name();
     this.schedule = new RefreshSchedule(env, config);
@@ -65,11 +65,11 @@ final class AdoptedRefresher implements EarlyRefresher {
 
   @Override
   public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
-    KeyState state = schedule.stateOf(key);
+    KeyState state = schedule.getOrCreateState(key);
     warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, UNKNOWN_METHOD), inTransaction);
     return schedule.countHitAndCheckDue(state)
         && !inTransaction
-        && runningRefreshes.hasRoom()
+        && refreshLimiter.hasRoom()
         && schedule.tryStartRefreshCheck(state);
   }
 
@@ -100,15 +100,15 @@ final class AdoptedRefresher implements EarlyRefresher {
   @Override
   public Claim claim(
       byte[] key, byte[] hit, @Nullable Duration timeToLive, boolean blocking, Claimant claimant) {
-    KeyState state = schedule.stateOf(key);
+    KeyState state = schedule.getOrCreateState(key);
     long ttl = toTtlNanos(timeToLive);
-    StoredEntry due = schedule.expectedTtlRange(state, ttl);
+    StoredEntry due = schedule.dueTtlRangeOrReschedule(state, ttl);
     if (due == null) {
       return new RefreshClaim(
           CompletableFuture.completedFuture(new Claim.NotGranted(null)), new CompletableFuture<>());
     }
     Refresh refresh = new Refresh(state, hit, blocking);
-    runningRefreshes.add(refresh);
+    refreshLimiter.add(refresh);
     Claim claim = requester.requestLease(key, due, blocking, claimant, refresh);
     // Use a separate future, so that the schedule is updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
@@ -123,7 +123,7 @@ final class AdoptedRefresher implements EarlyRefresher {
                       var ignored = grant.giveUp();
                     }
                   } else {
-                    runningRefreshes.remove(refresh);
+                    refreshLimiter.remove(refresh);
                     onLeaseNotGranted(state, found, ttl);
                     answer.complete(new Claim.NotGranted(null));
                   }
@@ -151,7 +151,7 @@ final class AdoptedRefresher implements EarlyRefresher {
 
   /** Resets a key's refresh schedule after a miss. The observer records the new value's expiry. */
   GrantObserver trackReload(byte[] key) {
-    KeyState state = schedule.stateOf(key);
+    KeyState state = schedule.getOrCreateState(key);
     schedule.resetKey(state);
     return new GrantObserver() {
       private volatile boolean loaded;
@@ -210,7 +210,7 @@ final class AdoptedRefresher implements EarlyRefresher {
     public boolean mayStore(byte[] bytes) {
       long now = env.nanoTime();
       if (Arrays.equals(bytes, oldValueBytes)
-          && selfReadDetector.seemsReadFromCache(state, now - leaseGrantedAtNanos, now)) {
+          && selfReadDetector.detectSelfRead(state, now - leaseGrantedAtNanos, now)) {
         return false;
       }
       state.selfReadSuspectedUntil = null;
@@ -219,7 +219,7 @@ final class AdoptedRefresher implements EarlyRefresher {
 
     @Override
     public void onLoadEnded(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
-      runningRefreshes.remove(this);
+      refreshLimiter.remove(this);
       state.refreshing = false;
       if (stored) {
         schedule.onStored(state, toTtlNanos(timeToLive), loadNanos);

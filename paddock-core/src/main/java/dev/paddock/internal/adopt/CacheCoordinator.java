@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 public final class CacheCoordinator<K, V> implements Coordinator {
-  private static final byte[] PERMIT_ONLY_KEY = PLACEHOLDER_KEY.getBytes(UTF_8);
+  private static final byte[] PLACEHOLDER_KEY_BYTES = PLACEHOLDER_KEY.getBytes(UTF_8);
 
   private final CacheContext<K, V> cache;
   private final FlightTable<K, V> flights;
@@ -89,7 +89,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     StoreKey storeKey = storeKey(key);
     boolean holdsValue = !KeyRange.key(key).hasSignalPrefix();
     if (holdsValue) {
-      cache.events().valueUnreadable(storeKey, "the application's cache could not read it");
+      cache.events().onValueUnreadable(storeKey, "the application's cache could not read it");
     }
     boolean bypassed = unreadableKeys.skipsWaiting(storeKey);
     long startNanos = cache.engine().env().nanoTime();
@@ -130,7 +130,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
       GrantObserver observer) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, observer);
     if (bytesToReplace != null) {
-      call.nextAttempt.markForReplacement(RawValues.asStoredEntry(bytesToReplace));
+      call.attemptFlags.markForReplacement(RawValues.asStoredEntry(bytesToReplace));
     }
     if (tryAdmitClaim(call)) {
       flights.joinOrStart(List.of(call), false);
@@ -141,7 +141,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
     ClaimCall<K, V> call = newCall(key, options, blocking, claimant, GrantObserver.NONE);
-    call.nextAttempt.makeLocalOnly(() -> outage && !readsAreFailing && writeSequencer().isIdle());
+    call.attemptFlags.makeLocalOnly(() -> outage && !readsAreFailing && writeSequencer().isIdle());
     if (outage) {
       readsAreFailing = true;
     }
@@ -185,7 +185,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   public Claim acquirePermit(boolean blocking, Claimant claimant) {
     ClaimCall<K, V> call =
         newCall(
-            PERMIT_ONLY_KEY,
+            PLACEHOLDER_KEY_BYTES,
             options.otherwise(Otherwise.fail()),
             blocking,
             claimant,
@@ -211,7 +211,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void setBypass(@Nullable BypassMode next) {
-    if (next == null || next.observation() == null) {
+    if (next == null || next.stats() == null) {
       observeModeStats.suspendSampling();
     }
     bypassMode = next;
@@ -318,9 +318,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
       return;
     }
     if (hit) {
-      cache.events().hit(storeKey(key), false);
+      cache.events().onHit(storeKey(key), false);
     } else {
-      cache.events().miss(storeKey(key));
+      cache.events().onMiss(storeKey(key));
     }
   }
 
@@ -335,7 +335,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
       unused.markLoadAvoided();
     }
     ClaimCall<?, ?> call = (ClaimCall<?, ?>) claim;
-    cache.events().loadAvoided(call.storeKey, call.waited);
+    cache.events().onLoadAvoided(call.storeKey, call.waited);
   }
 
   @Override

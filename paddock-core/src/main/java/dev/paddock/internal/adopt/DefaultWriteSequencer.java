@@ -336,7 +336,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return queued;
   }
 
-  private Deleter.ClearGuard newBatchTracker(PendingClear clear) {
+  private Deleter.ClearGuard newClearGuard(PendingClear clear) {
     return new Deleter.ClearGuard() {
       @Override
       public List<byte[]> beginBatch(List<byte[]> found) {
@@ -355,7 +355,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   private void runClear(PendingClear clear, CompletableFuture<?> revocation) {
-    Deleter.ClearGuard guard = newBatchTracker(clear);
+    Deleter.ClearGuard guard = newClearGuard(clear);
     revocation
         .thenCompose(
             ignored ->
@@ -417,7 +417,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
       return null;
     }
     KeyRange key = KeyRange.key(bytes);
-    WriteAttempt revocation = loadRevoker.revocationToAwait(key);
+    WriteAttempt revocation = loadRevoker.findOrStartRevocation(key);
     KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
     if (repair != null) {
       startEviction(repair, List.of());
@@ -496,7 +496,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
       all.add(
           spare
               .revokeAll(pattern, key -> false)
-              .thenCompose(revoked -> spare.deleteAll(pattern, newBatchTracker(clear)))
+              .thenCompose(revoked -> spare.deleteAll(pattern, newClearGuard(clear)))
               .thenRun(() -> recordOutcome(clear, null)));
     }
     return CompletableFuture.allOf(

@@ -62,7 +62,7 @@ final class LoadRevoker {
    * needs a slow scan. If a running scan covers the key, this method revokes the key's leases
    * separately, so that the reader need not wait for the scan.
    */
-  @Nullable WriteAttempt revocationToAwait(KeyRange key) {
+  @Nullable WriteAttempt findOrStartRevocation(KeyRange key) {
     Runnable sendRevocation =
         unconfirmedWrites.<@Nullable Runnable>withLock(
             () -> {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long MIN_REFRESH_WINDOW_NANOS = SECOND_NANOS / 10;
-  private static final long NO_EXPIRY_RECHECK_NANOS = 60 * SECOND_NANOS;
+  private static final long RECHECK_IF_NO_TTL_NANOS = 60 * SECOND_NANOS;
   private static final long TTL_ROUNDING_MARGIN_MILLIS = 2;
   private static final int WINDOW_TO_LOAD_TIME_RATIO = 3;
   private static final int MAX_BACKOFF_DOUBLINGS = 5;
@@ -39,8 +39,8 @@ final class RefreshSchedule {
   private final double refreshAtTtlFraction;
   private final long minBackoffNanos;
   private final long maxLoadNanos;
-  private final RefreshTable keyStates = new RefreshTable();
-  private final LoadTimeStats loadTimes = new LoadTimeStats();
+  private final RefreshTable table = new RefreshTable();
+  private final LoadTimeStats loadStats = new LoadTimeStats();
 
   /** The most recently seen TTL, used as an estimate for keys whose TTL is unknown. */
   private volatile long lastSeenTtlNanos;
@@ -57,8 +57,8 @@ final class RefreshSchedule {
     return (timeToLive.compareTo(MAX_TTL) > 0 ? MAX_TTL : timeToLive).toNanos();
   }
 
-  KeyState stateOf(byte[] key) {
-    return keyStates.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
+  KeyState getOrCreateState(byte[] key) {
+    return table.getOrCreate(key, env.nanoTime(), firstCheckDelayNanos());
   }
 
   private long firstCheckDelayNanos() {
@@ -103,7 +103,7 @@ final class RefreshSchedule {
     if (earlyRefreshFactor == 0) {
       return (long) ((double) ttlNanos * (1 - refreshAtTtlFraction));
     }
-    long load = Math.max(state.lastLoadNanos, MILLISECONDS.toNanos(loadTimes.usualLoadMillis()));
+    long load = Math.max(state.lastLoadNanos, MILLISECONDS.toNanos(loadStats.usualLoadMillis()));
     long window =
         Math.max(
             MIN_REFRESH_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_TO_LOAD_TIME_RATIO * load);
@@ -119,7 +119,7 @@ final class RefreshSchedule {
     state.expiry = leftNanos == 0 ? null : new KnownExpiry(env.nanoTime(), leftNanos);
     scheduleRefreshCheck(
         state,
-        leftNanos == 0 ? NO_EXPIRY_RECHECK_NANOS : nanosUntilRefresh(state, leftNanos, ttlNanos));
+        leftNanos == 0 ? RECHECK_IF_NO_TTL_NANOS : nanosUntilRefresh(state, leftNanos, ttlNanos));
   }
 
   /**
@@ -143,7 +143,7 @@ final class RefreshSchedule {
    *
    * @param ttlNanos the TTL that the refreshed value would get; 0 for no expiry
    */
-  @Nullable StoredEntry expectedTtlRange(KeyState state, long ttlNanos) {
+  @Nullable StoredEntry dueTtlRangeOrReschedule(KeyState state, long ttlNanos) {
     if (ttlNanos == 0) {
       recordRemainingTtl(state, 0, 0);
       return null;
@@ -167,7 +167,7 @@ final class RefreshSchedule {
   }
 
   void onStored(KeyState state, long ttlNanos, long loadNanos) {
-    loadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
+    loadStats.add(NANOSECONDS.toMillis(loadNanos) + 1);
     state.lastLoadNanos = loadNanos;
     onNewValue(state, ttlNanos);
   }

@@ -24,13 +24,13 @@ final class SelfReadDetector {
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
 
-  private final LoadTimeStats missLoadTimes = new LoadTimeStats();
+  private final LoadTimeStats missLoadStats = new LoadTimeStats();
   private volatile long lastRoundTripNanos = Long.MAX_VALUE;
 
   private volatile long maxCacheReadNanos;
 
   void recordMissLoadTime(KeyState state, long loadNanos) {
-    missLoadTimes.add(NANOSECONDS.toMillis(loadNanos) + 1);
+    missLoadStats.add(NANOSECONDS.toMillis(loadNanos) + 1);
     state.lastMissLoadNanos = Math.max(1, loadNanos);
     state.selfReadSuspectedUntil = null;
   }
@@ -47,7 +47,7 @@ final class SelfReadDetector {
    * the answer stays true until the value expires. If each refresh were judged separately, some
    * refresh would eventually be slow enough by chance to pass, and would store the old value again.
    */
-  boolean seemsReadFromCache(KeyState state, long loadNanos, long nowNanos) {
+  boolean detectSelfRead(KeyState state, long loadNanos, long nowNanos) {
     KnownExpiry suspectedSelfRead = state.selfReadSuspectedUntil;
     if (suspectedSelfRead != null && !suspectedSelfRead.hasExpired(nowNanos)) {
       return true;
@@ -63,7 +63,7 @@ final class SelfReadDetector {
     long missNanos =
         state.lastMissLoadNanos > maxCacheReadNanos
             ? state.lastMissLoadNanos
-            : MILLISECONDS.toNanos(missLoadTimes.usualLoadMillis());
+            : MILLISECONDS.toNanos(missLoadStats.usualLoadMillis());
     if (missNanos == 0) {
       return loadNanos <= maxCacheReadNanos;
     }

@@ -432,7 +432,7 @@ final class UnconfirmedWrites {
     if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
       dequeueReplay(clear.range, false);
     }
-    cache.events().invalidationOverflow(toStoreKey(clear.range), false);
+    cache.events().onInvalidationOverflow(toStoreKey(clear.range), false);
   }
 
   void recordSuccess(PendingClear clear) {
@@ -447,7 +447,7 @@ final class UnconfirmedWrites {
             dequeueReplay(clear.range, true);
           }
           if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
-            cache.events().overflowResolved();
+            cache.events().onOverflowResolved();
           }
         });
   }
@@ -497,7 +497,7 @@ final class UnconfirmedWrites {
     // Report only the exception's type, because its message may contain a key.
     cache
         .events()
-        .invalidationQueued(
+        .onInvalidationQueued(
             toStoreKey(range),
             "a write failed with "
                 + root.getClass().getName()
@@ -509,10 +509,10 @@ final class UnconfirmedWrites {
     if (replayQueue.contains(range)) {
       replayQueue.supersede(range).run();
       if (replayed) {
-        cache.events().invalidationReplayed(toStoreKey(range));
+        cache.events().onInvalidationReplayed(toStoreKey(range));
       }
       if (replayQueue.isEmpty()) {
-        cache.events().replayQueueEmpty();
+        cache.events().onReplayQueueEmpty();
       }
     }
   }
@@ -537,7 +537,7 @@ final class UnconfirmedWrites {
                 deleter);
           }
           forget.run();
-          cache.events().invalidationOverflow(toStoreKey(range), cleared);
+          cache.events().onInvalidationOverflow(toStoreKey(range), cleared);
           return cleared;
         });
   }

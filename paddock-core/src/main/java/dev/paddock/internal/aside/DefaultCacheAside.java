@@ -49,36 +49,36 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
       K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
       throws E {
     requireNonNull(loader, "loader");
-    AsideKey<V> asideKey = asideKey(key);
+    AsideKey<V> asideKey = newAsideKey(key);
     asideKey.policy = (ValuePolicy<V>) policy;
     asideKey.requestedTtl = timeToLive;
     BypassMode bypass = asideKey.activeBypass();
     return (T)
         (bypass == null
             ? new AsideRead<V, E>(asideKey, loader).get()
-            : new UnprotectedGet<V, E>(asideKey, loader, bypass.observation()).get());
+            : new UnprotectedGet<V, E>(asideKey, loader, bypass.stats()).get());
   }
 
   @Override
   public void put(K key, V value, Duration timeToLive) {
-    new AsideWrite<>(asideKey(key))
+    new AsideWrite<>(newAsideKey(key))
         .put(requireNonNull(value, "value"), checkTimeToLive(timeToLive));
   }
 
   @Override
   public void put(K key, V value) {
-    new AsideWrite<>(asideKey(key)).put(requireNonNull(value, "value"), null);
+    new AsideWrite<>(newAsideKey(key)).put(requireNonNull(value, "value"), null);
   }
 
   @Override
   public void delete(K key) {
-    new AsideWrite<>(asideKey(key)).delete();
+    new AsideWrite<>(newAsideKey(key)).delete();
   }
 
   @Override
   public void deleteAll(Collection<? extends K> keys) {
     List<AsideKey<V>> all =
-        requireNonNull(keys, "keys").stream().distinct().map(this::asideKey).toList();
+        requireNonNull(keys, "keys").stream().distinct().map(this::newAsideKey).toList();
     if (!all.isEmpty()) {
       new BatchDelete<>(all).run();
     }
@@ -86,10 +86,10 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
 
   @Override
   public void deleteMatching(K pattern) {
-    new AsideWrite<>(asideKey(requireNonNull(pattern, "pattern"))).deleteMatching();
+    new AsideWrite<>(newAsideKey(requireNonNull(pattern, "pattern"))).deleteMatching();
   }
 
-  private AsideKey<V> asideKey(K key) {
+  private AsideKey<V> newAsideKey(K key) {
     return keyFactory.apply(requireNonNull(key, "key"));
   }
 

@@ -24,7 +24,7 @@ final class BulkKeyCall<K, V> extends Call<K, V> {
   /** A {@link Lookup}, a {@link Failed} or {@link #CALLER_LEFT}; null until the call ends. */
   private final AtomicReference<@Nullable Object> outcome = new AtomicReference<>();
 
-  private final AtomicBoolean loadDoneReported = new AtomicBoolean();
+  private final AtomicBoolean hasReportedLoadEnd = new AtomicBoolean();
 
   BulkKeyCall(
       BulkRead<K, V> bulkRead,
@@ -82,7 +82,7 @@ final class BulkKeyCall<K, V> extends Call<K, V> {
 
   @Override
   public void onLoaderReturned() {
-    if (loadDoneReported.compareAndSet(false, true)) {
+    if (hasReportedLoadEnd.compareAndSet(false, true)) {
       bulkRead.onKeyDoneLoading();
     }
   }

@@ -323,7 +323,7 @@ final class BulkRead<K, V> {
   }
 
   /** Returns the future for the application. Cancelling it ends the read. */
-  <R> CompletableFuture<R> resultFuture(Function<BulkResult<K, V>, R> mapper) {
+  <R> CompletableFuture<R> newResultFuture(Function<BulkResult<K, V>, R> mapper) {
     CompletableFuture<R> view = new CompletableFuture<>();
     CompletionStage<BulkResult<K, V>> ended = completion;
     ended.whenComplete(

@@ -223,7 +223,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Provider {
       return CompletableFuture.completedFuture(BulkRead.<K, V>emptyResult().values());
     }
     read.start();
-    return read.resultFuture(result -> BulkRead.valuesOrThrow(name(), keys, result));
+    return read.newResultFuture(result -> BulkRead.valuesOrThrow(name(), keys, result));
   }
 
   @Override
@@ -245,7 +245,7 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Provider {
       return CompletableFuture.completedFuture(BulkRead.emptyResult());
     }
     read.start();
-    return read.resultFuture(result -> result);
+    return read.newResultFuture(result -> result);
   }
 
   private @Nullable BulkRead<K, V> newBulkRead(

@@ -129,7 +129,7 @@ public final class Engine {
     KeySpace space;
     cacheCreationLock.lock();
     try {
-      LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
+      LoadLimiter limiter = limiters.findOrCreate(configuration.name(), configuration.loadLimit());
       cache =
           new CacheEngine<>(
               CacheContext.of(engine, configuration, requiresCopies, limiter), bulkhead);

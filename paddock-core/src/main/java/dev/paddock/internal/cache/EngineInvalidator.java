@@ -42,14 +42,14 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
   private final EngineContext engine;
   private final FillStore store;
   private final Map<String, CacheEngine<?, ?>> caches;
-  private final DeadlineTimer deadlines;
+  private final DeadlineTimer deadlineTimer;
   private final GenerationCache generationCache;
 
   EngineInvalidator(EngineContext engine, Map<String, CacheEngine<?, ?>> caches) {
     this.engine = engine;
     this.store = engine.gateway().store();
     this.caches = caches;
-    this.deadlines =
+    this.deadlineTimer =
         new DeadlineTimer(
             engine.env(), TimeUnit.MILLISECONDS.toNanos(engine.gateway().timeoutMillis()));
     this.generationCache = new GenerationCache(engine.env());
@@ -226,7 +226,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
         };
     CompletionStage<T> reply;
     try {
-      deadlines.start(key, deadline);
+      deadlineTimer.start(key, deadline);
       reply = command.get();
     } catch (RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);

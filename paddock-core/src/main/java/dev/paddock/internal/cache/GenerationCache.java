@@ -60,7 +60,7 @@ final class GenerationCache {
   }
 
   CompletableFuture<Generation> getOrRead(Object id, Supplier<CompletableFuture<Generation>> read) {
-    Shard shard = shard(id);
+    Shard shard = getOrCreateShard(id);
     GenerationRead latest = shard.latestRead;
     if (latest == null
         || shard.needsReadPerKey
@@ -73,7 +73,7 @@ final class GenerationCache {
 
   /** Reads the current generation of all shards. Concurrent callers may share one read. */
   CompletableFuture<Generation> readAllShards(Supplier<CompletableFuture<Generation>> read) {
-    Shard all = shard(ALL_SHARDS);
+    Shard all = getOrCreateShard(ALL_SHARDS);
     GenerationRead latest = all.latestRead;
     return latest == null || all.needsReadPerKey || latest.reply.isDone()
         ? refresh(ALL_SHARDS, read)
@@ -91,13 +91,13 @@ final class GenerationCache {
   }
 
   CompletableFuture<Generation> refresh(Object id, Supplier<CompletableFuture<Generation>> read) {
-    Shard shard = shard(id);
+    Shard shard = getOrCreateShard(id);
     CompletableFuture<Generation> reply = read.get().thenApply(shard::observe);
     shard.latestRead = new GenerationRead(reply, env.nanoTime());
     return reply;
   }
 
-  private Shard shard(Object id) {
+  private Shard getOrCreateShard(Object id) {
     if (shards.size() > MAX_SHARDS) {
       shards.clear();
     }

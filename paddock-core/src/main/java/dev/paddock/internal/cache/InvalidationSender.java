@@ -71,7 +71,7 @@ final class InvalidationSender {
   private final long holdOffMillis;
   private final PendingInvalidations pendingInvalidations;
   private final ReplayQueue<Target> replayQueue;
-  private final AtomicReference<Environment.Timer> holdOffClearTimer =
+  private final AtomicReference<Environment.Timer> delayedClearTimer =
       new AtomicReference<>(() -> {});
   private volatile boolean closed;
 
@@ -149,7 +149,7 @@ final class InvalidationSender {
           // Drop local copies only after BarrierCache has the new timestamp. Otherwise a read could
           // put the old value back into the near cache.
           cache.local().raised(label, millis);
-          cache.events().tagInvalidated(request.key(), tag);
+          cache.events().onTagInvalidated(request.key(), tag);
           Runnable settled =
               () -> {
                 onConfirmed(dequeue);
@@ -162,7 +162,7 @@ final class InvalidationSender {
   private void onConfirmed(Runnable dequeue) {
     dequeue.run();
     if (replayQueue.isEmpty()) {
-      cache.events().replayQueueEmpty();
+      cache.events().onReplayQueueEmpty();
     }
   }
 
@@ -202,7 +202,7 @@ final class InvalidationSender {
 
   private boolean reportQueued(StoreKey key, boolean queued) {
     if (queued) {
-      cache.events().invalidationQueued(key);
+      cache.events().onInvalidationQueued(key);
       // A concurrent read may already have replayed the invalidation, so check for an empty queue.
       onConfirmed(() -> {});
     }
@@ -235,7 +235,7 @@ final class InvalidationSender {
     } else if (holdOffMillis > 0) {
       clearAfterHoldOff();
     }
-    cache.events().invalidationOverflow(key, cleared);
+    cache.events().onInvalidationOverflow(key, cleared);
     return cleared;
   }
 
@@ -245,7 +245,7 @@ final class InvalidationSender {
         () ->
             invalidateTag(
                 requireNonNull(cache.barriers()), BarrierCache.CACHE_LABEL, null, failure -> {});
-    holdOffClearTimer
+    delayedClearTimer
         .getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L))
         .cancel();
   }
@@ -257,7 +257,7 @@ final class InvalidationSender {
         hard,
         error -> {
           if (error == null) {
-            cache.events().invalidated(key, hard);
+            cache.events().onInvalidated(key, hard);
           }
           onReplayEnded(key, error, done);
         });
@@ -274,7 +274,7 @@ final class InvalidationSender {
   private void onReplayEnded(
       StoreKey key, @Nullable StoreException error, CompletableFuture<@Nullable Void> done) {
     if (error == null) {
-      cache.events().invalidationReplayed(key);
+      cache.events().onInvalidationReplayed(key);
       done.complete(null);
     } else {
       done.completeExceptionally(error);
@@ -291,7 +291,7 @@ final class InvalidationSender {
 
   void close() {
     closed = true;
-    holdOffClearTimer.getAndSet(() -> {}).cancel();
+    delayedClearTimer.getAndSet(() -> {}).cancel();
     replayQueue.close();
     logUnconfirmed();
   }

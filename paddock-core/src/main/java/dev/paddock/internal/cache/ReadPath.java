@@ -72,7 +72,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       StoreKey known = from.storeKey(key);
       StoreKey storeKey =
           known == null ? cache.space().key(cache.config().keyFormat().format(key)) : known;
-      events.nearHit(storeKey);
+      events.onNearHit(storeKey);
     }
     return found;
   }
@@ -84,7 +84,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
     call.nearInvalidationCount = from.invalidationCount(call.storeKey);
     Lookup<V> found =
-        call.nextAttempt.isLoadForced() ? null : readNearCache(call.key, call.options);
+        call.attemptFlags.isLoadForced() ? null : readNearCache(call.key, call.options);
     if (found != null) {
       call.answer(found);
     }
@@ -110,7 +110,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
         flights.runLoaderDirectly(call, loader);
       }
     } else if (loader != null
-        && (call.nextAttempt.isLoadForced() || call.options.isMissExpected())) {
+        && (call.attemptFlags.isLoadForced() || call.options.isMissExpected())) {
       flights.joinOrStart(List.of(call), false);
     } else if (loader != null && flights.isMissKnown(call.storeKey)) {
       handleMiss(call);
@@ -145,7 +145,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       call.dropStaleFallback();
       if (engine.isClosed()) {
         call.fail(closedException(call));
-      } else if (call.nextAttempt.skipsRead() || call.options.isMissExpected()) {
+      } else if (call.attemptFlags.skipsRead() || call.options.isMissExpected()) {
         together.add(call);
       } else {
         coalescer.read(call);
@@ -164,7 +164,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (reply instanceof ReadReply.Found found) {
       onEntryRead(call, found.entry());
     } else if (reply instanceof ReadReply.Unreadable unreadable) {
-      events.valueUnreadable(call.storeKey, unreadable.reason());
+      events.onValueUnreadable(call.storeKey, unreadable.reason());
       handleMiss(call);
     } else if (call.loader == null) {
       call.fail(
@@ -172,7 +172,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
               ? error
               : new StoreException("reading " + call.storeKey + " failed", null, false));
     } else {
-      call.nextAttempt.onStoreFailed();
+      call.attemptFlags.onStoreFailed();
       if (!flights.tryServeOutageValue(call)) {
         flights.joinOrStart(List.of(call), false);
       }
@@ -201,7 +201,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private void reportMiss(Call<K, V> call) {
     if (!call.missed && !(call instanceof ClaimCall)) {
       call.missed = true;
-      events.miss(call.storeKey);
+      events.onMiss(call.storeKey);
     }
   }
 
@@ -229,17 +229,17 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   }
 
   private void treatUnreadableAsMiss(Call<K, V> call, StoredEntry entry, String reason) {
-    events.valueUnreadable(call.storeKey, reason);
-    call.nextAttempt.markForReplacement(entry);
+    events.onValueUnreadable(call.storeKey, reason);
+    call.attemptFlags.markForReplacement(entry);
     handleMiss(call);
   }
 
   @Override
   public void serveFreshEntry(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
-      events.valueUnreadable(
+      events.onValueUnreadable(
           call.storeKey, "the store returned a value that this process can't read");
-      call.nextAttempt.forceLoad();
+      call.attemptFlags.forceLoad();
       handleMiss(call);
       return;
     }
@@ -345,10 +345,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   private void treatOutdatedAsMiss(
       Call<K, V> call, StoredEntry entry, BarrierCache.Verdict verdict) {
     if (verdict == BarrierCache.Verdict.MARKER_LOST) {
-      events.markerLost(call.storeKey);
+      events.onMarkerLost(call.storeKey);
     }
-    events.valueOutdated(call.storeKey);
-    call.nextAttempt.markForReplacement(entry);
+    events.onValueOutdated(call.storeKey);
+    call.attemptFlags.markForReplacement(entry);
     handleMiss(call);
   }
 
@@ -370,7 +370,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       answer = new Lookup<>(Lookup.State.PRESENT, value, false);
     }
     if (!call.reportAvoidedLoad(events)) {
-      events.hit(call.storeKey, entry.negative());
+      events.onHit(call.storeKey, entry.negative());
     }
     flights.waitPolicy.recentUnstored.onValueAvailable(call.storeKey);
     if (nearCache != null) {
@@ -393,7 +393,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (value == null) {
       return false;
     }
-    events.staleServed(
+    events.onStaleServed(
         call.storeKey,
         Duration.ofMillis(Math.max(0, nowMillis - entry.softExpiryMillis())),
         call.missed);

@@ -67,7 +67,7 @@ public final class StoreCacheAside<V> implements Deleter {
     return new Key(Checks.encodeUtf8("the key", key));
   }
 
-  private StoreKey storeKey(byte[] key) {
+  private StoreKey toStoreKey(byte[] key) {
     return StoreKey.of(cache.context.space().prefix(), key);
   }
 
@@ -107,7 +107,7 @@ public final class StoreCacheAside<V> implements Deleter {
   /** Ignores {@code keep} and always deletes the key. At worst, that costs an extra load. */
   @Override
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
-    StoreKey storeKey = storeKey(key);
+    StoreKey storeKey = toStoreKey(key);
     return sendCommand("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
@@ -135,7 +135,7 @@ public final class StoreCacheAside<V> implements Deleter {
   private CompletableFuture<@Nullable Void> scanAndDelete(
       byte[] pattern, boolean leasedOnly, ClearGuard guard) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-    scanAndDelete(storeKey(pattern), leasedOnly, guard, null, done);
+    scanAndDelete(toStoreKey(pattern), leasedOnly, guard, null, done);
     return done;
   }
 
@@ -184,7 +184,7 @@ public final class StoreCacheAside<V> implements Deleter {
 
     Key(byte[] bytes) {
       this.bytes = bytes;
-      this.storeKey = storeKey(bytes);
+      this.storeKey = toStoreKey(bytes);
     }
 
     @Override

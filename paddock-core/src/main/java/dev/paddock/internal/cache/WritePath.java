@@ -176,8 +176,7 @@ final class WritePath {
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      replayBeforePut(
-                          key, then, () -> entry.accept(sendPutCallback(key, ttl, then)));
+                      replayBeforePut(key, then, () -> entry.accept(newPutSender(key, ttl, then)));
                     }
                   }));
         });
@@ -220,7 +219,7 @@ final class WritePath {
         });
   }
 
-  private StoreCallback<StoredEntry> sendPutCallback(
+  private StoreCallback<StoredEntry> newPutSender(
       StoreKey key, EntryFactory.Ttl ttl, StoreCallback<PutOutcome> then) {
     return (entry, error) -> {
       if (entry == null) {
@@ -360,7 +359,7 @@ final class WritePath {
         result.whenComplete(
             (nothing, error) -> {
               if (error == null) {
-                cache.events().invalidated(key, hard);
+                cache.events().onInvalidated(key, hard);
               }
               completeInvalidation(
                   done,

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a cache whose protection is off, so that the application reads and writes as it does
  * without Paddock.
  *
- * @param observation null unless the calls are measured
+ * @param stats null unless the calls are measured
  * @param revokesLeases whether writes still revoke other instances' leases, in the background
  */
-public record BypassMode(@Nullable ObserveModeStats observation, boolean revokesLeases) {}
+public record BypassMode(@Nullable ObserveModeStats stats, boolean revokesLeases) {}

@@ -124,7 +124,7 @@ public final class BarrierCache {
   private final Cache<String, CachedBarrier> byLabel =
       Caffeine.newBuilder().maximumSize(MAX_CACHED_TAGS).executor(Runnable::run).build();
   private final CachedBarrier cacheBarrier = new CachedBarrier();
-  private volatile long notificationsMissedNanos;
+  private volatile long notificationGapAtNanos;
 
   private final ShortLock lock = new ShortLock();
   private boolean readInFlight; // guarded by lock
@@ -143,7 +143,7 @@ public final class BarrierCache {
     this.events = engine.events();
     this.cacheName = cacheName;
     this.keyPrefix = keyPrefix;
-    this.notificationsMissedNanos = env.nanoTime() - LONG_AGO_NANOS;
+    this.notificationGapAtNanos = env.nanoTime() - LONG_AGO_NANOS;
     this.tagLagNanos = tagLagNanos;
     this.tagSkewMillis = tagSkewMillis;
     this.retentionMillis = Math.max(MIN_RETENTION_MILLIS, 2 * lifeMillis);
@@ -188,7 +188,7 @@ public final class BarrierCache {
   /** Invalidates a tag or the cache, and reports the new timestamp. */
   public void invalidate(String label, StoreCallback<Long> then) {
     BarrierRequest request = request(label);
-    barrierFor(label).lastInvalidationNumber = startedInvalidations.incrementAndGet();
+    getOrAddBarrier(label).lastInvalidationNumber = startedInvalidations.incrementAndGet();
     if (label.equals(CACHE_LABEL) || !commands.isSupported()) {
       sendInvalidation(request, then);
       return;
@@ -225,11 +225,11 @@ public final class BarrierCache {
   }
 
   boolean wasInvalidatedSince(String label, long count) {
-    return barrierFor(label).lastInvalidationNumber > count;
+    return getOrAddBarrier(label).lastInvalidationNumber > count;
   }
 
   boolean hasTimestamp(String label) {
-    return barrierFor(label).presentInStore;
+    return getOrAddBarrier(label).presentInStore;
   }
 
   /** Returns how old a {@link Marker}'s invalidation was when the store replied. */
@@ -243,7 +243,7 @@ public final class BarrierCache {
     cacheTimestamp(label, marker.barrierMillis(), sentNanos - LONG_AGO_NANOS);
   }
 
-  private CachedBarrier barrierFor(String label) {
+  private CachedBarrier getOrAddBarrier(String label) {
     return label.equals(CACHE_LABEL)
         ? cacheBarrier
         : byLabel.get(label, unused -> new CachedBarrier());
@@ -269,14 +269,14 @@ public final class BarrierCache {
     boolean aging = false;
     for (int i = -1; i < tags.size(); i++) {
       KnownTimestamp state =
-          (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).timestamp.get();
+          (i < 0 ? cacheBarrier : getOrAddBarrier(labelOf(tags.get(i)))).timestamp.get();
       if (state != null && loadStartMillis <= state.invalidatedAtMillis) {
         return Verdict.OUTDATED;
       }
       // A read sent at exactly notBefore is too old, because it may have preceded the call.
       if (state == null
           || state.readSentNanos - notBefore <= 0
-          || state.readSentNanos - notificationsMissedNanos < 0) {
+          || state.readSentNanos - notificationGapAtNanos < 0) {
         unknown = true;
       } else {
         aging |= tagLagNanos > 0 && now - state.readSentNanos > tagLagNanos / 2;
@@ -316,7 +316,7 @@ public final class BarrierCache {
     }
     for (int i = -1; i < entry.tags().size(); i++) {
       KnownTimestamp timestamp =
-          (i < 0 ? cacheBarrier : barrierFor(labelOf(entry.tags().get(i)))).timestamp.get();
+          (i < 0 ? cacheBarrier : getOrAddBarrier(labelOf(entry.tags().get(i)))).timestamp.get();
       if (timestamp != null && entry.loadStartMillis() <= timestamp.invalidatedAtMillis) {
         return true;
       }
@@ -335,7 +335,7 @@ public final class BarrierCache {
     long start = earliestMillis;
     for (int i = -1; i < tags.size(); i++) {
       KnownTimestamp timestamp =
-          (i < 0 ? cacheBarrier : barrierFor(labelOf(tags.get(i)))).timestamp.get();
+          (i < 0 ? cacheBarrier : getOrAddBarrier(labelOf(tags.get(i)))).timestamp.get();
       if (timestamp != null && timestamp.loadsValidFromNanos - nanos <= 0) {
         start = Math.max(start, timestamp.invalidatedAtMillis + 1);
       }
@@ -452,7 +452,7 @@ public final class BarrierCache {
 
   private void cacheTimestamp(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
-    CachedBarrier barrier = barrierFor(label);
+    CachedBarrier barrier = getOrAddBarrier(label);
     barrier.presentInStore = millis > 0;
     barrier.timestamp.updateAndGet(
         before -> {
@@ -491,6 +491,6 @@ public final class BarrierCache {
 
   /** Forces a reread of all invalidation timestamps, since notifications may have been missed. */
   void onNotificationsMissed() {
-    notificationsMissedNanos = env.nanoTime();
+    notificationGapAtNanos = env.nanoTime();
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * invalidation, because near cache entries expire and invalidation timestamps are reread.
  */
 final class ChangeSubscription implements ChangeListener {
-  private static final long RETRY_NANOS = 5_000_000_000L;
+  private static final long RETRY_DELAY_NANOS = 5_000_000_000L;
 
   private final EngineContext engine;
   private final CacheEvents events;
@@ -55,7 +55,7 @@ final class ChangeSubscription implements ChangeListener {
         .ready()
         .whenComplete(
             (yes, never) -> {
-              events.subscribeCompleted(Boolean.TRUE.equals(yes));
+              events.onSubscribeCompleted(Boolean.TRUE.equals(yes));
               if (Boolean.TRUE.equals(yes)) {
                 // Drop cached state, as changes made before subscribing were not announced.
                 missed();
@@ -71,7 +71,7 @@ final class ChangeSubscription implements ChangeListener {
       return;
     }
     try {
-      engine.env().schedule(this::subscribe, RETRY_NANOS);
+      engine.env().schedule(this::subscribe, RETRY_DELAY_NANOS);
     } catch (RejectedExecutionException e) {
       // Give up, because the environment and the store are closing.
       return;

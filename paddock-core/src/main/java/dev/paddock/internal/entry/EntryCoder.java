@@ -100,7 +100,7 @@ public final class EntryCoder<V> {
     if (entry.compressed()) {
       bytes = inflate(bytes);
     } else if (bytes.length > config.maxValueBytes()) {
-      throw tooLarge();
+      throw tooLargeException();
     }
     return decodeUncompressed(requiresCopies ? bytes.clone() : bytes);
   }
@@ -135,7 +135,7 @@ public final class EntryCoder<V> {
     return value;
   }
 
-  private CodecException tooLarge() {
+  private CodecException tooLargeException() {
     return new CodecException(
         "a payload is larger than maxValueBytes = " + config.maxValueBytes(), null);
   }
@@ -169,7 +169,7 @@ public final class EntryCoder<V> {
         }
         // Check the size while inflating, because a small payload can expand to any size.
         if (out.size() + (long) count > config.maxValueBytes()) {
-          throw tooLarge();
+          throw tooLargeException();
         }
         out.write(chunk, 0, count);
       }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class FailOpenChangeLog implements ChangeLog {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long REPLY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long MIN_RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** The store operations that the change log needs. No stage may stay incomplete forever. */
   public interface Store {
@@ -170,7 +170,7 @@ public final class FailOpenChangeLog implements ChangeLog {
             probeScheduled.set(false);
             var unused = isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER, null);
           },
-          FIRST_RETRY_NANOS);
+          MIN_RETRY_DELAY_NANOS);
     }
   }
 
@@ -183,7 +183,7 @@ public final class FailOpenChangeLog implements ChangeLog {
               + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
               + reason);
       log.markChangesLost();
-      retryUntilAnswered(FIRST_RETRY_NANOS, this::resume);
+      retryUntilAnswered(MIN_RETRY_DELAY_NANOS, this::resume);
     }
   }
 
@@ -191,7 +191,7 @@ public final class FailOpenChangeLog implements ChangeLog {
   private void resume() {
     bypassed.set(false);
     log.markChangesLost();
-    retryUntilAnswered(FIRST_RETRY_NANOS, () -> {});
+    retryUntilAnswered(MIN_RETRY_DELAY_NANOS, () -> {});
     LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + REDIS_KEY + " again.");
   }
 
@@ -203,7 +203,7 @@ public final class FailOpenChangeLog implements ChangeLog {
                   if (failure == null) {
                     then.run();
                   } else if (!store.isClosed()) {
-                    long next = Math.min(2 * pauseNanos, MAX_RETRY_NANOS);
+                    long next = Math.min(2 * pauseNanos, MAX_RETRY_DELAY_NANOS);
                     schedule(() -> retryUntilAnswered(next, then), pauseNanos);
                   }
                 });

@@ -37,7 +37,7 @@ final class DelayedRelease {
   private volatile long storeExpiryNanos;
 
   private volatile boolean extensionConfirmed;
-  private volatile boolean warned;
+  private volatile boolean warnedOfEarlyEnd;
 
   DelayedRelease(
       LeaseEngine engine,
@@ -156,8 +156,8 @@ final class DelayedRelease {
   }
 
   private void warnIfEarly(long endNanos, String reason) {
-    if (releaseAtNanos - endNanos > 0 && !warned) {
-      warned = true;
+    if (releaseAtNanos - endNanos > 0 && !warnedOfEarlyEnd) {
+      warnedOfEarlyEnd = true;
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Lease {0} may become free before its minimum hold time is over: {1}",

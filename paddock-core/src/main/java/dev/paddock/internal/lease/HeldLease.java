@@ -62,7 +62,7 @@ final class HeldLease implements Lease {
   private boolean fullDurationRequired;
   private long renewUntilNanos;
   private long validUntilNanos;
-  private long wallSentMillis;
+  private long sentAtWallMillis;
   private long validForMillis;
   private boolean expired;
   private boolean renewalInProgress;
@@ -95,7 +95,7 @@ final class HeldLease implements Lease {
             + Math.max(wantedMillis, renewFor == null ? 0 : Checks.millisRoundedUp(renewFor))
                 * 1_000_000L;
     this.validUntilNanos = grant.sentNanos() + grant.validMillis() * 1_000_000L;
-    this.wallSentMillis = grant.sentWallMillis();
+    this.sentAtWallMillis = grant.sentWallMillis();
     this.validForMillis = grant.validMillis();
     Consumer<Lease> onLost = options.onLost();
     if (onLost != null) {
@@ -188,7 +188,7 @@ final class HeldLease implements Lease {
     expired =
         expired
             || validUntilNanos - env.nanoTime() <= 0
-            || env.wallMillis() - wallSentMillis >= validForMillis;
+            || env.wallMillis() - sentAtWallMillis >= validForMillis;
     return expired;
   }
 
@@ -280,7 +280,7 @@ final class HeldLease implements Lease {
         // A reply that arrives out of order must not shorten the lease.
         if (until - validUntilNanos > 0) {
           validUntilNanos = until;
-          wallSentMillis = sentWallMillis;
+          sentAtWallMillis = sentWallMillis;
           validForMillis = reply.millis();
         }
       }
@@ -382,7 +382,7 @@ final class HeldLease implements Lease {
   private long leftNanos() {
     return Math.min(
         validUntilNanos - env.nanoTime(),
-        (wallSentMillis + validForMillis - env.wallMillis()) * 1_000_000L);
+        (sentAtWallMillis + validForMillis - env.wallMillis()) * 1_000_000L);
   }
 
   @Override

@@ -54,7 +54,7 @@ public final class LeaseEngine {
   private final Environment env;
   private final LeaseGateway gateway;
   private final CompletionExecutor completionExecutor;
-  private final DeadlineTimer deadlines;
+  private final DeadlineTimer deadlineTimer;
   private final EventDispatcher<LeaseEvent> events;
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
@@ -106,10 +106,10 @@ public final class LeaseEngine {
     this.completionExecutor = new CompletionExecutor(env);
     this.events = EventDispatcher.ofLeases(listeners);
     Duration timeout = store.patience(options.commandTimeout());
-    this.deadlines = new DeadlineTimer(env, timeout.toNanos());
+    this.deadlineTimer = new DeadlineTimer(env, timeout.toNanos());
     this.gateway =
         new LeaseGateway(
-            store, deadlines, events, OptionWording.current(), Checks.millisRoundedUp(timeout));
+            store, deadlineTimer, events, OptionWording.current(), Checks.millisRoundedUp(timeout));
   }
 
   Environment env() {
@@ -713,7 +713,7 @@ public final class LeaseEngine {
         .forEach(lease -> lease.markLost(LeaseEvent.LossReason.CLOSED));
     delayedReleases.forEach(DelayedRelease::onClose);
     pausedBackgroundReleases.forEach(this::resumeBackgroundRelease);
-    deadlines.expireAll();
+    deadlineTimer.expireAll();
     store().close();
     env.close();
   }

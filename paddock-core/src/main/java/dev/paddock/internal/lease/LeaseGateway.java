@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseGateway {
   private final LeaseStore store;
-  private final DeadlineTimer deadlines;
+  private final DeadlineTimer deadlineTimer;
   private final EventDispatcher<LeaseEvent> events;
   private final OptionWording wording;
   private final long timeoutMillis;
 
   LeaseGateway(
       LeaseStore store,
-      DeadlineTimer deadlines,
+      DeadlineTimer deadlineTimer,
       EventDispatcher<LeaseEvent> events,
       OptionWording wording,
       long timeoutMillis) {
     this.store = store;
-    this.deadlines = deadlines;
+    this.deadlineTimer = deadlineTimer;
     this.events = events;
     this.wording = wording;
     this.timeoutMillis = timeoutMillis;
@@ -60,7 +60,7 @@ final class LeaseGateway {
     Operation<T> sent = new Operation<>(operation, name, callback, onLateReply);
     CompletionStage<T> stage;
     try {
-      deadlines.start(name, sent);
+      deadlineTimer.start(name, sent);
       stage = send.get();
     } catch (RuntimeException e) {
       // deadlines.start() is inside the try, because it throws if the LeaseLock has just closed.

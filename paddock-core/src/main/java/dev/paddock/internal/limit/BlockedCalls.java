@@ -35,7 +35,7 @@ final class BlockedCalls {
   static final String RESERVED_PERMIT_TOKEN = "R";
 
   static final long DEADLOCK_SUSPICION_NANOS = 1_000_000_000L;
-  static final long CALLER_REPORT_DELAY_NANOS = 250_000_000L;
+  static final long MIN_REPORTED_WAIT_NANOS = 250_000_000L;
   private static final int MAX_WAIT_TOKENS = 32;
 
   static final class Wait {
@@ -88,7 +88,7 @@ final class BlockedCalls {
       }
     }
     for (Wait wait : waitsWithoutPermit) {
-      if (tokens.size() >= MAX_WAIT_TOKENS || now - wait.startNanos < CALLER_REPORT_DELAY_NANOS) {
+      if (tokens.size() >= MAX_WAIT_TOKENS || now - wait.startNanos < MIN_REPORTED_WAIT_NANOS) {
         break;
       }
       tokens.add(CALLER_WAIT_PREFIX + wait.keyDigest);

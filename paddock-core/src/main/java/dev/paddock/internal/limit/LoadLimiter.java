@@ -388,7 +388,7 @@ public final class LoadLimiter {
     if (!waitCheckScheduled && !blockedCalls.isEmpty()) {
       waitCheckScheduled = true;
       engine.schedule(
-          () -> updateAndGrant(this::reportBlockedCalls), BlockedCalls.CALLER_REPORT_DELAY_NANOS);
+          () -> updateAndGrant(this::reportBlockedCalls), BlockedCalls.MIN_REPORTED_WAIT_NANOS);
     }
   }
 

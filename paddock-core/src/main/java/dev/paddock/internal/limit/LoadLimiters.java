@@ -23,7 +23,7 @@ public final class LoadLimiters {
   }
 
   /** Finds or creates a cache's limiter. Call {@link #add} once the cache has been built. */
-  public @Nullable LoadLimiter limiter(String cache, @Nullable LoadLimit limit) {
+  public @Nullable LoadLimiter findOrCreate(String cache, @Nullable LoadLimit limit) {
     if (limit == null) {
       return null;
     }

@@ -122,7 +122,7 @@ public final class Permit {
     expiryTimer =
         limiter.engine.schedule(
             () -> {
-              events.loadLimitDegraded(
+              events.onLoadLimitDegraded(
                   limiter.limit.name(),
                   "took a permit back from an asynchronous load after three times maxLoadTime");
               release();

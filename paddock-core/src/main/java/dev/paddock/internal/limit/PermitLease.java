@@ -36,13 +36,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PermitLease {
   /** How long an idle process still counts when the permits are divided up for an outage. */
-  private static final long IDLE_REGISTRATION_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long UNREGISTER_AFTER_NANOS = TimeUnit.MINUTES.toNanos(5);
 
   private static final long REGISTRATION_GRACE_MILLIS = 10_000;
-  private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long RENEW_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RESUBSCRIBE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long OUTAGE_PROBE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -247,7 +247,7 @@ final class PermitLease {
         isRegistered ? processCount : 0,
         shuttingDown || !pendingUnregistrations.isEmpty()
             ? 0
-            : TimeUnit.NANOSECONDS.toMillis(IDLE_REGISTRATION_NANOS) + REGISTRATION_GRACE_MILLIS);
+            : TimeUnit.NANOSECONDS.toMillis(UNREGISTER_AFTER_NANOS) + REGISTRATION_GRACE_MILLIS);
   }
 
   void reportDemand(int running, int foreground, int wanted, List<String> waits) {
@@ -308,7 +308,7 @@ final class PermitLease {
       return;
     }
     if (answer.permits() < limitSize) {
-      events.loadLimitDegraded(
+      events.onLoadLimitDegraded(
           limit.name(),
           "has "
               + limit.permits()
@@ -316,7 +316,7 @@ final class PermitLease {
               + (answer.permits() + reservedPermits)
               + " in another process; the smaller number applies");
     } else if (!forReservedPermit) {
-      events.loadLimitRestored(limit.name());
+      events.onLoadLimitRestored(limit.name());
     }
     lastReply = answer;
     leaseStartNanos = sentNanos;
@@ -328,12 +328,15 @@ final class PermitLease {
       isRegistered = true;
       registeredAtNanos = sentNanos;
       formerProcessCount = Math.max(formerProcessCount, processCount);
-    } else if (sentNanos - registeredAtNanos >= IDLE_REGISTRATION_NANOS) {
+    } else if (sentNanos - registeredAtNanos >= UNREGISTER_AFTER_NANOS) {
       formerProcessCount = 0;
     }
     processCount = answer.processes();
     subscribe();
-    long renewal = Math.min(limit.leaseTime().toNanos() / 3, subscribed ? RENEW_NANOS : POLL_NANOS);
+    long renewal =
+        Math.min(
+            limit.leaseTime().toNanos() / 3,
+            subscribed ? RENEW_INTERVAL_NANOS : POLL_INTERVAL_NANOS);
     scheduleNext(
         Math.min(
             renewal - (engine.env().nanoTime() - sentNanos),
@@ -352,7 +355,7 @@ final class PermitLease {
       reportDue = true;
       return;
     }
-    scheduleNext(RETRY_NANOS);
+    scheduleNext(RETRY_DELAY_NANOS);
     if (lastRequest.wanted() > 0) {
       useLocalShare(STORE_UNREACHABLE_REASON);
     }
@@ -362,7 +365,7 @@ final class PermitLease {
     usingLocalShare = true;
     allowedLoads = unreservedLocalShare();
     if (!forReservedPermit) {
-      events.loadLimitDegraded(
+      events.onLoadLimitDegraded(
           limit.name(),
           cause + ", so this process uses " + localPermitShare() + " of its permits independently");
     }
@@ -384,7 +387,7 @@ final class PermitLease {
                         next.run();
                       }
                     }),
-            isIdle() ? IDLE_REGISTRATION_NANOS : Math.max(0, nanos));
+            isIdle() ? UNREGISTER_AFTER_NANOS : Math.max(0, nanos));
   }
 
   /**
@@ -395,7 +398,7 @@ final class PermitLease {
     long now = engine.env().nanoTime();
     if (subscription != null
         && subscriptionFailed
-        && now - subscribedAtNanos >= RESUBSCRIBE_NANOS) {
+        && now - subscribedAtNanos >= RESUBSCRIBE_DELAY_NANOS) {
       subscription.close();
       subscription = null;
     }

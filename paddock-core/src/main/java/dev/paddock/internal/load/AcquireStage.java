@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcquireStage<K, V> {
   private final Flight<K, V> flight;
-  private final FlightContext<K, V> parts;
+  private final FlightContext<K, V> context;
   private final CacheContext<K, V> cache;
   private final StoreKey key;
   private final FlightMode mode;
@@ -39,23 +39,23 @@ final class AcquireStage<K, V> {
 
   private volatile boolean lastReadMissed;
 
-  AcquireStage(Flight<K, V> flight, FlightContext<K, V> parts, boolean lastReadMissed) {
+  AcquireStage(Flight<K, V> flight, FlightContext<K, V> context, boolean lastReadMissed) {
     this.flight = flight;
-    this.parts = parts;
-    this.cache = parts.table().cache;
-    this.key = parts.key();
-    this.mode = parts.mode();
-    this.callers = parts.callers();
-    this.responder = parts.responder();
-    this.hedging = parts.hedger();
+    this.context = context;
+    this.cache = context.table().cache;
+    this.key = context.key();
+    this.mode = context.mode();
+    this.callers = context.callers();
+    this.responder = context.responder();
+    this.hedging = context.hedging();
     this.lastReadMissed = lastReadMissed;
-    this.requests = new LeaseRequests<>(parts.table(), key);
+    this.requests = new LeaseRequests<>(context.table(), key);
     this.poller =
         new KeyPoller(
             cache.engine(),
             cache.events(),
             key,
-            parts.serial()::execute,
+            context.serial()::execute,
             flight::poll,
             this::tryServeNotifiedEntry);
   }
@@ -91,7 +91,7 @@ final class AcquireStage<K, V> {
     poller.onPollSent();
     staleEntry = null;
     setSkipStore(storeCondition == StoreCondition.FAILED && mode != FlightMode.UNCACHED);
-    Hedging.AcquireArgs args = hedging.nextAcquireArgs(flight.backgroundLoad());
+    Hedging.AcquireArgs args = hedging.prepareAcquireArgs(flight.backgroundLoad());
     if (mode == FlightMode.UNCACHED) {
       flight.queueLoad();
     } else if (storeCondition == StoreCondition.FAILED) {
@@ -102,10 +102,10 @@ final class AcquireStage<K, V> {
               || !callers.earlyArrivals().stream().allMatch(hedging::mayAwaitAnotherLoad);
       requests.send(
           callers.earlyArrivals(),
-          parts.entryToRefresh(),
+          context.entryToRefresh(),
           mode == FlightMode.DEGRADED,
           args,
-          reply -> parts.serial().execute(() -> onReply(reply)));
+          reply -> context.serial().execute(() -> onReply(reply)));
     }
   }
 
@@ -130,7 +130,7 @@ final class AcquireStage<K, V> {
       flight.acquire();
       return;
     }
-    callers.earlyArrivals().forEach(call -> call.nextAttempt.stopForcingLoad());
+    callers.earlyArrivals().forEach(call -> call.attemptFlags.stopForcingLoad());
     long tally = requests.takeUnstoredCounterDelta(reply);
     requests.recordHolder(reply);
     lastReadMissed =
@@ -138,7 +138,7 @@ final class AcquireStage<K, V> {
     if (reply.status() != AcquireReply.Status.DEGRADED) {
       keepStaleFallbacks(reply.entry());
     }
-    parts.table().keysInDoubt.recordIfUnseenDelete(key, reply.reason());
+    context.table().keysInDoubt.recordIfUnseenDelete(key, reply.reason());
     if (redirectTransactionalCallers() && !reply.granted() && flight.finishIfUnneeded()) {
       return;
     }
@@ -155,7 +155,7 @@ final class AcquireStage<K, V> {
   private boolean redirectTransactionalCallers() {
     List<Call<K, V>> own = callers.all();
     own.removeIf(
-        call -> mode == FlightMode.IN_DOUBT || !parts.table().keysInDoubt.needsOwnLoad(call));
+        call -> mode == FlightMode.IN_DOUBT || !context.table().keysInDoubt.needsOwnLoad(call));
     for (Call<K, V> call : own) {
       callers.remove(call);
       responder.redirect(call, WaitPolicy.WaiterAction.LOAD_ALONE, UnstoredOutcome.NOT_CACHEABLE);
@@ -171,7 +171,7 @@ final class AcquireStage<K, V> {
         if (cache.config().refreshOnCaller()) {
           serveStale(entry, false, false);
         }
-        if (parts.entryToRefresh() != null && callers.isEmpty()) {
+        if (context.entryToRefresh() != null && callers.isEmpty()) {
           // Back off, because another load is already refreshing the value.
           flight.backOff(reply.leftMillis());
         } else {
@@ -209,7 +209,7 @@ final class AcquireStage<K, V> {
   }
 
   private void onGranted(AcquireReply reply) {
-    parts.lease().set(requests.acceptGrant(reply));
+    context.lease().set(requests.acceptGrant(reply));
     if (!flight.finishIfUnneeded()) {
       hedging.onLeaseGranted(reply);
       flight.onGranted();
@@ -220,7 +220,7 @@ final class AcquireStage<K, V> {
   private void keepStaleFallbacks(@Nullable StoredEntry entry) {
     for (Call<K, V> call : callers.earlyArrivals()) {
       call.keepStaleFallback(cache.policy(), entry);
-      parts.timeouts().tryStartSoftTimeout(call);
+      context.timeouts().tryStartSoftTimeout(call);
     }
   }
 
@@ -247,7 +247,7 @@ final class AcquireStage<K, V> {
         if (granted) {
           flight.keepLoaderForRefresh(call);
         }
-        call.execute(() -> parts.table().readCallbacks.serveStaleEntry(call, entry));
+        call.execute(() -> context.table().readCallbacks.serveStaleEntry(call, entry));
       }
     }
   }
@@ -334,11 +334,11 @@ final class AcquireStage<K, V> {
   private void loadWithoutWaiting(AcquireReply held) {
     Call<K, V> call = callers.all().get(0);
     if (mode == FlightMode.IN_DOUBT || call.claimant().hasDeferredPuts()) {
-      parts.table().waitPolicy.warnings.reportExpectedExtraLoad(call);
+      context.table().waitPolicy.warnings.reportExpectedExtraLoad(call);
     } else {
-      parts.table().waitPolicy.warnings.reportBypass(call);
+      context.table().waitPolicy.warnings.reportBypass(call);
     }
-    parts.lease().set(requests.borrowLease(held));
+    context.lease().set(requests.borrowLease(held));
     requests.reset();
     flight.queueLoad();
   }
@@ -346,7 +346,7 @@ final class AcquireStage<K, V> {
   private void onStoreFailed() {
     storeCondition = StoreCondition.FAILED;
     for (Call<K, V> call : callers.earlyArrivals()) {
-      call.nextAttempt.onStoreFailed();
+      call.attemptFlags.onStoreFailed();
     }
     loadWithoutStore();
   }
@@ -359,7 +359,7 @@ final class AcquireStage<K, V> {
   /** Loads a value that will not be stored, although the store is reachable. */
   private void loadWithoutCaching(String reason, long leftMillis) {
     if (!callers.isEmpty()) {
-      cache.events().notStored(key, reason);
+      cache.events().onNotStored(key, reason);
     }
     loadWithoutLease(leftMillis);
   }

@@ -14,33 +14,33 @@ import java.util.function.BooleanSupplier;
  */
 final class BypassCanceller<K, V> {
   private final Flight<K, V> flight;
-  private final FlightContext<K, V> parts;
+  private final FlightContext<K, V> context;
   private final BooleanSupplier keyHasValue;
 
-  BypassCanceller(Flight<K, V> flight, FlightContext<K, V> parts) {
+  BypassCanceller(Flight<K, V> flight, FlightContext<K, V> context) {
     this.flight = flight;
-    this.parts = parts;
-    this.keyHasValue = parts.table().waitPolicy.recentUnstored.watchForValue(parts.key());
+    this.context = context;
+    this.keyHasValue = context.table().waitPolicy.recentUnstored.watchForValue(context.key());
   }
 
   boolean leaveQueueIfUnneeded() {
     // If this load has joined a batch, it stays queued. A load that holds the lease stays queued
     // too, because other callers wait for the lease holder's result.
-    if (parts.lease().getIfOwned() != null
+    if (context.lease().getIfOwned() != null
         || flight.state() != FlightState.QUEUED
-        || parts.callers().isEmpty()) {
+        || context.callers().isEmpty()) {
       return false;
     }
-    Call<K, V> call = parts.callers().all().get(0);
+    Call<K, V> call = context.callers().all().get(0);
     // A caller that holds a lock may have changed the source's data, so it keeps its own load.
     if (!keyHasValue.getAsBoolean()
         || call.explicitRefresh
         || call.claimant().holdsLock().getAsBoolean()) {
       return false;
     }
-    parts.lease().release();
+    context.lease().release();
     flight.finish();
-    parts.responder().startOver(List.of(call));
+    context.responder().startOver(List.of(call));
     return true;
   }
 }

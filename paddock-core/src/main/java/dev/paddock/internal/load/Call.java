@@ -45,7 +45,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   final List<Permit> enclosingLoadPermits;
 
-  public final AttemptFlags nextAttempt;
+  public final AttemptFlags attemptFlags;
 
   private CallerContext context = CallerContext.NONE;
   private boolean fromBulkLoader;
@@ -58,8 +58,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   // The history and the timers are created on demand, because a hit needs neither.
   private @Nullable WaitHistory waitHistory;
   private FlightCallers.@Nullable Timers timers;
-  private @Nullable Runnable endKeyWait;
-  private List<Runnable> endOtherLimitWaits = List.of();
+  private @Nullable Runnable keyWaitCleanup;
+  private List<Runnable> otherLimitCleanups = List.of();
 
   /** The next call that shares the same read of the store. Written by {@code ReadCoalescer}. */
   public @Nullable Call<K, V> nextInBatch;
@@ -94,7 +94,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.claimant =
         loader instanceof Claimant.Provider source ? source.claimant() : Claimant.UNKNOWN;
     this.explicitRefresh = explicitRefresh;
-    this.nextAttempt = new AttemptFlags(explicitRefresh);
+    this.attemptFlags = new AttemptFlags(explicitRefresh);
     this.enclosingLoadPermits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
@@ -107,7 +107,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     // and therefore reports the avoided load itself.
     boolean claims = this instanceof ClaimCall;
     if (!claims && (missed || waited)) {
-      events.loadAvoided(storeKey, waited);
+      events.onLoadAvoided(storeKey, waited);
     }
     return claims || missed || waited;
   }
@@ -312,15 +312,15 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   void registerKeyWait(LoadLimiter limiter) {
-    if (endKeyWait == null) {
-      endKeyWait = limiter.registerWait(this, storeKey);
+    if (keyWaitCleanup == null) {
+      keyWaitCleanup = limiter.registerWait(this, storeKey);
     }
   }
 
   void unregisterKeyWait() {
-    if (endKeyWait != null) {
-      endKeyWait.run();
-      endKeyWait = null;
+    if (keyWaitCleanup != null) {
+      keyWaitCleanup.run();
+      keyWaitCleanup = null;
     }
   }
 
@@ -330,7 +330,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
    */
   void registerWaitWithOtherLimits(@Nullable LoadLimiter ownLimiter) {
     if (!enclosingLoadPermits.isEmpty()) {
-      endOtherLimitWaits =
+      otherLimitCleanups =
           enclosingLoadPermits.stream()
               .map(permit -> permit.limiter)
               .filter(limiter -> limiter != ownLimiter)
@@ -342,9 +342,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   void unregisterWaits() {
     unregisterKeyWait();
-    for (Runnable end : endOtherLimitWaits) {
+    for (Runnable end : otherLimitCleanups) {
       end.run();
     }
-    endOtherLimitWaits = List.of();
+    otherLimitCleanups = List.of();
   }
 }

@@ -74,7 +74,7 @@ final class CallerResponder<K, V> {
       List<Call<K, V>> calls, Reason reason, Duration retryAfter, @Nullable Throwable cause) {
     for (Call<K, V> call : calls) {
       callers.endWait(call, WaitEnd.FAILED);
-      table.fallbacks.answer(call, reason, retryAfter, cause);
+      table.fallbackHandler.answer(call, reason, retryAfter, cause);
     }
   }
 
@@ -84,15 +84,15 @@ final class CallerResponder<K, V> {
       call.bypassCache();
       table.runLoaderDirectly(call, requireNonNull(call.loader));
     } else if (queued) {
-      table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
+      table.fallbackHandler.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
     } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
-        && !table.fallbacks.hasStale(call)) {
+        && !table.fallbackHandler.hasStale(call)) {
       table.loadAlone(call, FlightMode.DEGRADED);
     } else {
-      if (!table.fallbacks.hasFallback(call)) {
+      if (!table.fallbackHandler.hasFallback(call)) {
         table.waitPolicy.warnings.warnMaxWaitExceeded(call);
       }
-      table.fallbacks.answer(call, Reason.MAX_WAIT, retryAfter, null);
+      table.fallbackHandler.answer(call, Reason.MAX_WAIT, retryAfter, null);
     }
   }
 
@@ -101,7 +101,7 @@ final class CallerResponder<K, V> {
     for (Call<K, V> call : callers.all()) {
       if (table.waitPolicy.shouldStopWaitingForPermit(call) && callers.remove(call)) {
         callers.endWait(call, WaitEnd.TIMED_OUT);
-        table.fallbacks.refusePermit(
+        table.fallbackHandler.refusePermit(
             call, table.waitPolicy.recentUnstored.sharableFailureFor(call));
       }
     }
@@ -183,14 +183,15 @@ final class CallerResponder<K, V> {
     callers.endWait(
         call, ending == UnstoredOutcome.NOT_CACHEABLE ? WaitEnd.ANSWERED : WaitEnd.FAILED);
     if (storeCondition.get() == StoreCondition.FAILED) {
-      call.nextAttempt.onStoreFailed();
+      call.attemptFlags.onStoreFailed();
     }
     if (table.waitPolicy.acceptsUncachedResults(call)) {
       // Start over instead of loading alone, because callers of the Cache API keep sharing loads.
       table.readCallbacks.startOver(List.of(call));
     } else if (next.failure() != null) {
-      table.fallbacks.shareTimeout(call, next.failure(), () -> table.loadWithoutWaiting(call));
-    } else if (ending == UnstoredOutcome.NOT_CACHEABLE || !table.fallbacks.serveStale(call)) {
+      table.fallbackHandler.shareTimeout(
+          call, next.failure(), () -> table.loadWithoutWaiting(call));
+    } else if (ending == UnstoredOutcome.NOT_CACHEABLE || !table.fallbackHandler.serveStale(call)) {
       table.loadWithoutWaiting(call);
     }
   }

@@ -46,7 +46,7 @@ final class FallbackHandler<K, V> {
     }
     if (reason != Reason.OWN_LOAD_FAILED
         && call.options.otherwise() instanceof Otherwise.UseFallback<K, V> fallback) {
-      cache.events().degraded(call.storeKey, How.FALLBACK);
+      cache.events().onDegraded(call.storeKey, How.FALLBACK);
       call.execute(
           () -> {
             try {
@@ -58,7 +58,7 @@ final class FallbackHandler<K, V> {
       return;
     }
     if (reason != Reason.OWN_LOAD_FAILED && reason != Reason.LOAD_FAILED) {
-      cache.events().degraded(call.storeKey, How.FAILED);
+      cache.events().onDegraded(call.storeKey, How.FAILED);
     }
     if (cause == null || !call.tryPassFailure(new Claim.Failure(cause, null, null))) {
       call.fail(exceptions.of(call, reason, retryAfter, cause));
@@ -76,7 +76,7 @@ final class FallbackHandler<K, V> {
       answer(call, Reason.LOADS_TIMING_OUT, Duration.ZERO, null);
       return;
     }
-    cache.events().degraded(call.storeKey, How.FAILED);
+    cache.events().onDegraded(call.storeKey, How.FAILED);
     RuntimeException refusal = exceptions.of(call, Reason.LOADS_TIMING_OUT, Duration.ZERO, null);
     shareTimeout(call, timeout.withExceptionForOthers(refusal), () -> call.fail(refusal));
   }
@@ -119,7 +119,7 @@ final class FallbackHandler<K, V> {
     }
     StoredEntry entry = requireNonNull(call.staleFallback());
     call.dropStaleFallback();
-    cache.events().degraded(call.storeKey, How.STALE);
+    cache.events().onDegraded(call.storeKey, How.STALE);
     call.execute(() -> readCallbacks.serveStaleEntry(call, entry));
     return true;
   }

@@ -51,7 +51,7 @@ final class FillLease {
   private final long lossWarningMarginNanos;
 
   /** The delay before the first renewal; 0 if renewal is off. */
-  private final long firstRenewalNanos;
+  private final long firstRenewalDelayNanos;
 
   final String owner;
   final long epoch;
@@ -86,7 +86,7 @@ final class FillLease {
       long sentNanos,
       long leaseMillis,
       long graceMillis,
-      long firstRenewalNanos) {
+      long firstRenewalDelayNanos) {
     this.env = env;
     this.gateway = gateway;
     this.events = events;
@@ -99,7 +99,7 @@ final class FillLease {
     this.borrowed = borrowed;
     this.leaseMillis = leaseMillis;
     this.graceMillis = graceMillis;
-    this.firstRenewalNanos = firstRenewalNanos;
+    this.firstRenewalDelayNanos = firstRenewalDelayNanos;
     this.sentNanos = sentNanos;
     this.lossWarningMarginNanos = Math.min(leaseMillis * 100_000L, 100_000_000L);
     this.validUntilNanos = sentNanos + leaseMillis * 1_000_000L;
@@ -109,8 +109,8 @@ final class FillLease {
     lock.lock();
     try {
       started = true;
-      if (firstRenewalNanos > 0) {
-        renewTimer = env.schedule(this::renew, firstRenewalNanos);
+      if (firstRenewalDelayNanos > 0) {
+        renewTimer = env.schedule(this::renew, firstRenewalDelayNanos);
       }
       armLossTimer();
     } finally {

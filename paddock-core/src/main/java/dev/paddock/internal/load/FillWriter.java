@@ -93,7 +93,7 @@ final class FillWriter {
           if (outcome == null && retries > 0 && !adopted && !engine.isClosed()) {
             retryLater(() -> fill(request, ownsLease, ignored -> {}, retries - 1), retries);
           } else {
-            cache.events().fillEnded(key, outcome);
+            cache.events().onFillEnded(key, outcome);
             if (provesNotInvalidated(outcome)) {
               cache.local().dropLocalCopies(key);
             } else if (ownsLease) {

@@ -52,7 +52,9 @@ public final class Flight<K, V> {
   private final AcquireStage<K, V> acquireStage;
   private final LoadSupervisor<K, V> supervisor;
 
-  /** Limits the wait for {@link #admission}, a backoff, or the pause after {@link #yieldLease}. */
+  /**
+   * Limits the wait for {@link #bulkheadTicket}, a backoff, or the pause after {@link #yieldLease}.
+   */
   private final RestartableTimer timer;
 
   private volatile FlightState state = FlightState.NEW;
@@ -61,7 +63,7 @@ public final class Flight<K, V> {
   private @Nullable BackgroundLoad<K, V> backgroundLoad;
 
   /** The permit for a loader thread or a background refresh, granted or queued. */
-  private Bulkhead.@Nullable Ticket admission;
+  private Bulkhead.@Nullable Ticket bulkheadTicket;
 
   Flight(
       long id,
@@ -103,7 +105,7 @@ public final class Flight<K, V> {
           firstCalls.forEach(this::addLateCaller);
           acquireStage.setSkipStore(
               !firstCalls.isEmpty()
-                  && callers.all().stream().allMatch(call -> call.nextAttempt.skipsStore()));
+                  && callers.all().stream().allMatch(call -> call.attemptFlags.skipsStore()));
           if (engine.isClosed()) {
             abort();
           } else if (limit == null || joined) {
@@ -203,15 +205,15 @@ public final class Flight<K, V> {
   private void awaitAdmission(Bulkhead.CacheLimit limit) {
     // Resume on the executor. A flight that ends immediately admits the next queued flight, so
     // resuming on the same thread would recurse through the whole queue.
-    admission = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
-    if (admission == null) {
+    bulkheadTicket = limit.enter(() -> engine.execute(() -> serial.execute(this::onAdmitted)));
+    if (bulkheadTicket == null) {
       onNotAdmitted();
-    } else if (admission.isAdmitted()) {
+    } else if (bulkheadTicket.isAdmitted()) {
       acquire();
     } else {
       timer.start(
           cache.config().maxLoadTime().toNanos(), () -> serial.execute(this::onNotAdmitted));
-      callers.all().stream().filter(table.fallbacks::hasFallback).forEach(callers::startWait);
+      callers.all().stream().filter(table.fallbackHandler::hasFallback).forEach(callers::startWait);
     }
   }
 
@@ -224,15 +226,15 @@ public final class Flight<K, V> {
 
   private void onNotAdmitted() {
     if (state == FlightState.NEW) {
-      cache.events().loadRefused(key);
+      cache.events().onLoadRefused(key);
       responder.failAll(finish(), Reason.QUEUE_FULL, Duration.ZERO, null);
     }
   }
 
   void releaseAdmission() {
-    if (admission != null) {
-      admission.leave();
-      admission = null;
+    if (bulkheadTicket != null) {
+      bulkheadTicket.leave();
+      bulkheadTicket = null;
     }
   }
 
@@ -242,11 +244,11 @@ public final class Flight<K, V> {
       case NEW -> {
         addLateCaller(call);
         acquireStage.setSkipStore(
-            storeCondition() == StoreCondition.FAILED && call.nextAttempt.skipsStore());
-        if (admission != null && (backgroundLoad != null || !table.mayQueueForThread(call))) {
+            storeCondition() == StoreCondition.FAILED && call.attemptFlags.skipsStore());
+        if (bulkheadTicket != null && (backgroundLoad != null || !table.mayQueueForThread(call))) {
           releaseAdmission();
           onAdmitted();
-        } else if (table.fallbacks.hasFallback(call)) {
+        } else if (table.fallbackHandler.hasFallback(call)) {
           callers.startWait(call);
         }
       }
@@ -261,7 +263,7 @@ public final class Flight<K, V> {
       }
       case BACKING_OFF -> {
         // The store may have recovered. Skip the store only if the new call itself has to skip it.
-        acquireStage.setSkipStore(call.nextAttempt.skipsStore());
+        acquireStage.setSkipStore(call.attemptFlags.skipsStore());
         addLateCaller(call);
         acquire();
       }
@@ -394,12 +396,12 @@ public final class Flight<K, V> {
 
   void onGranted() {
     if (callers.isEmpty()
-        && admission == null
+        && bulkheadTicket == null
         && backgroundLoad != null
         && !backgroundLoad.isBatch()) {
       // The load has become a background refresh, so it counts towards the limit on refreshes.
-      admission = table.refreshLimit.enter(() -> {});
-      if (admission == null || !admission.isAdmitted()) {
+      bulkheadTicket = table.refreshLimit.enter(() -> {});
+      if (bulkheadTicket == null || !bulkheadTicket.isAdmitted()) {
         onLoadRefused();
         return;
       }
@@ -422,7 +424,7 @@ public final class Flight<K, V> {
     if (lease.getIfOwned() != null) {
       supervisor.stopSupervising(false);
       lease.release();
-      callers.all().forEach(call -> call.nextAttempt.forceLoadIfRefresh());
+      callers.all().forEach(call -> call.attemptFlags.forceLoadIfRefresh());
       acquireStage.reset();
       startWaiting();
       timer.start(nanos, () -> serial.execute(this::poll));
@@ -432,7 +434,7 @@ public final class Flight<K, V> {
   /** Gives up a load that got no permit. Callers get a stale value, a fallback or an exception. */
   void onLoadRefused() {
     supervisor.stopSupervising(false);
-    cache.events().loadRefused(key);
+    cache.events().onLoadRefused(key);
     lease.release();
     if (callers.isEmpty()) {
       backOff(engine.gateway().timeoutMillis());

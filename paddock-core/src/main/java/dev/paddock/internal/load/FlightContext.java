@@ -22,6 +22,6 @@ record FlightContext<K, V>(
     SerialExecutor serial,
     FlightCallers<K, V> callers,
     CallerResponder<K, V> responder,
-    Hedging<K, V> hedger,
+    Hedging<K, V> hedging,
     LoadTimeouts<K, V> timeouts,
     CurrentLease lease) {}

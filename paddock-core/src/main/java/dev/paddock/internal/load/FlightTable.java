@@ -39,8 +39,8 @@ public final class FlightTable<K, V> {
   public final KeysInDoubt keysInDoubt;
   final CacheContext<K, V> cache;
   final ReadCallbacks<K, V> readCallbacks;
-  final FallbackHandler<K, V> fallbacks;
-  final LeaseSizing leaseSizer;
+  final FallbackHandler<K, V> fallbackHandler;
+  final LeaseSizing leaseSizing;
   final FillWriter fillWriter;
   final ReceiptPolicy receiptPolicy;
   final Bulkhead.CacheLimit bulkhead;
@@ -68,14 +68,14 @@ public final class FlightTable<K, V> {
     this.readCallbacks = readCallbacks;
     this.waitPolicy = new WaitPolicy(cache);
 
-    this.leaseSizer =
+    this.leaseSizing =
         new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
-    this.fillWriter = new FillWriter(cache, leaseSizer);
+    this.fillWriter = new FillWriter(cache, leaseSizing);
     this.keysInDoubt = new KeysInDoubt(cache);
     this.receiptPolicy = new ReceiptPolicy(cache, keysInDoubt);
     this.bulkhead =
         gate.partition(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
-    this.fallbacks =
+    this.fallbackHandler =
         new FallbackHandler<>(
             cache, readCallbacks, new WaitExceptions(cache, bulkhead.hasProcessLimit()));
   }
@@ -140,11 +140,12 @@ public final class FlightTable<K, V> {
   private @Nullable Flight<K, V> startIfAbsent(List<Call<K, V>> calls, boolean missKnown) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights =
-        calls.get(0).nextAttempt.isLocalOnly() ? localOnlyFlights : joinableFlights;
+        calls.get(0).attemptFlags.isLocalOnly() ? localOnlyFlights : joinableFlights;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
-          new Flight<>(lastFlightId.incrementAndGet(), this, key, FlightMode.SHARED, null, missKnown);
+          new Flight<>(
+              lastFlightId.incrementAndGet(), this, key, FlightMode.SHARED, null, missKnown);
       running = flights.putIfAbsent(key, flight);
       if (running == null) {
         registerAndStart(flight, calls, null);
@@ -208,7 +209,7 @@ public final class FlightTable<K, V> {
   /** Lets a call stop waiting and run its own load, whose value can still be stored. */
   void loadWithoutWaiting(Call<K, V> call) {
     if (!call.tryLoadAlone()) {
-      call.nextAttempt.forceLoadIfRefresh();
+      call.attemptFlags.forceLoadIfRefresh();
       loadAlone(call, FlightMode.BYPASS);
     }
   }
@@ -221,7 +222,8 @@ public final class FlightTable<K, V> {
     registerAndStart(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
 
-  private Flight<K, V> newFlight(StoreKey key, FlightMode mode, @Nullable StoredEntry entryToRefresh) {
+  private Flight<K, V> newFlight(
+      StoreKey key, FlightMode mode, @Nullable StoredEntry entryToRefresh) {
     return new Flight<>(lastFlightId.incrementAndGet(), this, key, mode, entryToRefresh, false);
   }
 
@@ -274,7 +276,7 @@ public final class FlightTable<K, V> {
                     new PaddockInterruptedException(
                         "interrupted while loading " + call.storeKey, failure));
               } else {
-                fallbacks.answer(
+                fallbackHandler.answer(
                     call, FallbackHandler.Reason.OWN_LOAD_FAILED, Duration.ZERO, failure);
               }
             });
@@ -301,7 +303,7 @@ public final class FlightTable<K, V> {
     if (kept == null) {
       return false;
     }
-    cache.events().outageValueServed(call.storeKey);
+    cache.events().onOutageValueServed(call.storeKey);
     shareValue(call, kept);
     return true;
   }

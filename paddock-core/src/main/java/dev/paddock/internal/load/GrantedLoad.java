@@ -193,7 +193,7 @@ public final class GrantedLoad<K, V> implements Grant {
   @Override
   public CompletableFuture<?> whenNoWaiters() {
     CompletableFuture<Boolean> noWaiters = new CompletableFuture<>();
-    attempt.supervisor.whenNoWaiters(attempt, noWaiters);
+    attempt.supervisor.completeWhenNoWaiters(attempt, noWaiters);
     return noWaiters;
   }
 

@@ -101,7 +101,7 @@ final class Hedging<K, V> {
     }
   }
 
-  AcquireArgs nextAcquireArgs(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
+  AcquireArgs prepareAcquireArgs(LoadAttempt.@Nullable BackgroundLoad<K, V> background) {
     if (leaseToTakeOver != null) {
       long encoded = policy.loadStatusFor(callers.all().get(0), 0).encode();
       acquireArgs = new AcquireArgs(encoded, leaseToTakeOver.epoch(), leaseToTakeOver.seq());
@@ -387,7 +387,7 @@ final class Hedging<K, V> {
     List<Call<K, V>> others = callers.all();
     others.removeIf(call -> call == loadingCall || call.hasEnded());
     for (Call<K, V> call : others) {
-      call.nextAttempt.prepareToChangeFlight();
+      call.attemptFlags.prepareToChangeFlight();
       removeWaiter(call);
     }
     table.readCallbacks.startOver(others);

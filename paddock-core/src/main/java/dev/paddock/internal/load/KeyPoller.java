@@ -134,7 +134,7 @@ final class KeyPoller {
   @SuppressWarnings("ReferenceEquality")
   private void onSubscribeResult(HintSubscription newSubscription, @Nullable Boolean ready) {
     if (newSubscription == subscription) {
-      events.subscribeCompleted(Boolean.TRUE.equals(ready));
+      events.onSubscribeCompleted(Boolean.TRUE.equals(ready));
     }
     if (newSubscription == subscription && Boolean.TRUE.equals(ready)) {
       pollIntervalNanos = SUBSCRIBED_POLL_INTERVAL_NANOS;

@@ -86,19 +86,19 @@ final class LeaseRequests<K, V> {
         toRefresh == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
     StoredEntry seen = toRefresh;
     for (Call<K, V> call : calls) {
-      if (call.nextAttempt.isLoadForced()) {
+      if (call.attemptFlags.isLoadForced()) {
         mode = AcquireRequest.Mode.FORCED;
         seen = null;
         break;
       }
-      if (call.nextAttempt.unusableEntry() != null) {
+      if (call.attemptFlags.unusableEntry() != null) {
         mode = AcquireRequest.Mode.REPLACE_BROKEN;
-        seen = call.nextAttempt.unusableEntry();
+        seen = call.attemptFlags.unusableEntry();
       }
     }
     String owner = ownerId == null ? engine.newOwnerId() : ownerId;
     ownerId = owner;
-    leaseMillis = table.leaseSizer.leaseMillis();
+    leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
         new AcquireRequest(
@@ -217,19 +217,19 @@ final class LeaseRequests<K, V> {
 
   FillLease acceptGrant(AcquireReply reply) {
     boolean degraded = reply.status() == AcquireReply.Status.DEGRADED;
-    events.leaseGranted(key, reply.epoch(), reply.seq(), degraded);
+    events.onLeaseGranted(key, reply.epoch(), reply.seq(), degraded);
     if (degraded) {
-      events.degraded(key, CacheEvent.Degraded.How.LOAD);
+      events.onDegraded(key, CacheEvent.Degraded.How.LOAD);
     }
-    return leaseOf(reply, degraded);
+    return createLease(reply, degraded);
   }
 
   /** Copies the holder's lease, so that this load can store its value without owning one. */
   FillLease borrowLease(AcquireReply reply) {
-    return leaseOf(reply, true);
+    return createLease(reply, true);
   }
 
-  private FillLease leaseOf(AcquireReply reply, boolean borrowed) {
+  private FillLease createLease(AcquireReply reply, boolean borrowed) {
     String holder = requireNonNull(ownerId);
     ownerId = null;
     return new FillLease(
@@ -244,7 +244,7 @@ final class LeaseRequests<K, V> {
         sentNanos,
         leaseMillis,
         FillWriter.graceMillis(leaseMillis),
-        table.cache.config().renewal() ? table.leaseSizer.firstRenewalDelayNanos(leaseMillis) : 0);
+        table.cache.config().renewal() ? table.leaseSizing.firstRenewalDelayNanos(leaseMillis) : 0);
   }
 
   void onHeldByAnother(AcquireReply reply) {
@@ -254,7 +254,7 @@ final class LeaseRequests<K, V> {
     }
     if (!contentionReported) {
       contentionReported = true;
-      events.leaseContended(key, Duration.ofMillis(reply.leftMillis()));
+      events.onLeaseContended(key, Duration.ofMillis(reply.leftMillis()));
     }
   }
 

@@ -28,7 +28,7 @@ final class LeaseSizing {
   private static final int LOAD_HISTORY_SIZE = 100;
 
   private static final int SAMPLE_SIZE = 50;
-  private static final double TOO_SHORT_WARNING_RATIO = 0.1;
+  private static final double SHORT_LEASE_RATIO_TO_WARN = 0.1;
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Environment env;
@@ -111,7 +111,7 @@ final class LeaseSizing {
       renewedLeases = 0;
       expiredLeases = 0;
       long now = env.nanoTime();
-      if (fraction <= TOO_SHORT_WARNING_RATIO
+      if (fraction <= SHORT_LEASE_RATIO_TO_WARN
           || (warned && now - lastWarningNanos < WARNING_INTERVAL_NANOS)) {
         return;
       }

@@ -123,9 +123,9 @@ final class LoadAttempt<K, V> {
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
     if (loadReason == AcquireReply.Reason.CONFIRMATION && lease != null) {
-      cache.events().confirmingLoadStarted(key);
+      cache.events().onConfirmingLoadStarted(key);
     }
-    cache.events().loadStarted(key, lease != null);
+    cache.events().onLoadStarted(key, lease != null);
   }
 
   /**
@@ -268,10 +268,10 @@ final class LoadAttempt<K, V> {
       loadNanos = elapsedNanos();
       cache
           .events()
-          .loadEnded(key, Duration.ofNanos(loadNanos), loadAvoided ? LoadEnd.AVOIDED : end);
+          .onLoadEnded(key, Duration.ofNanos(loadNanos), loadAvoided ? LoadEnd.AVOIDED : end);
       if ((end == LoadEnd.LOADED || end == LoadEnd.ABSENT)
           && (inBackground || requireNonNull(loadingCall).isRefreshing())) {
-        cache.events().refreshed(key);
+        cache.events().onRefreshed(key);
       }
     }
   }
@@ -298,9 +298,9 @@ final class LoadAttempt<K, V> {
    */
   boolean mayShareUnconfirmed(Call<K, V> call) {
     return call.startNanos - startNanos < 0
-        || call.nextAttempt.isLocalOnly()
+        || call.attemptFlags.isLocalOnly()
         || (storeCondition == StoreCondition.FAILED
-            && call.nextAttempt.skipsStore()
+            && call.attemptFlags.skipsStore()
             && isKeyUnchanged());
   }
 
@@ -358,7 +358,7 @@ final class LoadAttempt<K, V> {
       return newFillRequest(held, payload, ttl());
     }
     String reason = "the value is larger than maxValueBytes = " + cache.config().maxValueBytes();
-    cache.events().notStored(key, reason);
+    cache.events().onNotStored(key, reason);
     cache.events().reportUnstorableValue(key, reason);
     return null;
   }

@@ -33,7 +33,7 @@ final class LoadCompletion<K, V> {
   private static final long MIN_REFRESH_BACKOFF_MILLIS = 1_000;
 
   private final Flight<K, V> flight;
-  private final FlightContext<K, V> parts;
+  private final FlightContext<K, V> context;
   private final FlightTable<K, V> table;
   private final StoreKey key;
   private final FlightCallers<K, V> callers;
@@ -44,13 +44,13 @@ final class LoadCompletion<K, V> {
   /** The callers that arrived during the load, before the fill or the lease check was sent. */
   private final Set<Call<K, V>> awaitingConfirmation = new HashSet<>();
 
-  LoadCompletion(Flight<K, V> flight, FlightContext<K, V> parts, LoadAttempt<K, V> load) {
+  LoadCompletion(Flight<K, V> flight, FlightContext<K, V> context, LoadAttempt<K, V> load) {
     this.flight = flight;
-    this.parts = parts;
-    this.table = parts.table();
-    this.key = parts.key();
-    this.callers = parts.callers();
-    this.lease = parts.lease();
+    this.context = context;
+    this.table = context.table();
+    this.key = context.key();
+    this.callers = context.callers();
+    this.lease = context.lease();
     this.load = load;
     this.loadingCall = requireNonNull(load.loadingCall);
   }
@@ -61,11 +61,11 @@ final class LoadCompletion<K, V> {
       load.keepValueForOutage();
     }
     boolean shared = load.mayShareWith(loadingCall);
-    boolean countsAsUnstored = !shared && parts.mode().affectsWaitPolicy();
+    boolean countsAsUnstored = !shared && context.mode().affectsWaitPolicy();
     if (countsAsUnstored && deferred) {
       // The put that awaited a commit was dropped, as in a rollback. Count that as a failed load.
       lease.release(UnstoredOutcome.FAILED, 0);
-      parts.responder().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
+      context.responder().afterFailure(load, UnstoredOutcome.FAILED, flight.finish());
       return false;
     }
     if (shared) {
@@ -77,11 +77,11 @@ final class LoadCompletion<K, V> {
     FillLease held = lease.get();
     FillRequest request = held == null ? null : load.prepareFill(held);
     if (held != null && request != null) {
-      boolean awaited = parts.hedger().hasWaitersBesides(loadingCall);
+      boolean awaited = context.hedging().hasWaitersBesides(loadingCall);
       fill(held, table.receiptPolicy.addReceiptIfNeeded(request, load, awaited));
       return true;
     }
-    parts.hedger().onLoaded(load, null);
+    context.hedging().onLoaded(load, null);
     if (held != null
         && shared
         && !callers.lateArrivals().isEmpty()
@@ -96,7 +96,7 @@ final class LoadCompletion<K, V> {
 
   private void fill(FillLease heldLease, FillRequest request) {
     if (!heldLease.borrowed && flight.state() == FlightState.LOADING) {
-      table.leaseSizer.recordLeaseEnd(
+      table.leaseSizing.recordLeaseEnd(
           key, heldLease.leaseMillis(), heldLease.renewals(), heldLease.expiredLocally());
     }
     startAwaitingConfirmation();
@@ -104,14 +104,14 @@ final class LoadCompletion<K, V> {
         request,
         load.tagVersions,
         !heldLease.borrowed,
-        outcome -> parts.serial().execute(() -> onFilled(request, outcome)));
+        outcome -> context.serial().execute(() -> onFilled(request, outcome)));
   }
 
   private void onFilled(FillRequest request, @Nullable FillOutcome outcome) {
     if (outcome == null || outcome == FillOutcome.REFUSED) {
       load.keepValueForOutage();
     }
-    parts.hedger().onLoaded(load, outcome);
+    context.hedging().onLoaded(load, outcome);
     // In an adopted cache, REFUSED (out of memory) also proves that the key was not invalidated,
     // because the store checks the lease before it tries to write.
     boolean proven =
@@ -129,7 +129,7 @@ final class LoadCompletion<K, V> {
     table.fillWriter.confirmAndRelease(
         key,
         heldLease,
-        owned -> parts.serial().execute(() -> answerCallers(owned && load.areTagsCurrent(null))));
+        owned -> context.serial().execute(() -> answerCallers(owned && load.areTagsCurrent(null))));
   }
 
   private void startAwaitingConfirmation() {
@@ -169,28 +169,28 @@ final class LoadCompletion<K, V> {
       (shares ? served : again).add(call);
     }
     List<Call<K, V>> former =
-        parts.hedger().eligibleFormerWaiters(call -> proven || load.mayShareUnconfirmed(call));
+        context.hedging().eligibleFormerWaiters(call -> proven || load.mayShareUnconfirmed(call));
     flight.finish();
     for (Call<K, V> call : served) {
-      parts.responder().deliver(load, call);
+      context.responder().deliver(load, call);
     }
     former.stream()
         .filter(load::mayShareWith)
         .forEach(call -> table.shareValue(call, load.result(), () -> {}));
     for (Call<K, V> call : again) {
       if (load.storeCondition == StoreCondition.FAILED) {
-        call.nextAttempt.onStoreFailed();
+        call.attemptFlags.onStoreFailed();
       }
-      call.nextAttempt.expectMiss(load.currentRun().isCachingSkipped());
+      call.attemptFlags.expectMiss(load.currentRun().isCachingSkipped());
       call.waitHistory().countLoad();
     }
-    parts.responder().startOver(again);
+    context.responder().startOver(again);
   }
 
   /** Releases the lease of a failed load, and decides which callers fail and which retry. */
   void onFailure(FailureClassifier.Classification classified) {
     Throwable failure = classified.thrown();
-    FlightMode mode = parts.mode();
+    FlightMode mode = context.mode();
     // If access was denied, skip the failure backoff, because other callers may have access. Also
     // skip the backoff after an adopted cache's early refresh, where it could outlast the cached
     // value and make later misses fail. RefreshSchedule delays the next refresh instead.
@@ -212,19 +212,19 @@ final class LoadCompletion<K, V> {
     List<Call<K, V>> all = flight.finish();
     if (mode == FlightMode.REFRESH
         || !all.contains(loadingCall)
-        || table.fallbacks.hasStale(loadingCall)) {
+        || table.fallbackHandler.hasStale(loadingCall)) {
       String type = classified.exceptionClassNames().get(0);
-      table.cache.events().refreshFailed(key, "a refresh failed with " + type, failure);
+      table.cache.events().onRefreshFailed(key, "a refresh failed with " + type, failure);
     }
     List<Call<K, V>> waiters = new ArrayList<>();
     for (Call<K, V> call : all) {
-      boolean stale = table.fallbacks.hasStale(call);
+      boolean stale = table.fallbackHandler.hasStale(call);
       callers.endWait(call, stale ? WaitEnd.ANSWERED : WaitEnd.FAILED);
       if (stale
           || call == loadingCall
           || (table.waitPolicy.acceptsUncachedResults(call)
               && table.waitPolicy.acceptsUncachedResults(loadingCall))) {
-        table.fallbacks.answer(
+        table.fallbackHandler.answer(
             call,
             call == loadingCall ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,
             retryAfter,
@@ -233,6 +233,6 @@ final class LoadCompletion<K, V> {
         waiters.add(call);
       }
     }
-    parts.responder().afterFailure(load, ending, waiters);
+    context.responder().afterFailure(load, ending, waiters);
   }
 }

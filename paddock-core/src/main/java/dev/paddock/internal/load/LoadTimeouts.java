@@ -46,7 +46,7 @@ final class LoadTimeouts<K, V> {
   }
 
   private void onSoftTimeout(Call<K, V> call) {
-    if (table.fallbacks.serveStale(call)) {
+    if (table.fallbackHandler.serveStale(call)) {
       leaveFlight.accept(call);
     } else {
       startHardTimeout(call);
@@ -62,6 +62,6 @@ final class LoadTimeouts<K, V> {
 
   private void onHardTimeout(Call<K, V> call) {
     leaveFlight.accept(call);
-    table.fallbacks.answer(call, FallbackHandler.Reason.HARD_TIMEOUT, retryAfter.get(), null);
+    table.fallbackHandler.answer(call, FallbackHandler.Reason.HARD_TIMEOUT, retryAfter.get(), null);
   }
 }

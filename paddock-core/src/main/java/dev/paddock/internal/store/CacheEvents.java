@@ -26,7 +26,7 @@ public final class CacheEvents {
     this.cacheName = cacheName;
   }
 
-  public void hit(StoreKey key, boolean negative) {
+  public void onHit(StoreKey key, boolean negative) {
     problems.resolve(cacheName, Kind.VALUES_UNREADABLE, key);
     problems.resolve(cacheName, Kind.OVERLOADED, key);
     if (events.hasListeners()) {
@@ -34,49 +34,49 @@ public final class CacheEvents {
     }
   }
 
-  public void nearHit(StoreKey key) {
+  public void onNearHit(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.NearHit(cacheName, key.toString()));
     }
   }
 
-  public void miss(StoreKey key) {
+  public void onMiss(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Miss(cacheName, key.toString()));
     }
   }
 
-  public void loadAvoided(StoreKey key, boolean waited) {
+  public void onLoadAvoided(StoreKey key, boolean waited) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadAvoided(cacheName, key.toString(), waited));
     }
   }
 
-  public void refreshed(StoreKey key) {
+  public void onRefreshed(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Refreshed(cacheName, key.toString()));
     }
   }
 
-  public void valueOutdated(StoreKey key) {
+  public void onValueOutdated(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Outdated(cacheName, key.toString()));
     }
   }
 
-  public void outageValueServed(StoreKey key) {
+  public void onOutageValueServed(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.OutageServed(cacheName, key.toString()));
     }
   }
 
-  public void staleServed(StoreKey key, Duration age, boolean afterMiss) {
+  public void onStaleServed(StoreKey key, Duration age, boolean afterMiss) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.StaleServed(cacheName, key.toString(), age, afterMiss));
     }
   }
 
-  public void valueUnreadable(StoreKey key, String reason) {
+  public void onValueUnreadable(StoreKey key, String reason) {
     problems.report(
         cacheName, Kind.VALUES_UNREADABLE, key, "a stored value is unreadable: " + reason, null);
     if (events.hasListeners()) {
@@ -84,40 +84,40 @@ public final class CacheEvents {
     }
   }
 
-  public void degraded(StoreKey key, CacheEvent.Degraded.How how) {
+  public void onDegraded(StoreKey key, CacheEvent.Degraded.How how) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Degraded(cacheName, key.toString(), how));
     }
   }
 
-  public void notStored(StoreKey key, String reason) {
+  public void onNotStored(StoreKey key, String reason) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.NotStored(cacheName, key.toString(), reason));
     }
   }
 
-  public void leaseGranted(StoreKey key, long epoch, long seq, boolean degraded) {
+  public void onLeaseGranted(StoreKey key, long epoch, long seq, boolean degraded) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.LeaseGranted(cacheName, key.toString(), epoch, seq, degraded));
     }
   }
 
-  public void leaseContended(StoreKey key, Duration timeLeft) {
+  public void onLeaseContended(StoreKey key, Duration timeLeft) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.LeaseContended(cacheName, key.toString(), timeLeft));
     }
   }
 
-  public void loadLimitDegraded(String limit, String cause) {
+  public void onLoadLimitDegraded(String limit, String cause) {
     problems.report(
         cacheName, Kind.LOAD_LIMIT_DEGRADED, limit, "load limit " + limit + " " + cause, null);
   }
 
-  public void loadLimitRestored(String limit) {
+  public void onLoadLimitRestored(String limit) {
     problems.resolve(cacheName, Kind.LOAD_LIMIT_DEGRADED, limit);
   }
 
-  public void loadRefused(StoreKey key) {
+  public void onLoadRefused(StoreKey key) {
     problems.report(
         cacheName,
         Kind.OVERLOADED,
@@ -129,13 +129,13 @@ public final class CacheEvents {
     }
   }
 
-  public void loadStarted(StoreKey key, boolean leased) {
+  public void onLoadStarted(StoreKey key, boolean leased) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.LoadStarted(cacheName, key.toString(), leased));
     }
   }
 
-  public void confirmingLoadStarted(StoreKey key) {
+  public void onConfirmingLoadStarted(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(
           new CacheEvent.ExtraLoad(
@@ -143,7 +143,7 @@ public final class CacheEvents {
     }
   }
 
-  public void loadEnded(StoreKey key, Duration duration, CacheEvent.LoadEnd end) {
+  public void onLoadEnded(StoreKey key, Duration duration, CacheEvent.LoadEnd end) {
     if (end == CacheEvent.LoadEnd.LOADED || end == CacheEvent.LoadEnd.ABSENT) {
       problems.resolve(cacheName, Kind.REFRESH_FAILING, key);
       problems.resolve(cacheName, Kind.OVERLOADED, key);
@@ -153,7 +153,7 @@ public final class CacheEvents {
     }
   }
 
-  public void fillEnded(StoreKey key, @Nullable FillOutcome outcome) {
+  public void onFillEnded(StoreKey key, @Nullable FillOutcome outcome) {
     if (outcome == FillOutcome.STORED) {
       problems.resolve(cacheName, Kind.VALUES_NOT_STORED, key);
     }
@@ -162,42 +162,42 @@ public final class CacheEvents {
     }
   }
 
-  public void invalidated(StoreKey key, boolean hard) {
+  public void onInvalidated(StoreKey key, boolean hard) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.Invalidated(cacheName, key.toString(), hard));
     }
   }
 
-  public void tagInvalidated(StoreKey key, @Nullable String tag) {
+  public void onTagInvalidated(StoreKey key, @Nullable String tag) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.TagInvalidated(cacheName, key.toString(), tag));
     }
   }
 
-  public void markerLost(StoreKey key) {
+  public void onMarkerLost(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.MarkerLost(cacheName, key.toString()));
     }
   }
 
-  public void invalidationQueued(StoreKey key) {
-    invalidationQueued(key, "failed invalidations are queued for replay");
+  public void onInvalidationQueued(StoreKey key) {
+    onInvalidationQueued(key, "failed invalidations are queued for replay");
   }
 
-  public void invalidationQueued(StoreKey key, String cause) {
+  public void onInvalidationQueued(StoreKey key, String cause) {
     problems.report(cacheName, Kind.INVALIDATIONS_QUEUED, this, cause, null);
     if (events.hasListeners()) {
       events.emit(new CacheEvent.InvalidationQueued(cacheName, key.toString()));
     }
   }
 
-  public void invalidationReplayed(StoreKey key) {
+  public void onInvalidationReplayed(StoreKey key) {
     if (events.hasListeners()) {
       events.emit(new CacheEvent.InvalidationReplayed(cacheName, key.toString()));
     }
   }
 
-  public void invalidationOverflow(StoreKey key, boolean cleared) {
+  public void onInvalidationOverflow(StoreKey key, boolean cleared) {
     problems.report(
         cacheName,
         Kind.INVALIDATIONS_OVERFLOWED,
@@ -213,11 +213,11 @@ public final class CacheEvents {
     }
   }
 
-  public void overflowResolved() {
+  public void onOverflowResolved() {
     problems.resolve(cacheName, Kind.INVALIDATIONS_OVERFLOWED, this);
   }
 
-  public void replayQueueEmpty() {
+  public void onReplayQueueEmpty() {
     problems.resolve(cacheName, Kind.INVALIDATIONS_QUEUED, this);
   }
 
@@ -226,11 +226,11 @@ public final class CacheEvents {
   }
 
   /** Reports a refresh that failed or, if the error is null, exceeded {@code maxLoadTime}. */
-  public void refreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
+  public void onRefreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
     problems.report(cacheName, Kind.REFRESH_FAILING, key, cause, error);
   }
 
-  public void subscribeCompleted(boolean active) {
+  public void onSubscribeCompleted(boolean active) {
     if (active) {
       problems.resolve(cacheName, Kind.NOTIFICATIONS_UNAVAILABLE, this);
     } else if (!engine.isClosed()) {

@@ -95,10 +95,10 @@ public final class DeferredStore implements FillStore {
     return openedStore() != null;
   }
 
-  private <T> CompletionStage<T> withStore(Function<FillStore, CompletionStage<T>> operation) {
+  private <T> CompletionStage<T> callStore(Function<FillStore, CompletionStage<T>> operation) {
     CompletableFuture<Boolean> first = opener.startIfDeferred();
     if (!first.isDone()) {
-      return first.thenCompose(ended -> withStore(operation));
+      return first.thenCompose(ended -> callStore(operation));
     }
     FillStore store = openedStore();
     return store == null
@@ -108,7 +108,7 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public CompletionStage<ReadReply> read(StoreKey key) {
-    return withStore(store -> store.read(key));
+    return callStore(store -> store.read(key));
   }
 
   @Override
@@ -119,67 +119,67 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public CompletionStage<ReadReply> readHere(StoreKey key) {
-    return withStore(store -> store.readHere(key));
+    return callStore(store -> store.readHere(key));
   }
 
   @Override
   public CompletionStage<AcquireReply> acquire(AcquireRequest request) {
-    return withStore(store -> store.acquire(request));
+    return callStore(store -> store.acquire(request));
   }
 
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
-    return withStore(store -> store.fill(request));
+    return callStore(store -> store.fill(request));
   }
 
   @Override
   public CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
-    return withStore(store -> store.put(key, entry, ttlMillis, validForMillis));
+    return callStore(store -> store.put(key, entry, ttlMillis, validForMillis));
   }
 
   @Override
   public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
-    return withStore(store -> store.invalidate(key, holdOffMillis));
+    return callStore(store -> store.invalidate(key, holdOffMillis));
   }
 
   @Override
   public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
-    return withStore(store -> store.expire(key, holdOffMillis));
+    return callStore(store -> store.expire(key, holdOffMillis));
   }
 
   @Override
   public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
-    return withStore(store -> store.raiseBarrier(request));
+    return callStore(store -> store.raiseBarrier(request));
   }
 
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis) {
-    return withStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis));
+    return callStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis));
   }
 
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
-    return withStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis, note));
+    return callStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis, note));
   }
 
   @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
-    return withStore(store -> store.release(key, owner, coolDownMillis, graceMillis));
+    return callStore(store -> store.release(key, owner, coolDownMillis, graceMillis));
   }
 
   @Override
   public CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
-    return withStore(store -> store.releaseEarly(key, owner, graceMillis));
+    return callStore(store -> store.releaseEarly(key, owner, graceMillis));
   }
 
   @Override
   public CompletionStage<Boolean> releaseAndTally(
       StoreKey key, String owner, long graceMillis, long amount) {
-    return withStore(store -> store.releaseAndTally(key, owner, graceMillis, amount));
+    return callStore(store -> store.releaseAndTally(key, owner, graceMillis, amount));
   }
 
   @Override
@@ -197,22 +197,22 @@ public final class DeferredStore implements FillStore {
 
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
-    return withStore(store -> store.generation(key, allShards));
+    return callStore(store -> store.generation(key, allShards));
   }
 
   @Override
   public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
-    return withStore(store -> store.changeLog(key, requests));
+    return callStore(store -> store.changeLog(key, requests));
   }
 
   @Override
   public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
-    return withStore(store -> store.scan(pattern, leased, cursor));
+    return callStore(store -> store.scan(pattern, leased, cursor));
   }
 
   @Override
   public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
-    return withStore(store -> store.syncPermits(request));
+    return callStore(store -> store.syncPermits(request));
   }
 
   @Override

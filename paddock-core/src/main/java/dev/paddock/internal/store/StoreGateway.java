@@ -46,7 +46,7 @@ public final class StoreGateway {
   private final EventDispatcher<CacheEvent> events;
   private final OptionWording wording;
   private final long timeoutMillis;
-  private final Map<String, PendingInvalidations> replayQueues = new ConcurrentHashMap<>();
+  private final Map<String, PendingInvalidations> pendingByCache = new ConcurrentHashMap<>();
   private volatile @Nullable Long lastFailureNanos;
   private volatile boolean stopped;
 
@@ -116,7 +116,7 @@ public final class StoreGateway {
               false),
           true);
     } else {
-      call(cache, operation, key, withReplayFirst(cache, key, send), callback, onLateReply);
+      call(cache, operation, key, prependReplay(cache, key, send), callback, onLateReply);
     }
   }
 
@@ -161,7 +161,7 @@ public final class StoreGateway {
     Command<ReadReply> command = new Command<>(cache, "MGET", key, callback, null);
     command.extraTimeoutPeriods = Math.min(batchSize / KEYS_PER_EXTRA_TIMEOUT, MAX_EXTRA_TIMEOUTS);
     command.sentNanos = env.nanoTime();
-    send(command, withReplayFirst(cache, key, reply));
+    send(command, prependReplay(cache, key, reply));
   }
 
   private <T> void send(Command<T> command, Supplier<CompletionStage<T>> send) {
@@ -179,7 +179,7 @@ public final class StoreGateway {
   /** Starts a bulk read without a timeout, and returns a function that gives each key's reply. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
-        replayQueues.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
+        pendingByCache.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
     List<StoreKey> batched =
         keys.stream()
             .filter(key -> !breaker.isOpen(key))
@@ -215,12 +215,12 @@ public final class StoreGateway {
 
   /** Makes {@link #callIfAvailable} and bulk reads replay a key's queued invalidation first. */
   public void registerReplayQueue(String cache, PendingInvalidations pending) {
-    replayQueues.putIfAbsent(cache, pending);
+    pendingByCache.putIfAbsent(cache, pending);
   }
 
-  private <T> Supplier<CompletionStage<T>> withReplayFirst(
+  private <T> Supplier<CompletionStage<T>> prependReplay(
       String cache, StoreKey key, Supplier<CompletionStage<T>> send) {
-    PendingInvalidations pending = replayQueues.get(cache);
+    PendingInvalidations pending = pendingByCache.get(cache);
     return pending == null || !pending.isKeyQueued(key)
         ? send
         : () -> pending.sendAfterReplay(key, send);

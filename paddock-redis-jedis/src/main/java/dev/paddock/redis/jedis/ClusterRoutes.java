@@ -107,7 +107,7 @@ final class ClusterRoutes implements Routes {
                     + " can't be read from "
                     + each
                     + ": "
-                    + context.secrets().redactedSummary(e));
+                    + context.redactor().redactedSummary(e));
       }
     }
   }

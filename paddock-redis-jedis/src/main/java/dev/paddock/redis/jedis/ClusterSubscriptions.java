@@ -32,7 +32,8 @@ final class ClusterSubscriptions {
             context.environment(),
             context.options().commandTimeout().toNanos(),
             routes,
-            (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
+            (node, channel, listener) ->
+                getOrCreateSubscriptions(node).subscribe(channel, listener));
     this.context = context;
     this.sharded = sharded;
     this.routes = routes;
@@ -52,7 +53,7 @@ final class ClusterSubscriptions {
     slotSubscriptions.resubscribeMovedSlots();
   }
 
-  private Subscriptions subscriptionsOn(Node node) {
+  private Subscriptions getOrCreateSubscriptions(Node node) {
     Subscriptions subscriptions =
         subscriptionsByNode.computeIfAbsent(
             node,

@@ -57,7 +57,8 @@ final class JedisPubSubConnection implements PubSubConnection {
     this.listener = listener;
   }
 
-  static Connector connector(StoreContext context, boolean sharded, Supplier<Connection> connect) {
+  static Connector newConnector(
+      StoreContext context, boolean sharded, Supplier<Connection> connect) {
     return events ->
         context
             .workers()

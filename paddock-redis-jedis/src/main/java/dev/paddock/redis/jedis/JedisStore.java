@@ -139,7 +139,7 @@ public final class JedisStore implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
-    Redactor redactor = target == null ? Redactor.noOp() : target.secrets();
+    Redactor redactor = target == null ? Redactor.noOp() : target.newRedactor();
     ConnectErrors errors =
         new ConnectErrors(
             toString(),
@@ -151,7 +151,8 @@ public final class JedisStore implements StoreFactory {
             JedisDataException.class::isInstance);
     AuthXManager authManager = target == null ? null : target.clientConfig().getAuthXManager();
     JedisExecutor workers = new JedisExecutor(threadsMax);
-    StoreContext context = new StoreContext(environment, workers, options, redactor, connectionsMax);
+    StoreContext context =
+        new StoreContext(environment, workers, options, redactor, connectionsMax);
     CompletableFuture<Routes> attempt = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
     workers.trySubmit(

@@ -55,7 +55,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     for (Node node : routes.nodes()) {
       workers.trySubmit(
           () -> {
-            node.connections().reauthenticate(requireNonNull(authManager).get());
+            node.nodePool().reauthenticate(requireNonNull(authManager).get());
             // Under RESP2, a pub/sub connection cannot send AUTH, so replace those connections.
             routes.resubscribe(node);
           });
@@ -72,7 +72,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     }
     try {
       connection.sendCommand(Command.GET, key);
-      Object reply = node.connections().readReply(connection);
+      Object reply = node.nodePool().readReply(connection);
       if (!(reply instanceof JedisDataException error)) {
         return CompletableFuture.completedFuture(JedisReplies.asBytes(reply));
       }
@@ -83,7 +83,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
         return CompletableFuture.failedFuture(failure);
       }
     } finally {
-      node.connections().giveBack(connection);
+      node.nodePool().giveBack(connection);
     }
     return get(key);
   }
@@ -172,7 +172,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   @Override
   public long silentNanos(byte[] key) {
     Node node = primary(key);
-    return node == null ? Long.MAX_VALUE : node.connections().silentNanos();
+    return node == null ? Long.MAX_VALUE : node.nodePool().silentNanos();
   }
 
   @Override

@@ -47,11 +47,11 @@ final class Node {
   private static final int PIPELINE_COUNT = 4;
 
   private final Environment environment;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final JedisExecutor workers;
-  private final NodePool connections;
+  private final NodePool nodePool;
   private final Routes routes;
-  private final ConnectionPolicy reconnectPolicy;
+  private final ConnectionPolicy connectionPolicy;
   private final Duration commandTimeout;
   private final List<Pipeline> pipelines = new ArrayList<>();
 
@@ -63,29 +63,29 @@ final class Node {
   private volatile Object serverIdentity = new Object();
   private volatile boolean mustResubscribe;
 
-  Node(StoreContext context, NodePool connections, Routes routes) {
+  Node(StoreContext context, NodePool nodePool, Routes routes) {
     this.environment = context.environment();
-    this.secrets = context.secrets();
+    this.redactor = context.redactor();
     this.workers = context.workers();
-    this.connections = connections;
+    this.nodePool = nodePool;
     this.routes = routes;
-    this.reconnectPolicy = new ConnectionPolicy(environment);
+    this.connectionPolicy = new ConnectionPolicy(environment);
     this.commandTimeout = context.options().commandTimeout();
     for (int i = 0; i < PIPELINE_COUNT; i++) {
-      pipelines.add(new Pipeline(context, this, connections.pendingCommands));
+      pipelines.add(new Pipeline(context, this, nodePool.pendingCommands));
     }
   }
 
   HostAndPort address() {
-    return connections.address();
+    return nodePool.address();
   }
 
   String name() {
-    return connections.serverName();
+    return nodePool.serverName();
   }
 
-  NodePool connections() {
-    return connections;
+  NodePool nodePool() {
+    return nodePool;
   }
 
   /**
@@ -98,7 +98,7 @@ final class Node {
   }
 
   int pendingCount() {
-    return connections.pendingCommands.get();
+    return nodePool.pendingCommands.get();
   }
 
   Pipeline pipelineFor(byte[] key) {
@@ -113,7 +113,7 @@ final class Node {
     if (failingSinceNanos.get() != NOT_FAILING) {
       return null;
     }
-    Pool<Connection> pool = connections.jedisPool();
+    Pool<Connection> pool = nodePool.jedisPool();
     if (pool.getNumIdle() == 0) {
       int active = pool.getNumActive();
       if (active > 0 && active != pool.getMaxTotal() && growingPool.compareAndSet(false, true)) {
@@ -122,7 +122,7 @@ final class Node {
       return null;
     }
     try {
-      return connections.borrow(Duration.ZERO);
+      return nodePool.borrow(Duration.ZERO);
     } catch (Exception e) {
       // Another thread probably took the idle connection. The caller falls back to a pipeline.
       return null;
@@ -131,7 +131,7 @@ final class Node {
 
   private void growPool() {
     try {
-      connections.jedisPool().addObject();
+      nodePool.jedisPool().addObject();
       growingPool.set(false);
     } catch (Exception e) {
       // Stop growing the pool for one command timeout, as the server may be at its client limit.
@@ -147,7 +147,7 @@ final class Node {
   Connection borrow() {
     long since = failingSinceNanos.get();
     boolean probe =
-        since != NOT_FAILING && !isInGracePeriod() && connections.jedisPool().getNumIdle() == 0;
+        since != NOT_FAILING && !isInGracePeriod() && nodePool.jedisPool().getNumIdle() == 0;
     if (probe
         && (environment.nanoTime() - nextConnectProbeNanos < 0
             || !connectProbeRunning.compareAndSet(false, true))) {
@@ -155,7 +155,7 @@ final class Node {
           "the connection is down; still reconnecting. Last error: " + lastConnectError, null);
     }
     try {
-      Connection connection = connections.borrow(commandTimeout);
+      Connection connection = nodePool.borrow(commandTimeout);
       if (since != NOT_FAILING && failingSinceNanos.compareAndSet(since, NOT_FAILING)) {
         serverIdentity = new Object();
       }
@@ -173,14 +173,14 @@ final class Node {
       long now = environment.nanoTime();
       nextConnectProbeNanos =
           now + MIN_PROBE_DELAY_NANOS + Math.floorMod(environment.randomLong(), PROBE_JITTER_NANOS);
-      String why = ConnectErrors.describeConnectFailure(e, secrets);
+      String why = ConnectErrors.describeConnectFailure(e, redactor);
       lastConnectError = why;
       // On a certificate error, mark the node as down immediately. Retries cannot succeed, and the
       // caller would see a timeout instead of the certificate error.
       boolean fatal = Causes.firstOfType(Causes.of(e), CertificateException.class) != null;
       failingSinceNanos.compareAndSet(NOT_FAILING, fatal ? now - commandTimeout.toNanos() : now);
       routes.refreshTopology();
-      throw notSentException(why, secrets.nullIfContainsPassword(e));
+      throw notSentException(why, redactor.nullIfContainsPassword(e));
     } finally {
       if (probe) {
         connectProbeRunning.set(false);
@@ -191,18 +191,18 @@ final class Node {
   /** Returns whether the server has been unreachable or silent for less than a command timeout. */
   boolean isInGracePeriod() {
     long since = failingSinceNanos.get();
-    return (since == NOT_FAILING ? connections.silentNanos() : environment.nanoTime() - since)
+    return (since == NOT_FAILING ? nodePool.silentNanos() : environment.nanoTime() - since)
         < commandTimeout.toNanos();
   }
 
   /** Reconnects if the error calls for it. Read all of the connection's replies first. */
   void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.requiresReconnect(String.valueOf(error.getMessage()))
-        && reconnectPolicy.tryAcquireReconnectPermit()) {
+        && connectionPolicy.tryAcquireReconnectPermit()) {
       connection.setBroken();
       mustResubscribe = true;
       serverIdentity = new Object();
-      connections.retireAll();
+      nodePool.retireAll();
     }
   }
 
@@ -217,15 +217,15 @@ final class Node {
       } else {
         serverIdentity = new Object();
       }
-      connections.retireAll();
+      nodePool.retireAll();
     }
     routes.refreshTopology();
     return new StoreException(
         "no answer from Redis at "
             + name()
             + ", the command may have been executed: "
-            + secrets.redactedSummary(rootCause(cause)),
-        secrets.nullIfContainsPassword(cause),
+            + redactor.redactedSummary(rootCause(cause)),
+        redactor.nullIfContainsPassword(cause),
         true);
   }
 
@@ -248,6 +248,6 @@ final class Node {
   /** Fails queued commands. If Paddock owns the pool, closes all connections, even busy ones. */
   void close() {
     pipelines.forEach(Pipeline::close);
-    connections.close();
+    nodePool.close();
   }
 }

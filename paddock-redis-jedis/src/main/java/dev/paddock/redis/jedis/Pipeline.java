@@ -69,7 +69,7 @@ final class Pipeline {
               null));
     } else {
       if (command == Protocol.Command.MGET) {
-        node.connections().silenceTracker.allowTimeForMget(args.length, request.result);
+        node.nodePool().silenceTracker.allowTimeForMget(args.length, request.result);
       }
       queue.add(request);
       startWorkerIfIdle();
@@ -117,10 +117,10 @@ final class Pipeline {
       dequeueAndWriteBatch(connection, batch);
       for (Request<?> request : batch) {
         if (request.needsAsking) {
-          node.connections().readReply(connection);
+          node.nodePool().readReply(connection);
         }
-        Object reply = node.connections().readReply(connection);
-        node.connections().silenceTracker.recordReplySize(reply);
+        Object reply = node.nodePool().readReply(connection);
+        node.nodePool().silenceTracker.recordReplySize(reply);
         replies.add(reply);
       }
       for (Object reply : replies) {
@@ -133,7 +133,7 @@ final class Pipeline {
           batch.subList(replies.size(), batch.size()), node.onConnectionLost(connection, e), e);
     } finally {
       // Return the connection before waking the callers, so that they find it idle.
-      node.connections().giveBack(connection);
+      node.nodePool().giveBack(connection);
     }
     for (int i = 0; i < replies.size(); i++) {
       batch.get(i).complete(replies.get(i));

@@ -75,7 +75,7 @@ record RedisTarget(
   }
 
   /** Collects the current passwords, so that messages can hide them. */
-  Redactor secrets() {
+  Redactor newRedactor() {
     List<String> passwords = new ArrayList<>();
     collectPasswords(clientConfig, passwords);
     collectPasswords(sentinelConfig, passwords);

@@ -72,7 +72,7 @@ final class SentinelRoutes implements Routes {
                 .map(host -> new JedisSentinel(sentinelWorkers, host, config))
                 .toList(),
             errors,
-            context.secrets());
+            context.redactor());
     try {
       this.primary = newNode(findPrimary(errors));
     } catch (RuntimeException | Error e) {

@@ -20,7 +20,7 @@ record StoreContext(
     Environment environment,
     JedisExecutor workers,
     StoreOptions options,
-    Redactor secrets,
+    Redactor redactor,
     int maxConnectionsPerServer) {
   private static final long MIN_CONNECT_TIMEOUT_MILLIS = 1_000;
 
@@ -59,7 +59,7 @@ record StoreContext(
     return new Subscriptions(
         environment,
         options.commandTimeout().toNanos(),
-        new SubscriptionLog(environment, server, secrets, JedisDataException.class::isInstance),
-        JedisPubSubConnection.connector(this, sharded, connect));
+        new SubscriptionLog(environment, server, redactor, JedisDataException.class::isInstance),
+        JedisPubSubConnection.newConnector(this, sharded, connect));
   }
 }

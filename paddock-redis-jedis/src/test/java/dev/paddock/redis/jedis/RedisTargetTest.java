@@ -98,7 +98,7 @@ final class RedisTargetTest {
 
   @Test
   void secrets_ofTheUri_areKnown() {
-    Redactor secrets = RedisTarget.parse("redis://:hun%2Fter22@h").secrets();
+    Redactor secrets = RedisTarget.parse("redis://:hun%2Fter22@h").newRedactor();
 
     assertThat(secrets.redact("it says hun/ter22")).isEqualTo(Redactor.REDACTED_MESSAGE);
   }

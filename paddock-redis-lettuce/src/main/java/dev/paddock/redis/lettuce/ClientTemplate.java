@@ -22,7 +22,7 @@ record ClientTemplate(@Nullable ClientResources sharedResources, ClientOptions o
   private static final int THREADS_PER_POOL = 2;
 
   /** Returns a builder of resources that can be shut down without affecting the application. */
-  ClientResources.Builder resourcesBuilder() {
+  ClientResources.Builder newResourcesBuilder() {
     if (sharedResources == null) {
       return ClientResources.builder()
           .ioThreadPoolSize(THREADS_PER_POOL)

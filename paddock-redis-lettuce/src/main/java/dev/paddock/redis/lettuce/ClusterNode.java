@@ -48,7 +48,7 @@ final class ClusterNode {
   private final AtomicIntegerArray pendingCommandsBySlot =
       new AtomicIntegerArray(SlotHash.SLOT_COUNT);
   private volatile @Nullable StateListener stateListener;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
   private final Runnable refreshTopology;
   private final CommandGate gate;
@@ -78,7 +78,7 @@ final class ClusterNode {
     this.host = host;
     this.port = port;
     this.reauthenticate = reauthenticate;
-    this.secrets = redactor;
+    this.redactor = redactor;
     this.connect = connect;
     this.refreshTopology = refreshTopology;
     this.gate =
@@ -162,7 +162,7 @@ final class ClusterNode {
     if (newConnection == null) {
       connecting.set(false);
       gate.markUnreachable(
-          error == null ? "no connection" : ConnectErrors.describeConnectFailure(error, secrets));
+          error == null ? "no connection" : ConnectErrors.describeConnectFailure(error, redactor));
       return;
     }
     boolean isNew = !newConnection.equals(connection);

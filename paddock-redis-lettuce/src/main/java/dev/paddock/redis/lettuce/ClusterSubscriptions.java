@@ -38,7 +38,7 @@ final class ClusterSubscriptions {
    */
 
   private final Environment environment;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final long subscribeTimeoutNanos;
   private final RedisClusterClient client;
   private final StatefulConnection<?, ?> commandConnection;
@@ -63,9 +63,10 @@ final class ClusterSubscriptions {
             environment,
             subscribeTimeoutNanos,
             servers,
-            (node, channel, listener) -> subscriptionsOn(node).subscribe(channel, listener));
+            (node, channel, listener) ->
+                getOrCreateSubscriptions(node).subscribe(channel, listener));
     this.environment = environment;
-    this.secrets = redactor;
+    this.redactor = redactor;
     this.subscribeTimeoutNanos = subscribeTimeoutNanos;
     this.client = client;
     this.commandConnection = commandConnection;
@@ -113,7 +114,7 @@ final class ClusterSubscriptions {
     return subscriptionsByNode.size();
   }
 
-  private Subscriptions subscriptionsOn(ClusterNode primary) {
+  private Subscriptions getOrCreateSubscriptions(ClusterNode primary) {
     Subscriptions subscriptions =
         subscriptionsByNode.computeIfAbsent(
             primary.name(),
@@ -128,7 +129,7 @@ final class ClusterSubscriptions {
     return new Subscriptions(
         environment,
         subscribeTimeoutNanos,
-        new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
+        new SubscriptionLog(environment, server, redactor, LettuceErrors.INSTANCE),
         events -> {
           ConnectionUtils.requireClientRunning(commandConnection);
           connector.connect(events);

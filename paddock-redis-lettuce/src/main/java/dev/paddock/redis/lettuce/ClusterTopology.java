@@ -27,9 +27,9 @@ final class ClusterTopology {
   private static final System.Logger log = System.getLogger(ClusterTopology.class.getPackageName());
 
   private final RedisClusterClient client;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final Runnable onRefreshed;
-  private final TopologyRefresh refreshScheduler;
+  private final TopologyRefresh topologyRefresh;
   private final Disposable eventSubscription;
   private volatile CompletionStage<?> lastRefresh = CompletableFuture.completedFuture(null);
   private volatile boolean closed;
@@ -42,10 +42,10 @@ final class ClusterTopology {
   ClusterTopology(
       Environment environment, RedisClusterClient client, Redactor redactor, Runnable onRefreshed) {
     // Refresh on the executor, because an application's client may block on DNS lookups.
-    this.refreshScheduler =
+    this.topologyRefresh =
         new TopologyRefresh(environment, environment.executor(), this::reloadPartitions);
     this.client = client;
-    this.secrets = redactor;
+    this.redactor = redactor;
     this.onRefreshed = onRefreshed;
     // Lettuce fires this event before it applies the new topology, which is too early to call
     // onRefreshed. Request a refresh instead, because every refresh ends by calling onRefreshed.
@@ -82,7 +82,7 @@ final class ClusterTopology {
 
   void requestRefresh() {
     if (!closed) {
-      refreshScheduler.request();
+      topologyRefresh.request();
     }
   }
 
@@ -101,7 +101,7 @@ final class ClusterTopology {
                 System.Logger.Level.DEBUG,
                 () ->
                     "the topology of the cluster can't be read: "
-                        + secrets.redactedSummary(failed));
+                        + redactor.redactedSummary(failed));
           }
           onRefreshed.run();
         });

@@ -53,13 +53,13 @@ final class ClusterTransport
   private final StatefulRedisClusterConnection<byte[], byte[]> connection;
   private final @Nullable OwnedClient ownedClient;
   private final String description;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final long commandTimeoutNanos;
   private final ClusterTopology topology;
   private final ConcurrentHashMap<String, ClusterNode> nodes = new ConcurrentHashMap<>();
   private final CommandRouter<ClusterNode> router;
   private final AnyShardReader anyShardReader;
-  private final ConnectionPolicy reconnectPolicy;
+  private final ConnectionPolicy connectionPolicy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
@@ -84,7 +84,7 @@ final class ClusterTransport
     this.connection = connection;
     this.ownedClient = ownedClient;
     this.description = description;
-    this.secrets = redactor;
+    this.redactor = redactor;
     this.commandTimeoutNanos = options.commandTimeout().toNanos();
     this.topology = new ClusterTopology(environment, client, redactor, this::onTopologyRefreshed);
     this.subscriptions =
@@ -92,7 +92,7 @@ final class ClusterTransport
             environment, redactor, commandTimeoutNanos, client, connection, topology, this);
     this.router = new CommandRouter<>(environment, this, commandTimeoutNanos);
     this.anyShardReader = new AnyShardReader(AnyShardReader.ROUTING_KEYS, environment::schedule);
-    this.reconnectPolicy = new ConnectionPolicy(environment);
+    this.connectionPolicy = new ConnectionPolicy(environment);
     this.database = database;
   }
 
@@ -254,7 +254,7 @@ final class ClusterTransport
   }
 
   private void reconnectToAuthenticate(StatefulRedisConnection<byte[], byte[]> nodeConnection) {
-    if (reconnectPolicy.tryAcquireReconnectPermit()) {
+    if (connectionPolicy.tryAcquireReconnectPermit()) {
       if (ownedClient != null) {
         ownedClient.reconnect();
       } else {
@@ -316,7 +316,7 @@ final class ClusterTransport
                     environment,
                     host,
                     port,
-                    secrets,
+                    redactor,
                     commandTimeoutNanos,
                     () -> connect(host, port),
                     topology::requestRefresh,

@@ -57,7 +57,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
 
   private final Environment environment;
   private final String address;
-  private final Redactor secrets;
+  private final Redactor redactor;
   private final long reconnectGraceNanos;
   private final int maxPending;
   private final Consumer<RedisCall<?>> dispatcher;
@@ -112,7 +112,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
       Runnable onReconnectNeeded) {
     this.environment = environment;
     this.address = address;
-    this.secrets = redactor;
+    this.redactor = redactor;
     this.reconnectGraceNanos = reconnectGraceNanos;
     this.maxPending = maxPending;
     this.dispatcher = dispatcher;
@@ -397,7 +397,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   }
 
   /** Returns an owner for calls that bypass this gate's queue and pending count. */
-  RedisCall.Owner untrackedOwner() {
+  RedisCall.Owner newUntrackedOwner() {
     return new RedisCall.Owner() {
       @Override
       public void onCallEnded() {}
@@ -421,8 +421,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
             ? "no answer from Redis at " + address + ", the command may have been executed: "
             : "not sent to Redis at " + address + ": ";
     return new StoreException(
-        what + secrets.redactedSummary(cause),
-        secrets.nullIfContainsPassword(cause),
+        what + redactor.redactedSummary(cause),
+        redactor.nullIfContainsPassword(cause),
         mayHaveHappened);
   }
 }

@@ -49,7 +49,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
-  private final ConnectionPolicy reconnectPolicy;
+  private final ConnectionPolicy connectionPolicy;
   private volatile @Nullable ReplicaReader replicaReader;
 
   /**
@@ -96,7 +96,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                       return client.connectPubSubAsync(ByteArrayCodec.INSTANCE, primary.uri());
                     },
                     () -> {}));
-    this.reconnectPolicy = new ConnectionPolicy(environment);
+    this.connectionPolicy = new ConnectionPolicy(environment);
     primary.startReportingTo(gate, subscriptions::reconnect);
   }
 
@@ -203,7 +203,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private void reconnectIfAllowed() {
-    if (reconnectPolicy.tryAcquireReconnectPermit()) {
+    if (connectionPolicy.tryAcquireReconnectPermit()) {
       reconnect();
     }
   }
@@ -222,7 +222,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
           .connection()
           .dispatch(
               new RedisCall<>(
-                  gate.untrackedOwner(),
+                  gate.newUntrackedOwner(),
                   CommandType.QUIT,
                   new StatusOutput<>(ByteArrayCodec.INSTANCE),
                   RedisCall.newArgs()));

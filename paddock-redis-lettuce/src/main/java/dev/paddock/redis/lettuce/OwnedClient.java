@@ -64,7 +64,7 @@ final class OwnedClient implements NettyCustomizer {
 
   private final Environment environment;
   private final long silenceLimitNanos;
-  private final ChannelTracker channels;
+  private final ChannelTracker channelTracker;
   private final NettyCustomizer customizer;
   private final ClientResources resources;
   private final AbstractRedisClient client;
@@ -88,12 +88,12 @@ final class OwnedClient implements NettyCustomizer {
       StoreOptions options,
       List<RedisURI> seeds) {
     this.environment = environment;
-    channels = new ChannelTracker(environment);
+    channelTracker = new ChannelTracker(environment);
     silenceLimitNanos = ConnectionPolicy.silenceLimitNanos(options.commandTimeout().toNanos());
     customizer = template.customizer();
     resources =
         template
-            .resourcesBuilder()
+            .newResourcesBuilder()
             .reconnectDelay(new ReconnectDelay(environment))
             .nettyCustomizer(this)
             .build();
@@ -103,12 +103,13 @@ final class OwnedClient implements NettyCustomizer {
       client = one;
     } else {
       RedisClusterClient cluster = RedisClusterClient.create(resources, seeds);
-      cluster.setOptions(clusterOptions(template.options(), connectTimeout));
+      cluster.setOptions(newClusterOptions(template.options(), connectTimeout));
       client = cluster;
     }
   }
 
-  private static ClusterClientOptions clusterOptions(ClientOptions base, Duration connectTimeout) {
+  private static ClusterClientOptions newClusterOptions(
+      ClientOptions base, Duration connectTimeout) {
     ClusterClientOptions.Builder builder = ClusterClientOptions.builder(base);
     configure(builder, connectTimeout);
     ClusterTopologyRefreshOptions refresh = builder.build().getTopologyRefreshOptions();
@@ -135,10 +136,10 @@ final class OwnedClient implements NettyCustomizer {
         .autoReconnect(true)
         .disconnectedBehavior(DisconnectedBehavior.ACCEPT_COMMANDS)
         .timeoutOptions(TimeoutOptions.builder().timeoutCommands(false).build())
-        .socketOptions(socketOptions(connectTimeout));
+        .socketOptions(newSocketOptions(connectTimeout));
   }
 
-  private static SocketOptions socketOptions(Duration connectTimeout) {
+  private static SocketOptions newSocketOptions(Duration connectTimeout) {
     SocketOptions.Builder socket =
         SocketOptions.builder()
             .connectTimeout(connectTimeout)
@@ -169,7 +170,7 @@ final class OwnedClient implements NettyCustomizer {
 
   @Override
   public void afterChannelInitialized(Channel channel) {
-    channels.add(channel);
+    channelTracker.add(channel);
     // An idle pub/sub connection cannot detect a dead server by itself. So if any connection gets
     // no replies, close all connections to the same server.
     channel
@@ -182,23 +183,23 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterBootstrapInitialized(Bootstrap bootstrap) {
     customizer.afterBootstrapInitialized(bootstrap);
-    channels.registerAttempt(bootstrap);
+    channelTracker.registerAttempt(bootstrap);
   }
 
   /** Closes all connections, so that Lettuce resolves the host name again and reconnects. */
   void reconnect() {
-    channels.closeMatching(channel -> true);
+    channelTracker.closeMatching(channel -> true);
   }
 
   private void disconnectFrom(SocketAddress address) {
-    channels.closeMatching(channel -> address.equals(channel.remoteAddress()));
+    channelTracker.closeMatching(channel -> address.equals(channel.remoteAddress()));
   }
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
   CompletionStage<Void> shutdown() {
     CompletableFuture<Void> result = new CompletableFuture<>();
     CompletionStage<Void> closing =
-        channels
+        channelTracker
             .closeAll(resources.eventExecutorGroup())
             .thenCompose(
                 closed -> client.shutdownAsync(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS));

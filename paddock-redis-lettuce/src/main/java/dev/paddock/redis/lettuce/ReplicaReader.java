@@ -25,7 +25,7 @@ final class ReplicaReader implements RedisCall.Owner {
   private final long timeoutNanos;
   private final AtomicInteger pendingReads = new AtomicInteger();
 
-  private volatile long lastTimeoutNanos;
+  private volatile long lastTimeoutAtNanos;
 
   /** Takes ownership of the connection. Reads that exceed the timeout fall back to the primary. */
   ReplicaReader(
@@ -37,12 +37,12 @@ final class ReplicaReader implements RedisCall.Owner {
     this.connection = connection;
     this.primaryGate = primaryGate;
     this.timeoutNanos = timeoutNanos;
-    this.lastTimeoutNanos = environment.nanoTime() - REPLICA_BACKOFF_NANOS;
+    this.lastTimeoutAtNanos = environment.nanoTime() - REPLICA_BACKOFF_NANOS;
   }
 
   /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<RedisCall.Owner, RedisCall<T>> command) {
-    if (environment.nanoTime() - lastTimeoutNanos < REPLICA_BACKOFF_NANOS) {
+    if (environment.nanoTime() - lastTimeoutAtNanos < REPLICA_BACKOFF_NANOS) {
       return primaryGate.send(command.apply(primaryGate));
     }
     if (pendingReads.incrementAndGet() > MAX_PENDING_READS) {
@@ -68,7 +68,7 @@ final class ReplicaReader implements RedisCall.Owner {
     Environment.Timer timeout =
         environment.schedule(
             () -> {
-              lastTimeoutNanos = environment.nanoTime();
+              lastTimeoutAtNanos = environment.nanoTime();
               fallBack.run();
             },
             timeoutNanos);

@@ -146,7 +146,7 @@ final class SentinelPrimary implements PrimaryConnection {
 
   private static RedisCall<List<byte[]>> sendRole(
       CommandGate gate, StatefulRedisConnection<byte[], byte[]> to) {
-    RedisCall<List<byte[]>> call = RedisCall.of(gate.untrackedOwner(), "ROLE");
+    RedisCall<List<byte[]>> call = RedisCall.of(gate.newUntrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }

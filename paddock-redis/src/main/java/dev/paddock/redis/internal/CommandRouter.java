@@ -47,7 +47,7 @@ public final class CommandRouter<N> {
    * The fraction of the command timeout that retries may use. Stopping early lets the caller see
    * the real error instead of a timeout.
    */
-  private static final double RETRY_TIMEOUT_FRACTION = 0.9;
+  private static final double RETRY_BUDGET_FRACTION = 0.9;
 
   private static final int MAX_REDIRECTS = 5;
   private static final long MIN_BACKOFF_NANOS = 5_000_000;
@@ -105,7 +105,7 @@ public final class CommandRouter<N> {
   public CommandRouter(Environment environment, ServerLookup<N> servers, long commandNanos) {
     this.environment = environment;
     this.servers = servers;
-    this.retryBudgetNanos = (long) (commandNanos * RETRY_TIMEOUT_FRACTION);
+    this.retryBudgetNanos = (long) (commandNanos * RETRY_BUDGET_FRACTION);
   }
 
   public <T extends @Nullable Object> CompletionStage<T> send(byte[] key, Command<N, T> command) {

@@ -60,7 +60,7 @@ public record RedisAddress(
       throw malformed(
           "it does not begin with redis://, rediss://, redis-sentinel:// or rediss-sentinel://");
     }
-    RedisAddress address = parseNormalized(RedisUriText.normalized(text));
+    RedisAddress address = parseNormalized(RedisUriText.normalize(text));
     if (address.primaryName == null && address.hosts.size() > 1 && address.database != 0) {
       throw malformed(CLUSTER_DATABASE_MESSAGE);
     }
@@ -71,7 +71,7 @@ public record RedisAddress(
     if (!RedisUriText.hasRedlockScheme(text)) {
       throw malformed("it does not begin with redlock:// or redlocks://");
     }
-    return parseNormalized(RedisUriText.normalized(text));
+    return parseNormalized(RedisUriText.normalize(text));
   }
 
   private static RedisAddress parseNormalized(String uri) {

@@ -34,7 +34,7 @@ public final class RedisUriText {
   private RedisUriText() {}
 
   /** Strips whitespace, adds {@code redis://} to {@code host:port}, and maps Valkey's schemes. */
-  static String normalized(String input) {
+  static String normalize(String input) {
     String uri = requireNonNull(input, "uri").strip();
     if (!uri.contains("://")) {
       return HOST_AND_PORT.matcher(uri).matches() ? "redis://" + uri : uri;
@@ -43,20 +43,20 @@ public final class RedisUriText {
   }
 
   public static boolean isRedisUri(String input) {
-    String uri = normalized(input);
+    String uri = normalize(input);
     return uri.regionMatches(true, 0, "redis://", 0, 8)
         || uri.regionMatches(true, 0, "rediss://", 0, 9)
         || hasSentinelScheme(uri);
   }
 
   public static boolean hasSentinelScheme(String input) {
-    String uri = normalized(input);
+    String uri = normalize(input);
     return uri.regionMatches(true, 0, SENTINEL_SCHEME, 0, SENTINEL_SCHEME.length())
         || uri.regionMatches(true, 0, SENTINEL_TLS_SCHEME, 0, SENTINEL_TLS_SCHEME.length());
   }
 
   public static boolean hasRedlockScheme(String input) {
-    String uri = normalized(input);
+    String uri = normalize(input);
     return uri.regionMatches(true, 0, REDLOCK_SCHEME, 0, REDLOCK_SCHEME.length())
         || uri.regionMatches(true, 0, REDLOCK_TLS_SCHEME, 0, REDLOCK_TLS_SCHEME.length());
   }
@@ -72,7 +72,7 @@ public final class RedisUriText {
    */
   public static String withCredentials(
       String input, @Nullable String user, @Nullable String password) {
-    String text = normalized(input);
+    String text = normalize(input);
     int slashes = text.indexOf("://");
     if (slashes < 0) {
       return text;
@@ -111,7 +111,7 @@ public final class RedisUriText {
   public static boolean listsClusterSeeds(String text) {
     return isRedisUri(text)
         && !hasSentinelScheme(text)
-        && hostsAndPorts(normalized(text)).indexOf(',') >= 0;
+        && hostsAndPorts(normalize(text)).indexOf(',') >= 0;
   }
 
   private static String hostsAndPorts(String text) {

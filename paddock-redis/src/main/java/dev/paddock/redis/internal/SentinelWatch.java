@@ -233,7 +233,7 @@ public final class SentinelWatch {
       Answer previous = failing ? null : lastAnswer;
       sentinel
           .sendCommand("GET-MASTER-ADDR-BY-NAME", primaryName)
-          .thenCompose(reply -> withConfigEpoch(parseAddress(reply), previous))
+          .thenCompose(reply -> resolveConfigEpoch(parseAddress(reply), previous))
           .whenComplete((answer, failure) -> runSerially(() -> onPollResult(answer, failure)));
     }
 
@@ -242,7 +242,7 @@ public final class SentinelWatch {
      * epoch is reused. Otherwise the epoch is read with SENTINEL MASTER. That command's reply also
      * has an address, which is ignored because it is stale during a failover.
      */
-    private CompletionStage<@Nullable Answer> withConfigEpoch(
+    private CompletionStage<@Nullable Answer> resolveConfigEpoch(
         @Nullable HostPort primary, @Nullable Answer previous) {
       if (primary == null || (previous != null && previous.primary().equals(primary))) {
         return CompletableFuture.completedFuture(primary == null ? null : previous);

@@ -40,12 +40,12 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
   }
 
   /** Checks the server, and throws a {@code StoreException} with the reason if it is unsuitable. */
-  public static <E extends Exception> ServerCheck run(
-      CommandRunner<E> runner, ConnectErrors errors) throws E {
-    String info = replyOrErrorText(runner, "INFO", "server");
+  public static <E extends Exception> ServerCheck run(CommandRunner<E> runner, ConnectErrors errors)
+      throws E {
+    String info = callForText(runner, "INFO", "server");
     ServerVersion version = ServerVersion.parseInfo(info);
     if (version == null) {
-      info = replyOrErrorText(runner, "HELLO");
+      info = callForText(runner, "HELLO");
       Matcher field = Pattern.compile("(?:^|:)version:([^:]*)").matcher(info);
       version = field.find() ? ServerVersion.parse(field.group(1)) : null;
     }
@@ -68,7 +68,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
       CommandRunner<E> runner, ConnectErrors errors) throws E {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
-      reply = replyOrErrorText(runner, "EVAL", PROBE_SCRIPT, "1", key);
+      reply = callForText(runner, "EVAL", PROBE_SCRIPT, "1", key);
       if (!reply.startsWith("MOVED")) {
         break;
       }
@@ -89,7 +89,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
     }
   }
 
-  private static <E extends Exception> String replyOrErrorText(
+  private static <E extends Exception> String callForText(
       CommandRunner<E> runner, String... command) throws E {
     try {
       return runner.call(command).stream()

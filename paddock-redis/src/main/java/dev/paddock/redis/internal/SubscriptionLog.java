@@ -45,7 +45,7 @@ public final class SubscriptionLog {
     } else if (error.startsWith("OOM")) {
       advice = " It is out of memory: raise maxmemory or set an eviction policy.";
     }
-    if (rateLimitedLevel(advice) != Level.WARNING) {
+    if (throttleWarning(advice) != Level.WARNING) {
       log.log(
           Level.DEBUG,
           () -> serverDescription + " refused a subscription: " + redactor.redact(error));
@@ -66,7 +66,7 @@ public final class SubscriptionLog {
     // Do not warn about an outage, which the store already reports.
     boolean warn = inARow >= FAILURES_BEFORE_WARNING && chain.stream().noneMatch(this::isOutage);
     log.log(
-        warn ? rateLimitedLevel("connection") : Level.DEBUG,
+        warn ? throttleWarning("connection") : Level.DEBUG,
         () ->
             "Cannot keep a pub/sub connection to "
                 + serverDescription
@@ -86,10 +86,10 @@ public final class SubscriptionLog {
   }
 
   void logListenerFailure(Throwable thrown) {
-    log.log(rateLimitedLevel("listener"), "a pub/sub listener threw an exception", thrown);
+    log.log(throttleWarning("listener"), "a pub/sub listener threw an exception", thrown);
   }
 
-  private Level rateLimitedLevel(String kind) {
+  private Level throttleWarning(String kind) {
     long now = environment.nanoTime();
     Long last = lastWarningNanos.putIfAbsent(kind, now);
     return last == null

@@ -38,7 +38,7 @@ public final class Subscriptions {
   private static final byte[] MISSED_MESSAGES_NOTICE = {};
   private static final long MIN_BACKOFF_NANOS = 20_000_000;
   private static final long MAX_BACKOFF_NANOS = 1_000_000_000;
-  private static final long STABLE_CONNECTION_NANOS = 5_000_000_000L;
+  private static final long MIN_STABLE_UPTIME_NANOS = 5_000_000_000L;
 
   private enum TopicState {
     UNSUBSCRIBED,
@@ -84,7 +84,7 @@ public final class Subscriptions {
       ended = closed;
       subscription =
           new Subscription(closed ? new Topic(channel) : getOrCreateTopic(channel), listener);
-      subscription.topic.listeners.add(subscription);
+      subscription.topic.subscriptions.add(subscription);
       failFast =
           (backingOff && lastConnectFailed) || subscription.topic.state == TopicState.REFUSED;
     }
@@ -140,12 +140,12 @@ public final class Subscriptions {
     List<Subscription> confirmed = List.of();
     boolean wanted;
     synchronized (lock) {
-      wanted = !topic.listeners.isEmpty();
+      wanted = !topic.subscriptions.isEmpty();
       if (topic.state == TopicState.SUBSCRIBING || topic.state == TopicState.UNSUBSCRIBING) {
         return;
       }
       if (wanted && topic.state == TopicState.SUBSCRIBED) {
-        confirmed = List.copyOf(topic.listeners);
+        confirmed = List.copyOf(topic.subscriptions);
       } else if (!wanted && topic.state != TopicState.SUBSCRIBED) {
         topics.remove(ByteBuffer.wrap(topic.channel), topic);
       } else if (topic.state != TopicState.REFUSED
@@ -172,14 +172,14 @@ public final class Subscriptions {
 
   /** Stops tracking a channel and returns its former listeners. Requires the lock. */
   private List<Subscription> removeTopic(Topic topic) {
-    List<Subscription> listeners = List.copyOf(topic.listeners);
-    topic.listeners.clear();
+    List<Subscription> listeners = List.copyOf(topic.subscriptions);
+    topic.subscriptions.clear();
     topic.state = TopicState.UNSUBSCRIBED;
     topics.remove(ByteBuffer.wrap(topic.channel), topic);
     return listeners;
   }
 
-  private long jittered(long nanos) {
+  private long applyJitter(long nanos) {
     return nanos / 2 + Math.floorMod(environment.randomLong(), nanos / 2);
   }
 
@@ -232,7 +232,7 @@ public final class Subscriptions {
 
   private static final class Topic {
     final byte[] channel;
-    final List<Subscription> listeners = new CopyOnWriteArrayList<>(); // written under the lock
+    final List<Subscription> subscriptions = new CopyOnWriteArrayList<>(); // written under the lock
     TopicState state = TopicState.UNSUBSCRIBED; // guarded by the lock
     boolean wasConfirmed; // guarded by the lock
 
@@ -260,7 +260,7 @@ public final class Subscriptions {
     public void close() {
       boolean removed;
       synchronized (lock) {
-        removed = topic.listeners.remove(this);
+        removed = topic.subscriptions.remove(this);
       }
       if (removed) {
         reconcile(topic);
@@ -314,7 +314,7 @@ public final class Subscriptions {
     public void onMessage(byte[] channel, byte[] message) {
       Topic topic = topics.get(ByteBuffer.wrap(channel));
       if (topic != null) {
-        topic.listeners.forEach(each -> each.deliver(message));
+        topic.subscriptions.forEach(each -> each.deliver(message));
       }
     }
 
@@ -332,7 +332,7 @@ public final class Subscriptions {
           topic.state = TopicState.SUBSCRIBED;
           topic.wasConfirmed = true;
           consecutiveFailures = 0;
-          late = topic.listeners.stream().filter(each -> each.ready.isDone()).toList();
+          late = topic.subscriptions.stream().filter(each -> each.ready.isDone()).toList();
         } else if (topic.state == TopicState.UNSUBSCRIBING) {
           topic.state = TopicState.UNSUBSCRIBED;
         } else if (topic.state == TopicState.SUBSCRIBED) {
@@ -379,9 +379,9 @@ public final class Subscriptions {
           log.logRejection(error);
         }
         ended.forEach(each -> each.notifyEnded(!routingError));
-        topic.listeners.forEach(each -> each.ready.complete(false));
-        if (!topic.listeners.isEmpty()) {
-          schedule(() -> retrySubscribe(topic), jittered(MAX_BACKOFF_NANOS));
+        topic.subscriptions.forEach(each -> each.ready.complete(false));
+        if (!topic.subscriptions.isEmpty()) {
+          schedule(() -> retrySubscribe(topic), applyJitter(MAX_BACKOFF_NANOS));
         }
       }
       reconcile(topic);
@@ -400,17 +400,17 @@ public final class Subscriptions {
         session = null;
         lost = connection;
         lastConnectFailed = lost == null;
-        if (lost != null && environment.nanoTime() - openedAtNanos >= STABLE_CONNECTION_NANOS) {
+        if (lost != null && environment.nanoTime() - openedAtNanos >= MIN_STABLE_UPTIME_NANOS) {
           backoffNanos = MIN_BACKOFF_NANOS;
         }
         delay = backoffNanos;
         backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
         backingOff = true;
         inARow = ++consecutiveFailures;
-        topics.values().removeIf(topic -> topic.listeners.isEmpty());
+        topics.values().removeIf(topic -> topic.subscriptions.isEmpty());
         for (Topic topic : topics.values()) {
           topic.state = TopicState.UNSUBSCRIBED;
-          waiting.addAll(topic.listeners);
+          waiting.addAll(topic.subscriptions);
         }
       }
       log.logConnectionFailure(cause, inARow);
@@ -419,7 +419,7 @@ public final class Subscriptions {
       } else {
         lost.close();
       }
-      schedule(Subscriptions.this::endBackoff, jittered(delay));
+      schedule(Subscriptions.this::endBackoff, applyJitter(delay));
     }
   }
 }

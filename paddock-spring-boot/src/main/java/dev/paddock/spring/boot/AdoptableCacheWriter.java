@@ -31,6 +31,6 @@ public final class AdoptableCacheWriter {
    * @return the writer to build the cache manager with
    */
   public static RedisCacheWriter of(RedisCacheWriter writer) {
-    return AdoptedWriter.proxyFor(requireNonNull(writer, "writer"));
+    return AdoptedWriter.wrapInProxy(requireNonNull(writer, "writer"));
   }
 }

@@ -31,7 +31,7 @@ final class PermitMutations {
             "queued-callers-stay",
             "the callers of a process's own queued load never give up",
             ENGINE + "load/LoadPermits.java",
-            "parts.responder().refuseFutilePermitWaits();",
+            "context.responder().refuseFutilePermitWaits();",
             ""),
         of(
             "remote-callers-stay",
@@ -116,6 +116,6 @@ final class PermitMutations {
             "a caller that bypasses its key ignores the load limit",
             ENGINE + "load/LoadPermits.java",
             "this.limiter = cache.limiter();",
-            "this.limiter = parts.mode() == FlightMode.BYPASS ? null : cache.limiter();"));
+            "this.limiter = context.mode() == FlightMode.BYPASS ? null : cache.limiter();"));
   }
 }

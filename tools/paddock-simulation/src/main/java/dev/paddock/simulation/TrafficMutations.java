@@ -80,7 +80,7 @@ final class TrafficMutations {
             "bypass-not-stored",
             "the value of a load beside the lease holder's is not stored",
             ENGINE + "load/AcquireStage.java",
-            "parts.lease().set(requests.borrowLease(held));",
+            "context.lease().set(requests.borrowLease(held));",
             ""),
         of(
             "overload-unnoticed",

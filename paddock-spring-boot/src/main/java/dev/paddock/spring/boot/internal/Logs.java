@@ -20,7 +20,7 @@ public final class Logs {
   }
 
   /** Escapes control characters, so that a cache name from a request cannot forge a log line. */
-  public static String escaped(@Nullable Object text) {
+  public static String escape(@Nullable Object text) {
     return StoreKey.of(String.valueOf(text)).toString();
   }
 

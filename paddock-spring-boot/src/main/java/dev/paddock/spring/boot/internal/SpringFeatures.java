@@ -21,7 +21,7 @@ import org.springframework.util.ReflectionUtils;
 public final class SpringFeatures {
   public static final String TRANSACTION_LISTENER_CLASS =
       "org.springframework.transaction.TransactionExecutionListener";
-  public static final String LETTUCE_VERSION_PROBE_CLASS =
+  public static final String RECENT_LETTUCE_CLASS =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
@@ -42,7 +42,7 @@ public final class SpringFeatures {
 
   /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
   public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS =
-      isClassPresent(LETTUCE_VERSION_PROBE_CLASS);
+      isClassPresent(RECENT_LETTUCE_CLASS);
 
   public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
       describeMissingMethod(

@@ -114,9 +114,9 @@ public final class SpringInternals {
     }
   }
 
-  public static Object unproxied(Object object) {
+  public static Object unwrapProxy(Object object) {
     Object target = AopProxyUtils.getSingletonTarget(object);
-    return target == null ? object : unproxied(target);
+    return target == null ? object : unwrapProxy(target);
   }
 
   public static boolean isDefaultWriter(RedisCacheWriter writer) {

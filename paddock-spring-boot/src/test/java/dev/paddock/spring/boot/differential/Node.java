@@ -207,7 +207,7 @@ final class Node implements AutoCloseable {
           () ->
               ProtectionContext.adoptedStores(context.getBeanFactory())
                   .flatMap(AdoptedStore::caches)
-                  .allMatch(cache -> cache.writes().isIdle()));
+                  .allMatch(cache -> cache.writeSequencer().isIdle()));
     }
   }
 

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.loads;
 
 import static dev.paddock.spring.boot.fixture.Library.later;
-import static dev.paddock.spring.boot.internal.transaction.CacheTransaction.MAX_DEFERRED_LOADS;
+import static dev.paddock.spring.boot.internal.transaction.CacheTransaction.MAX_DEFERRED_FILLS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
@@ -90,17 +90,17 @@ final class BatchJobsIT {
 
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
-          for (int id = 0; id < MAX_DEFERRED_LOADS + 200; id++) {
-            if (id >= MAX_DEFERRED_LOADS - 200) {
+          for (int id = 0; id < MAX_DEFERRED_FILLS + 200; id++) {
+            if (id >= MAX_DEFERRED_FILLS - 200) {
               app.library.evict("" + id);
             }
             app.library.find("" + id, () -> "new");
           }
-          assertThat(keys("pdk:adopted:*").size()).isEqualTo(MAX_DEFERRED_LOADS);
+          assertThat(keys("pdk:adopted:*").size()).isEqualTo(MAX_DEFERRED_FILLS);
           assertThat(keys("books::*").size()).isZero();
         });
 
-    Instance.eventually(() -> keys("books::*").size() == MAX_DEFERRED_LOADS + 200);
+    Instance.eventually(() -> keys("books::*").size() == MAX_DEFERRED_FILLS + 200);
   }
 
   @Test
@@ -112,13 +112,13 @@ final class BatchJobsIT {
 
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
-          for (int id = 0; id < MAX_DEFERRED_LOADS + 2; id++) {
+          for (int id = 0; id < MAX_DEFERRED_FILLS + 2; id++) {
             aside.get("books::" + id, Duration.ofMinutes(10), () -> "new");
           }
-          assertThat(keys("pdk:adopted:*").size()).isEqualTo(MAX_DEFERRED_LOADS);
+          assertThat(keys("pdk:adopted:*").size()).isEqualTo(MAX_DEFERRED_FILLS);
         });
 
-    assertThat(keys("books::*").size()).isEqualTo(MAX_DEFERRED_LOADS + 2);
+    assertThat(keys("books::*").size()).isEqualTo(MAX_DEFERRED_FILLS + 2);
   }
 
   @ParameterizedTest

@@ -78,7 +78,7 @@ final class ReportBuilder {
     Map<String, CacheReport> all = new LinkedHashMap<>();
     for (Paddock paddock : Beans.existingSingletons(beans, Paddock.class)) {
       for (Cache<?, ?> cache : paddock.caches()) {
-        all.putIfAbsent(cache.name(), nativeReport(paddock, cache, managed.get(cache.name())));
+        all.putIfAbsent(cache.name(), buildNativeReport(paddock, cache, managed.get(cache.name())));
       }
     }
     Map<String, CacheExpiry.ConfiguredExpiry> expiries =
@@ -93,12 +93,13 @@ final class ReportBuilder {
                             new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
         .forEach(
-            (name, group) -> all.putIfAbsent(name, adoptedReport(name, group, expiries.get(name))));
+            (name, group) ->
+                all.putIfAbsent(name, buildAdoptedReport(name, group, expiries.get(name))));
     return all;
   }
 
   /** Reports on one of Paddock's own caches. {@code name} is null for a cache built in code. */
-  private CacheReport nativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
+  private CacheReport buildNativeReport(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<CacheInstance> parts = List.of(new CacheInstance(paddock, cache));
     ReportStats stats = statsCollector.statsOf(cache.name());
@@ -106,13 +107,13 @@ final class ReportBuilder {
         name == null
             ? null
             : TuningAdvice.of(
-                profileForAdvice(name, false, parts, ProtectionMode.ON, config.timeToLive(), true),
+                buildProfile(name, false, parts, ProtectionMode.ON, config.timeToLive(), true),
                 stats);
     return new CacheReport(
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
 
-  private CacheReport adoptedReport(
+  private CacheReport buildAdoptedReport(
       String name, List<AdoptedInstance> group, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<CacheInstance> parts =
         group.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
@@ -140,7 +141,7 @@ final class ReportBuilder {
     // Once a cache is protected, counts from observe mode must not influence the advice.
     ReportStats basis = mode == ProtectionMode.ON ? whileOn : stats;
     TuningAdvice.CacheProfile profile =
-        profileForAdvice(
+        buildProfile(
             protectionSwitch.aliases().reportedName(name),
             true,
             parts,
@@ -164,7 +165,7 @@ final class ReportBuilder {
             mayRefresh);
   }
 
-  private TuningAdvice.CacheProfile profileForAdvice(
+  private TuningAdvice.CacheProfile buildProfile(
       String name,
       boolean adopted,
       List<CacheInstance> parts,

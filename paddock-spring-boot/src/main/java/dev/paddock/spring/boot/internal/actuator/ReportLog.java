@@ -93,12 +93,12 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
         (name, report) -> {
           Map<String, Object> cells = new LinkedHashMap<>(report.settings());
           cells.putAll(report.toJsonMap());
-          cells.put("cache", Logs.escaped(name));
+          cells.put("cache", Logs.escape(name));
           cells.put("protection", report.protectionName());
           rows.add(
               COLUMNS.stream().map(column -> cells.getOrDefault(column, "-").toString()).toList());
           for (String note : report.notes().values()) {
-            advice.append("\n# " + Logs.escaped(name) + ": " + note);
+            advice.append("\n# " + Logs.escape(name) + ": " + note);
           }
           if (report.advice() != null) {
             advice.append("\n# " + report.advice().reason() + "\n" + report.advice().property());

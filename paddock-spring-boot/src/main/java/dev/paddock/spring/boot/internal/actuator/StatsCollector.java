@@ -22,19 +22,19 @@ final class StatsCollector implements PaddockListener {
 
   @Override
   public void onEvent(CacheEvent event) {
-    counters(event.cache()).count(event);
+    getOrAddCounters(event.cache()).count(event);
     reloadTracker.onEvent(event);
   }
 
   boolean wasSourceOverloaded(String cache) {
-    return counters(cache).sourceOverloaded;
+    return getOrAddCounters(cache).sourceOverloaded;
   }
 
   ReportStats statsOf(String cache) {
-    return counters(cache).stats();
+    return getOrAddCounters(cache).stats();
   }
 
-  private Counters counters(String cache) {
+  private Counters getOrAddCounters(String cache) {
     Counters known = countersByCache.get(cache);
     return known != null ? known : countersByCache.computeIfAbsent(cache, first -> new Counters());
   }

@@ -33,7 +33,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     this.target = target;
   }
 
-  public static RedisCacheWriter proxyFor(RedisCacheWriter target) {
+  public static RedisCacheWriter wrapInProxy(RedisCacheWriter target) {
     if (interceptorOf(target) != null) {
       return target;
     }
@@ -105,7 +105,9 @@ public final class AdoptedWriter implements MethodInterceptor {
     return target;
   }
 
-  /** Routes calls to {@code delegate}. If its store closes, {@code factory} supplies a replacement. */
+  /**
+   * Routes calls to {@code delegate}. If its store closes, {@code factory} supplies a replacement.
+   */
   void attach(WriterDispatcher delegate, Supplier<@Nullable WriterDispatcher> factory) {
     dispatcherFactory = factory;
     dispatcher = delegate;
@@ -126,10 +128,12 @@ public final class AdoptedWriter implements MethodInterceptor {
     @Nullable Object[] args = call.getArguments();
     if (args.length < 2 || !(args[0] instanceof String name) || !(args[1] instanceof byte[] key)) {
       return call.getMethod().getName().equals("withStatisticsCollector")
-          ? proxyFor((RedisCacheWriter) requireNonNull(call.proceed()))
+          ? wrapInProxy((RedisCacheWriter) requireNonNull(call.proceed()))
           : call.proceed();
     }
     WriterDispatcher activeDispatcher = getOrRenewDispatcher();
-    return activeDispatcher == null ? WriterDispatcher.passThrough(call) : activeDispatcher.serve(call, name, key);
+    return activeDispatcher == null
+        ? WriterDispatcher.passThrough(call)
+        : activeDispatcher.serve(call, name, key);
   }
 }

@@ -106,7 +106,8 @@ public final class Adoption implements AutoCloseable {
       return;
     }
     for (CacheGraph.WriterField writerField : new CacheGraph(root).writerFields()) {
-      if (!AdoptedWriter.isAdopted(writerField.writer()) && whyNotAdopted(writerField.writer()) == null) {
+      if (!AdoptedWriter.isAdopted(writerField.writer())
+          && whyNotAdopted(writerField.writer()) == null) {
         adoptWriter(writerField);
       }
     }
@@ -138,7 +139,9 @@ public final class Adoption implements AutoCloseable {
     try {
       boolean wrapped = AdoptedWriter.interceptorOf(writerField.writer()) != null;
       RedisCacheWriter proxy =
-          wrapped ? writerField.writer() : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::proxyFor);
+          wrapped
+              ? writerField.writer()
+              : proxyByWriter.computeIfAbsent(writer, AdoptedWriter::wrapInProxy);
       if (!AdoptedWriter.isAdopted(proxy)) {
         requireNonNull(AdoptedWriter.interceptorOf(proxy))
             .attach(newDispatcher(writer, owner, store), () -> recreateDispatcher(writer, owner));
@@ -319,7 +322,8 @@ public final class Adoption implements AutoCloseable {
 
   /** Gets or opens the store for a cache-aside or coordinated cache. Returns null if it cannot. */
   public @Nullable AdoptedStore findOrOpenStore(RedisConnectionFactory factoryOrProxy) {
-    RedisConnectionFactory factory = stores.containsKey(factoryOrProxy) ? factoryOrProxy : interception.unwrap(factoryOrProxy);
+    RedisConnectionFactory factory =
+        stores.containsKey(factoryOrProxy) ? factoryOrProxy : interception.unwrap(factoryOrProxy);
     AdoptedStore known = getOrRetireStore(factory);
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;

@@ -44,7 +44,7 @@ public final class BootManagers implements ImportSelector {
     if (writer != null
         && SpringInternals.isDefaultWriter(writer)
         && AdoptedOptions.adoptsAnyCache(properties)) {
-      builder.cacheWriter(AdoptedWriter.proxyFor(writer));
+      builder.cacheWriter(AdoptedWriter.wrapInProxy(writer));
     }
   }
 }

@@ -40,7 +40,8 @@ public final class CacheExpiry {
       return null;
     }
     try {
-      return writerKey.cache()
+      return writerKey
+          .cache()
           .timeToLive(writerKey.key(), timeToLiveOf(redis.getCacheConfiguration(), key, value));
     } catch (RuntimeException e) {
       // Ignore the failure. The TTL function may expect a key or value that a cache decorator has

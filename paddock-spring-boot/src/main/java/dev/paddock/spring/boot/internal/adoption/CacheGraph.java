@@ -100,7 +100,7 @@ public final class CacheGraph {
   }
 
   private static boolean wrapsAnotherWriter(RedisCacheWriter writer) {
-    Object plain = SpringInternals.unproxied(writer);
+    Object plain = SpringInternals.unwrapProxy(writer);
     Object target =
         Proxy.isProxyClass(plain.getClass()) ? Proxy.getInvocationHandler(plain) : plain;
     return hasSettableFields(target)

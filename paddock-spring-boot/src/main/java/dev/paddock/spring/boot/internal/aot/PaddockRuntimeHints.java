@@ -115,7 +115,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     for (String name :
         List.of(
             SpringFeatures.TRANSACTION_LISTENER_CLASS,
-            SpringFeatures.LETTUCE_VERSION_PROBE_CLASS,
+            SpringFeatures.RECENT_LETTUCE_CLASS,
             CallTrace.TRACER_CLASS_NAME)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }

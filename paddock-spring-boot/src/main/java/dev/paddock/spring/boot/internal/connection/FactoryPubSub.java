@@ -38,7 +38,7 @@ import org.springframework.data.redis.connection.SubscriptionListener;
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
 final class FactoryPubSub implements PubSubConnection, MessageListener, SubscriptionListener {
   private static final Duration SUBSCRIPTION_CHANGE_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration LAST_CHANNEL_LINGER = Duration.ofSeconds(5);
+  private static final Duration CHANNEL_LINGER_TIME = Duration.ofSeconds(5);
 
   private final RedisConnectionFactory factory;
   private final Listener events;
@@ -148,7 +148,8 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     connection = borrowed;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
     firstChannelSubscribed = confirmed;
-    readerTask = CompletableFuture.runAsync(() -> borrowed.subscribe(this, firstChannel), readerExecutor);
+    readerTask =
+        CompletableFuture.runAsync(() -> borrowed.subscribe(this, firstChannel), readerExecutor);
     CompletableFuture.anyOf(readerTask, confirmed)
         .orTimeout(SUBSCRIPTION_CHANGE_TIMEOUT.toSeconds(), SECONDS)
         .join();
@@ -177,7 +178,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
           if (FactoryStores.isStopped(factory)) {
             events.onConnectionFailed(null);
           } else if (lingeringChannel != null
-              && System.nanoTime() - lingeringSinceNanos >= LAST_CHANNEL_LINGER.toNanos()) {
+              && System.nanoTime() - lingeringSinceNanos >= CHANNEL_LINGER_TIME.toNanos()) {
             releaseConnection();
           } else {
             scheduleConnectionCheck(checkedConnection);

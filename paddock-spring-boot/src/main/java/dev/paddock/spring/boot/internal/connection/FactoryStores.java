@@ -109,7 +109,7 @@ public final class FactoryStores {
               Interception.warningMessage(
                   unwrapped, obstacle, forManager ? NO_CACHING_WARNING : ROUTING_IGNORED_WARNING));
     }
-    return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
+    return (RedisConnectionFactory) SpringInternals.unwrapProxy(unwrapped);
   }
 
   private static boolean usesFactoryConnections(
@@ -134,7 +134,7 @@ public final class FactoryStores {
     if (!isInstanceOf(JEDIS_FACTORY_CLASS, factory)) {
       return true;
     }
-    var jedis = (JedisConnectionFactory) SpringInternals.unproxied(factory);
+    var jedis = (JedisConnectionFactory) SpringInternals.unwrapProxy(factory);
     var pool = jedis.getPoolConfig();
     return !(jedis.getUsePool() || jedis.isRedisSentinelAware())
         || pool == null
@@ -145,7 +145,7 @@ public final class FactoryStores {
   static Duration lettuceTimeoutOrZero(RedisConnectionFactory factory) {
     return isLettuce(factory)
         ? Duration.ofMillis(
-            ((LettuceConnectionFactory) SpringInternals.unproxied(factory)).getTimeout())
+            ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory)).getTimeout())
         : Duration.ZERO;
   }
 
@@ -153,7 +153,7 @@ public final class FactoryStores {
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
     return !SpringFeatures.SUPPORTS_OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
-        && ((LettuceConnectionFactory) SpringInternals.unproxied(factory))
+        && ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory))
             .getClientConfiguration()
             .getReadFrom()
             .isPresent();
@@ -165,7 +165,7 @@ public final class FactoryStores {
 
   public static @Nullable RedisStandaloneConfiguration standaloneConfiguration(
       RedisConnectionFactory factory) {
-    Object target = SpringInternals.unproxied(factory);
+    Object target = SpringInternals.unwrapProxy(factory);
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).getStandaloneConfiguration();
     }
@@ -178,7 +178,7 @@ public final class FactoryStores {
 
   /** Supplies the current server and database, or a constant if the factory hides them. */
   static Supplier<Object> addressSupplier(RedisConnectionFactory factory, boolean plain) {
-    Object target = SpringInternals.unproxied(factory);
+    Object target = SpringInternals.unwrapProxy(factory);
     if (!plain && Interception.interceptingClassName(target.getClass(), Set.of()) != null) {
       return () -> "";
     }
@@ -199,7 +199,7 @@ public final class FactoryStores {
 
   /** Returns true if the factory uses a cluster, or does not reveal its topology. */
   public static boolean mayBeCluster(RedisConnectionFactory factory) {
-    Object target = SpringInternals.unproxied(factory);
+    Object target = SpringInternals.unwrapProxy(factory);
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).isClusterAware();
     }
@@ -218,7 +218,7 @@ public final class FactoryStores {
 
   /** Checks the factory's type by name, because the client library may be missing. */
   static boolean isInstanceOf(String name, RedisConnectionFactory factory) {
-    Class<?> type = SpringInternals.unproxied(factory).getClass();
+    Class<?> type = SpringInternals.unwrapProxy(factory).getClass();
     while (type != null && !type.getName().equals(name)) {
       type = type.getSuperclass();
     }

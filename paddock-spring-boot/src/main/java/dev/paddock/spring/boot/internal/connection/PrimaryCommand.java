@@ -50,7 +50,9 @@ enum PrimaryCommand implements ProtocolKeyword {
 
   @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
   private Object send(
-      RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> args) {
+      RedisConnectionFactory factory,
+      RedisConnection connection,
+      CommandArgs<byte[], byte[]> args) {
     var commands = (BaseRedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
     try {
       return LettuceFutures.awaitOrCancel(

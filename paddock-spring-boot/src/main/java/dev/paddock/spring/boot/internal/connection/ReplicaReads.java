@@ -13,7 +13,7 @@ public final class ReplicaReads {
 
   public static boolean arePossible(RedisConnectionFactory factory) {
     return FactoryStores.isLettuce(factory)
-        ? ((LettuceConnectionFactory) SpringInternals.unproxied(factory))
+        ? ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory))
             .getClientConfiguration()
             .getReadFrom()
             .isPresent()

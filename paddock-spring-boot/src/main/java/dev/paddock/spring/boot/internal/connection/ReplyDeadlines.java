@@ -22,7 +22,7 @@ import org.springframework.dao.QueryTimeoutException;
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
 final class ReplyDeadlines {
   /** The extra time allowed for a key scan, because all its commands share one deadline. */
-  private static final long EXTRA_SCAN_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final long SCAN_GRACE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final Map<CompletableFuture<?>, Long> deadlineByPendingReply = new ConcurrentHashMap<>();
 
@@ -40,7 +40,7 @@ final class ReplyDeadlines {
       CompletableFuture<T> reply, boolean isScan) {
     CompletableFuture<T> result = new CompletableFuture<>();
     deadlineByPendingReply.put(
-        reply, System.nanoTime() + timeoutNanos + (isScan ? EXTRA_SCAN_NANOS : 0));
+        reply, System.nanoTime() + timeoutNanos + (isScan ? SCAN_GRACE_NANOS : 0));
     var unused =
         reply.whenComplete(
             (value, failure) -> {

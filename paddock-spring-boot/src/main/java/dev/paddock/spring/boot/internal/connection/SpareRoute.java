@@ -27,14 +27,14 @@ public final class SpareRoute implements AutoCloseable {
   /** Returns a route that connects lazily, or null if the factory does not support one. */
   public static @Nullable SpareRoute of(RedisConnectionFactory factory) {
     return isSupported(factory)
-        ? new SpareRoute(new SpareConnection(SpringInternals.unproxied(factory)))
+        ? new SpareRoute(new SpareConnection(SpringInternals.unwrapProxy(factory)))
         : null;
   }
 
   public static boolean isSupported(RedisConnectionFactory factory) {
     return FactoryStores.isLettuce(factory)
         && Interception.interceptingClassName(factory.getClass(), Set.of()) == null
-        && SpareConnection.reachesPrimary(SpringInternals.unproxied(factory));
+        && SpareConnection.reachesPrimary(SpringInternals.unwrapProxy(factory));
   }
 
   public FactoryRoute route() {

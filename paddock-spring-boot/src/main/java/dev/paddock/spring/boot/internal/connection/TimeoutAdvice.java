@@ -32,7 +32,7 @@ public final class TimeoutAdvice {
       RedisConnectionFactory factory,
       ConfigurableListableBeanFactory beans,
       Environment environment) {
-    Object target = SpringInternals.unproxied(factory);
+    Object target = SpringInternals.unwrapProxy(factory);
     if (!FactoryStores.isLettuce(factory)
         || !(target instanceof LettuceConnectionFactory lettuce)
         || !lettuce.getClientConfiguration().getCommandTimeout().equals(LETTUCE_DEFAULT_TIMEOUT)) {
@@ -53,7 +53,7 @@ public final class TimeoutAdvice {
             ? beans.getSingleton(BOOT_FACTORY_BEAN_NAME)
             : null;
     return bean != null
-        && SpringInternals.unproxied(bean) == factory
+        && SpringInternals.unwrapProxy(bean) == factory
         && beans.containsBeanDefinition(BOOT_FACTORY_BEAN_NAME)
         && String.valueOf(beans.getBeanDefinition(BOOT_FACTORY_BEAN_NAME).getFactoryBeanName())
             .startsWith("org.springframework.boot.");

@@ -28,7 +28,7 @@ public record AdoptedCache(
     return coordinator().bypass();
   }
 
-  public WriteSequencer writes() {
+  public WriteSequencer writeSequencer() {
     return coordinator().writeSequencer();
   }
 }

@@ -255,7 +255,7 @@ public final class AdoptedStore {
     } catch (RuntimeException e) {
       log.warn(
           "Cache \""
-              + Logs.escaped(name)
+              + Logs.escape(name)
               + "\" works without stampede protection: "
               + wording.reword(String.valueOf(e.getMessage())));
       return Optional.empty();

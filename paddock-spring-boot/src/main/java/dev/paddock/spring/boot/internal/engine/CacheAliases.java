@@ -40,10 +40,11 @@ public final class CacheAliases {
   }
 
   /**
-   * Records that a manager renames {@code declaredName} to {@code name}. Returns false if the rename is
-   * already known or does not fit.
+   * Records that a manager renames {@code declaredName} to {@code name}. Returns false if the
+   * rename is already known or does not fit.
    *
-   * @param clearIfFull whether to clear a full map to make room. Later calls re-add the cleared names
+   * @param clearIfFull whether to clear a full map to make room. Later calls re-add the cleared
+   *     names
    */
   boolean add(String declaredName, String name, boolean clearIfFull) {
     if (declaredNames(name).contains(declaredName)) {

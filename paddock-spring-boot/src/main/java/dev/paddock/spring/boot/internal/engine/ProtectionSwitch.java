@@ -100,7 +100,7 @@ public final class ProtectionSwitch
   private final CacheAliases aliases;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, ModeOverride> overrideByCache = new ConcurrentHashMap<>();
-  private final Map<AdoptedStore, Map<String, Coordinator>> enginesByStore = new HashMap<>();
+  private final Map<AdoptedStore, Map<String, Coordinator>> coordinatorsByStore = new HashMap<>();
   private ConfiguredModes configuredModes;
   private @Nullable ModeOverride overrideForAllCaches;
   private long overrideSequence;
@@ -125,7 +125,7 @@ public final class ProtectionSwitch
     if (aliases.add(declaredName, cache, hasOwnSettings)) {
       lock.lock();
       try {
-        enginesByStore.forEach(
+        coordinatorsByStore.forEach(
             (store, byName) -> {
               Coordinator engine = byName.get(cache);
               if (engine != null) {
@@ -235,13 +235,13 @@ public final class ProtectionSwitch
         ConfiguredModes.of(PropertyBinding.bind(environment, new LenientBindHandler(before)));
     if (!configuredModes.equals(before)) {
       Map<String, String> modes = new TreeMap<>();
-      enginesByStore
+      coordinatorsByStore
           .values()
           .forEach(
               byName -> byName.keySet().forEach(name -> modes.put(name, lowerCaseName(get(name)))));
       log.warn(
           "A refresh has changed the protection properties. The caches in use now have "
-              + Logs.escaped(modes)
+              + Logs.escape(modes)
               + ".");
     }
   }
@@ -267,8 +267,8 @@ public final class ProtectionSwitch
   void registerEngine(AdoptedStore store, String cache, Coordinator engine) {
     lock.lock();
     try {
-      enginesByStore.keySet().removeIf(AdoptedStore::isClosed);
-      enginesByStore.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
+      coordinatorsByStore.keySet().removeIf(AdoptedStore::isClosed);
+      coordinatorsByStore.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
       applyModeToEngine(store, cache, engine);
     } finally {
       lock.unlock();
@@ -279,12 +279,12 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       change.run();
-      enginesByStore.forEach(
+      coordinatorsByStore.forEach(
           (store, byName) ->
               byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
       // Apply all modes before releasing waiters. A released waiter may go on to load a key of
       // another cache, and must see that cache's new mode.
-      enginesByStore
+      coordinatorsByStore
           .values()
           .forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {

@@ -82,7 +82,7 @@ final class CacheHealth {
       if (!warnedOfUnsharedCache.getAndSet(true)) {
         log.warn(
             "Cache "
-                + Logs.escaped(name)
+                + Logs.escape(name)
                 + " does not return the values that other instances store, so each instance loads"
                 + " for itself. If the cache is not shared, set "
                 + CacheOptions.propertyName(name, "coordinate=false"));
@@ -123,7 +123,7 @@ final class CacheHealth {
     if (!warnedOfUnformattableKey.getAndSet(true)) {
       log.warn(
           "Cache "
-              + Logs.escaped(name)
+              + Logs.escape(name)
               + " has a key of type "
               + type.getName()
               + " that cannot be turned into text, so its loads are not coordinated. Give the"

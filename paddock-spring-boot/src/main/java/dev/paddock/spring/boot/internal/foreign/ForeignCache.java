@@ -69,7 +69,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   /** In observe mode, rereads a sample of keys before their put, to count avoidable loads. */
   public void sampleAvoidableLoad(Object key) {
     BypassMode bypass = bypass();
-    ObserveModeStats stats = bypass == null ? null : bypass.observation();
+    ObserveModeStats stats = bypass == null ? null : bypass.stats();
     if (stats != null) {
       stats.sampleAvoidableLoad(
           () -> ForeignCaches.<@Nullable Object>callWithoutProxies(() -> cache.get(key)));
@@ -100,7 +100,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    */
   public boolean shouldSkipExtraRead() {
     return health().hasRecentReadFailure()
-        || (!sharedState.revoker().isRedisReachable() && loadLimitOnlyEntry() == null);
+        || (!sharedState.revoker().isRedisReachable() && newLoadLimitEntry() == null);
   }
 
   public boolean isTooDeepToProtect() {
@@ -146,12 +146,12 @@ public final class ForeignCache implements CommitRevocations.Revoker {
    *
    * @param sync whether the loader is the cache's own {@code get(key, Callable)}
    */
-  public @Nullable ProtectedEntry entryForMiss(Object key, boolean sync) {
+  public @Nullable ProtectedEntry newEntryForMiss(Object key, boolean sync) {
     byte[] engineKey = sharedState.revoker().isRedisReachable() ? engineKey(key) : null;
-    return engineKey == null ? loadLimitOnlyEntry() : new ForeignEntry(this, key, engineKey, sync);
+    return engineKey == null ? newLoadLimitEntry() : new ForeignEntry(this, key, engineKey, sync);
   }
 
-  public @Nullable ProtectedEntry loadLimitOnlyEntry() {
+  public @Nullable ProtectedEntry newLoadLimitEntry() {
     return adopted.engine().configuration().loadLimit() == null
         ? null
         : new UnsharedEntry(adopted.engine(), true);
@@ -173,7 +173,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
       Logs.of(ForeignCaches.class)
           .warn(
               "Cache "
-                  + Logs.escaped(adopted.name())
+                  + Logs.escape(adopted.name())
                   + " may hold an outdated value, because evicting it failed with "
                   + e.getClass().getName());
     }
@@ -217,7 +217,7 @@ public final class ForeignCache implements CommitRevocations.Revoker {
   @Override
   public WriteSequencer.Pending revokeLeases(Collection<KeyRange> ranges) {
     return adopted
-        .writes()
+        .writeSequencer()
         .revokeLeases(
             ranges, sharedState.revoker(), ExpectedPut.grantsExemptFromRevocation(store(), ranges));
   }

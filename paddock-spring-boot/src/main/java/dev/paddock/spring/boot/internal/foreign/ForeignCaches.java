@@ -120,7 +120,7 @@ public final class ForeignCaches {
                   + ".*, or with Redisson define a RedissonConnectionFactory"));
     }
     factory = found;
-    sharedStateFor(found);
+    getOrRenewState(found);
   }
 
   public boolean isCoordinating() {
@@ -147,7 +147,7 @@ public final class ForeignCaches {
     }
     String configured = adoption.renameDetector().configuredName(name);
     Kind kind = isCoordinationRequested(configured) ? classifyCache(cache) : Kind.NOT_FOREIGN;
-    SharedState state = kind == Kind.NOT_FOREIGN ? null : sharedStateFor(redis);
+    SharedState state = kind == Kind.NOT_FOREIGN ? null : getOrRenewState(redis);
     AdoptedCache adopted = state == null ? null : state.store.getOrOpenCoordinated(name);
     return state == null || adopted == null
         ? null
@@ -155,7 +155,7 @@ public final class ForeignCaches {
   }
 
   /** Returns the shared state, and recreates it if the factory's store has been replaced. */
-  private @Nullable SharedState sharedStateFor(RedisConnectionFactory redis) {
+  private @Nullable SharedState getOrRenewState(RedisConnectionFactory redis) {
     AdoptedStore store = adoption.findOrOpenStore(redis);
     return store == null
         ? null

@@ -167,7 +167,7 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
 
   @Override
   protected ResultStorer storerForGrantedLoad(ActiveLoad load) {
-    return synchronousStorer(
+    return newSynchronousStorer(
         put -> {
           if (loaderStoresValue) {
             load.notifyAfterWrite(true);

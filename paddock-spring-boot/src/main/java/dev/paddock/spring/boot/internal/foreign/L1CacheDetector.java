@@ -61,7 +61,7 @@ final class L1CacheDetector {
   }
 
   private static Class<?> unwrappedClassOf(Cache cache) {
-    Object plain = SpringInternals.unproxied(cache);
+    Object plain = SpringInternals.unwrapProxy(cache);
     return plain instanceof TransactionAwareCacheDecorator decorator
         ? unwrappedClassOf(decorator.getTargetCache())
         : plain.getClass();

@@ -54,13 +54,14 @@ public final class RevokingProxyFactory {
         manager instanceof RedisCacheManager
             || new CacheGraph(manager).nodesOfType(NativeCacheMarker.class).findAny().isPresent()
             || ForeignCaches.isInProcess(new CacheGraph(manager));
-    return known ? manager : proxy(manager, this::onManagerCall);
+    return known ? manager : wrapInProxy(manager, this::onManagerCall);
   }
 
   private @Nullable Object onManagerCall(MethodInvocation call) throws Throwable {
     Object result = call.proceed();
     return result instanceof Cache cache && ForeignCaches.areProxiesActive() && mayBeForeign(cache)
-        ? proxies.computeIfAbsent(cache, plain -> proxy(plain, each -> onCacheCall(plain, each)))
+        ? proxies.computeIfAbsent(
+            cache, plain -> wrapInProxy(plain, each -> onCacheCall(plain, each)))
         : result;
   }
 
@@ -104,7 +105,7 @@ public final class RevokingProxyFactory {
   }
 
   @SuppressWarnings("unchecked") // The proxy has all types of its target.
-  private <T> T proxy(T target, MethodInterceptor advice) {
+  private <T> T wrapInProxy(T target, MethodInterceptor advice) {
     Class<?> type = AopUtils.getTargetClass(target);
     if (unproxyableClasses.contains(type)) {
       return target;
@@ -118,7 +119,7 @@ public final class RevokingProxyFactory {
         factory.addAdvice(advice);
         T proxy = (T) factory.getProxy(type.getClassLoader());
         // Copy the fields, because final getters in Spring's base classes read the proxy's fields.
-        SpringInternals.copyFields(SpringInternals.unproxied(target), proxy);
+        SpringInternals.copyFields(SpringInternals.unwrapProxy(target), proxy);
         return proxy;
       }
     } catch (RuntimeException | LinkageError | IllegalAccessException e) {

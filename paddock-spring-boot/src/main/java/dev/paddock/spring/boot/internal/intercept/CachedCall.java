@@ -72,7 +72,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   private @Nullable Caller caller;
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
-  private volatile @Nullable CommitRevocations evictionsBeforeInvocation;
+  private volatile @Nullable CommitRevocations pendingRevocations;
   private volatile @Nullable PlannedRefresh plannedRefresh;
   private volatile boolean takenOverFromSpring;
   private volatile @Nullable Object hookState;
@@ -96,14 +96,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   /** Runs an eviction, and records its keys to revoke their leases again after the method. */
   void evictBeforeInvocation(Runnable eviction) {
     CommitRevocations revocations =
-        requireNonNullElseGet(evictionsBeforeInvocation, CommitRevocations::new);
+        requireNonNullElseGet(pendingRevocations, CommitRevocations::new);
     revocations.collectEvictedKeys(eviction);
-    evictionsBeforeInvocation = revocations;
+    pendingRevocations = revocations;
   }
 
   /** Runs the method. Each stack frame added here reduces how deeply the method can recurse. */
   private @Nullable Object runMethod() {
-    CommitRevocations revocations = evictionsBeforeInvocation;
+    CommitRevocations revocations = pendingRevocations;
     CacheOperationInvoker body =
         revocations == null || revocations.isEmpty()
             ? invoker
@@ -131,8 +131,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
         && Arrays.equals(invocation.getArguments(), args)
         && !operations.isEmpty()
         && invocation.getThis() != null
-        && SpringInternals.unproxied(operations.get(0).getTarget())
-            == SpringInternals.unproxied(invocation.getThis());
+        && SpringInternals.unwrapProxy(operations.get(0).getTarget())
+            == SpringInternals.unwrapProxy(invocation.getThis());
   }
 
   public @Nullable Object hookState() {
@@ -292,10 +292,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       if (hit != null) {
         return hit;
       }
-      entry = foreign.entryForMiss(key, false);
+      entry = foreign.newEntryForMiss(key, false);
     } catch (RuntimeException e) {
       interceptor.getErrorHandler().handleCacheGetError(e, cache, key);
-      entry = bypass == null ? foreign.loadLimitOnlyEntry() : null;
+      entry = bypass == null ? foreign.newLoadLimitEntry() : null;
     }
     if (entry != null) {
       loadTargets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
@@ -328,7 +328,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       // If get(key, Callable) may refresh the value or extend its TTL, call it even on a hit.
       return foreign.hasSideEffectFreeHits() ? (T) hit.get() : cacheGet.get();
     }
-    ProtectedEntry entry = foreign.entryForMiss(key, true);
+    ProtectedEntry entry = foreign.newEntryForMiss(key, true);
     if (entry == null) {
       return cacheGet.get();
     }
@@ -417,7 +417,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   @Override
   public @Nullable Object invoke() {
-    reads.forEach(read -> observedLoad.addMissedCache(read.observer.observation()));
+    reads.forEach(read -> observedLoad.addMissedCache(read.observer.observeStats()));
     if (takenOverFromSpring) {
       TooManyLoadsException refused = loadLimitRejection;
       if (refused != null) {

@@ -83,7 +83,9 @@ final class IneffectiveProperties {
   }
 
   void checkAndWarn(
-      Set<String> annotatedNames, Map<String, Verdict> verdicts, Map<String, String> firstCacheByName) {
+      Set<String> annotatedNames,
+      Map<String, Verdict> verdicts,
+      Map<String, String> firstCacheByName) {
     checkSettingsSupported(
         explicitSettings(properties.getDefaults(), name -> DEFAULTS_PREFIX + "." + name),
         null,
@@ -116,7 +118,7 @@ final class IneffectiveProperties {
       }
     }
     if (!warnings.isEmpty()) {
-      log.warn(String.join("\n  ", warnings.stream().map(Logs::escaped).toList()));
+      log.warn(String.join("\n  ", warnings.stream().map(Logs::escape).toList()));
     }
   }
 

@@ -90,7 +90,7 @@ final class MethodLoad {
     for (SharedLoad load : sharedLoads) {
       ActiveLoad own = load.grantedLoad();
       // A load in the caller's reactive transaction must stop now: cancelling ends the transaction.
-      if (own != null && !caller.claimant().holdsDbConnection()) {
+      if (own != null && !caller.toClaimant().holdsDbConnection()) {
         unawaited.add(own.grant().whenNoWaiters());
         executor = Coordinator.of(own.engine()).executor();
       }
@@ -225,7 +225,8 @@ final class MethodLoad {
    * Brings the local caches in line with {@code currentEntry}, which was just read from the shared
    * cache. This is needed because {@link #fillLocalCaches} may have undone a newer put or eviction.
    */
-  private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper currentEntry) {
+  private void correctLocalCaches(
+      @Nullable Object value, Cache.@Nullable ValueWrapper currentEntry) {
     if (currentEntry == null) {
       forEachLocalCache(value, interceptor::evict);
     } else if (!Objects.deepEquals(currentEntry.get(), value)) {

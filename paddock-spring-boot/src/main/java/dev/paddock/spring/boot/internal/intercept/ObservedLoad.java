@@ -21,29 +21,29 @@ import reactor.core.publisher.Mono;
 
 /** Counts a method's run as one load for each cache that missed and is in observe mode. */
 final class ObservedLoad {
-  private volatile List<ObserveModeStats> missedCaches = List.of();
+  private volatile List<ObserveModeStats> statsOfMissedCaches = List.of();
   private volatile boolean methodRan;
 
   void addMissedCache(@Nullable ObserveModeStats stats) {
-    if (stats != null && !missedCaches.contains(stats)) {
-      missedCaches = Stream.concat(missedCaches.stream(), Stream.of(stats)).toList();
+    if (stats != null && !statsOfMissedCaches.contains(stats)) {
+      statsOfMissedCaches = Stream.concat(statsOfMissedCaches.stream(), Stream.of(stats)).toList();
     }
   }
 
   boolean isEmpty() {
-    return missedCaches.isEmpty();
+    return statsOfMissedCaches.isEmpty();
   }
 
   /** Runs a lookup in a coordinated cache, and counts it if the cache is in observe mode. */
   <T> @Nullable T lookUp(BypassMode bypass, Supplier<@Nullable T> lookup) {
-    ObserveModeStats stats = bypass.observation();
+    ObserveModeStats stats = bypass.stats();
     addMissedCache(stats);
     return stats == null ? lookup.get() : stats.readAndCount(lookup);
   }
 
   /** As {@link #lookUp}, for a cache's own {@code get(key, Callable)}. */
   <T> @Nullable T getOrLoad(BypassMode bypass, Supplier<@Nullable T> getOrLoad) {
-    ObserveModeStats stats = bypass.observation();
+    ObserveModeStats stats = bypass.stats();
     addMissedCache(stats);
     boolean returned = false;
     try {
@@ -85,7 +85,7 @@ final class ObservedLoad {
   private Runnable startCountingLoad() {
     Queue<Runnable> ends =
         new ConcurrentLinkedQueue<>(
-            missedCaches.stream().map(ObserveModeStats::startLoad).toList());
+            statsOfMissedCaches.stream().map(ObserveModeStats::startLoad).toList());
     return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
   }
 

@@ -479,7 +479,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     @Override
     protected Collection<? extends Cache> getCaches() {
       if (getOperation() instanceof CachePutOperation) {
-        return hookedCaches(call);
+        return wrapWithHooks(call);
       }
       if (SpringFeatures.HAS_LOOKUP_HOOKS || !isCacheable()) {
         return caches();
@@ -487,10 +487,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       ReturnKind kind = ReturnKind.of(getMethod());
       return kind == ReturnKind.UNSUPPORTED || (kind == ReturnKind.BLOCKING && !isSync())
           ? caches()
-          : hookedCaches(null);
+          : wrapWithHooks(null);
     }
 
-    private List<HookedCache> hookedCaches(@Nullable CachedCall cachePutCall) {
+    private List<HookedCache> wrapWithHooks(@Nullable CachedCall cachePutCall) {
       return caches().stream()
           .map(cache -> new HookedCache(cache, ProtectingCacheInterceptor.this, cachePutCall))
           .toList();

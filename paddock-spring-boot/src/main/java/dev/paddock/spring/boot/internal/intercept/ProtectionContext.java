@@ -189,7 +189,7 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
               .forEach(
                   methods ->
                       methods
-                          .codecOf(cache.getName())
+                          .getOrAddCodec(cache.getName())
                           .declare(type, ClassUtils.getQualifiedMethodName(method, target)));
         }
         declaredValueTypes.add(declaration);

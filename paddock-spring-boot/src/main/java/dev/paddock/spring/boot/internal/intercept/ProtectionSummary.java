@@ -166,7 +166,8 @@ public final class ProtectionSummary {
   private boolean isInObserveMode(String method) {
     Verdict verdict = requireNonNull(verdictByMethod.get(method));
     ProtectionSwitch protectionSwitch = beans.getBean(ProtectionSwitch.class);
-    return cachesOf(method).stream().anyMatch(cache -> protectionSwitch.get(cache) == ProtectionMode.OBSERVE)
+    return cachesOf(method).stream()
+            .anyMatch(cache -> protectionSwitch.get(cache) == ProtectionMode.OBSERVE)
         && (verdict.isProtected()
             ? whySwitchedOff(method) != null
             : verdict.equals(Verdict.UNKNOWN));

@@ -27,7 +27,7 @@ record Verdict(String mode, String reason, boolean needsWarning) {
           true);
 
   static Verdict unprotected(String reason, boolean warn) {
-    return new Verdict("unprotected", Logs.escaped(reason), warn);
+    return new Verdict("unprotected", Logs.escape(reason), warn);
   }
 
   boolean isProtected() {

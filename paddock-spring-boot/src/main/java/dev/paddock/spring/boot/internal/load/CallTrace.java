@@ -45,7 +45,7 @@ public class CallTrace {
     return this;
   }
 
-  public @Nullable WaitObserver waitObserver(String cache) {
+  public @Nullable WaitObserver newWaitObserver(String cache) {
     return null;
   }
 

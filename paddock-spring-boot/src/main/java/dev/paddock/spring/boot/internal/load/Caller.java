@@ -95,7 +95,7 @@ public final class Caller {
     return rest;
   }
 
-  public Claimant claimant() {
+  public Claimant toClaimant() {
     return new Claimant(
         method instanceof Method ? method : null,
         Arrays.asList(args),

@@ -88,13 +88,13 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
       return storerForGrantedLoad(load);
     }
     if (transactionHoldsLease) {
-      return synchronousStorer(put -> ExpectedPut.replaceDeferredValue(keyId, put));
+      return newSynchronousStorer(put -> ExpectedPut.replaceDeferredValue(keyId, put));
     }
     // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
         putsWithoutLease
             || (sharingScope == SharingScope.FLEET && Coordinator.of(engine).bypass() != null);
-    return synchronousStorer(plain ? Runnable::run : put -> {});
+    return newSynchronousStorer(plain ? Runnable::run : put -> {});
   }
 
   @Override
@@ -123,7 +123,7 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
     CacheTransaction.onRollback(keyId, step);
   }
 
-  protected static ResultStorer synchronousStorer(Consumer<Runnable> store) {
+  protected static ResultStorer newSynchronousStorer(Consumer<Runnable> store) {
     return put -> {
       store.accept(put);
       return completedFuture(true);

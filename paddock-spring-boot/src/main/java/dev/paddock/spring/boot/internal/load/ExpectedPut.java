@@ -127,7 +127,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   static boolean hasMaxDeferredPuts() {
-    return deferredPuts().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
+    return deferredPuts().size() >= CacheTransaction.MAX_DEFERRED_FILLS;
   }
 
   /**

@@ -62,7 +62,7 @@ final class MicrometerCallTrace extends CallTrace {
   }
 
   @Override
-  public WaitObserver waitObserver(String cache) {
+  public WaitObserver newWaitObserver(String cache) {
     return () -> {
       Span wait = startSpan(WAIT_OBSERVATION_NAME, "wait for ", cache);
       return end -> {

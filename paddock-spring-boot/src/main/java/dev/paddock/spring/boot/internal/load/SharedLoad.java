@@ -30,7 +30,7 @@ public final class SharedLoad {
   private final @Nullable ActiveLoad enclosingLoad;
   private final Predicate<@Nullable Object> isCacheable;
   private final Consumer<@Nullable Object> cachePut;
-  private volatile @Nullable ActiveLoad ownLoad;
+  private volatile @Nullable ActiveLoad activeLoad;
 
   public SharedLoad(
       ProtectedEntry entry,
@@ -46,7 +46,7 @@ public final class SharedLoad {
   }
 
   public @Nullable ActiveLoad grantedLoad() {
-    ActiveLoad load = ownLoad;
+    ActiveLoad load = activeLoad;
     return load != null && load.isGranted() ? load : null;
   }
 
@@ -70,7 +70,7 @@ public final class SharedLoad {
           finishAndStore(load, store, value, false);
           return value;
         },
-        this::claimant,
+        this::newClaimant,
         enclosingLoad);
   }
 
@@ -95,7 +95,10 @@ public final class SharedLoad {
     return ThreadUtils.callOrFailedFuture(
         () ->
             entry.getOrLoadAsync(
-                load -> runAndStoreAsync(load, method), this::claimant, enclosingLoad, cancelled));
+                load -> runAndStoreAsync(load, method),
+                this::newClaimant,
+                enclosingLoad,
+                cancelled));
   }
 
   private CompletableFuture<@Nullable Object> runAndStoreAsync(
@@ -109,7 +112,7 @@ public final class SharedLoad {
   }
 
   private ProtectedEntry.ResultStorer newResultStorer(ActiveLoad load) {
-    ownLoad = load;
+    activeLoad = load;
     return entry.newResultStorer(load);
   }
 
@@ -127,8 +130,8 @@ public final class SharedLoad {
     return written;
   }
 
-  private Claimant claimant() {
-    return caller.claimant().observedBy(caller.trace().waitObserver(entry.engine().name()));
+  private Claimant newClaimant() {
+    return caller.toClaimant().observedBy(caller.trace().newWaitObserver(entry.engine().name()));
   }
 
   private @Nullable Object deferToOuterLoad(ActiveLoad outerLoad, @Nullable Object value) {
@@ -139,7 +142,8 @@ public final class SharedLoad {
   }
 
   /** Returns another caller's failure in the form in which this caller's method would throw it. */
-  public static RuntimeException unwrapSharedFailure(ClaimLoop.SharedFailureException sharedFailure) {
+  public static RuntimeException unwrapSharedFailure(
+      ClaimLoop.SharedFailureException sharedFailure) {
     return toUnchecked(unwrapFailure(sharedFailure));
   }
 

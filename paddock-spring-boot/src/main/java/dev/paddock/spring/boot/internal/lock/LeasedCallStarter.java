@@ -102,7 +102,7 @@ final class LeasedCallStarter {
   @Nullable LeasedCall tryBeginNestedCall() {
     for (SharedLease outer : enclosingLeases) {
       if (outer.isFor(lock, lockName)
-          && outer.tryAddNestedCall(() -> method.leaseLostException(lockName))) {
+          && outer.tryAddNestedCall(() -> method.newLeaseLostException(lockName))) {
         return beginCall(outer, true);
       }
     }

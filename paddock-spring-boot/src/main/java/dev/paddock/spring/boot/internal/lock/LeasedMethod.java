@@ -153,7 +153,7 @@ public final class LeasedMethod {
 
   void failOrLogSkip(String name) {
     if (failWhenHeld) {
-      throw timeoutException(name);
+      throw newTimeoutException(name);
     }
     // Skipping is normal for a scheduled job. Skipping a call with a key or a wait time usually
     // drops work, so warn of that.
@@ -163,7 +163,7 @@ public final class LeasedMethod {
     log.debug("skipped: another owner holds the lease \"" + name + "\"");
   }
 
-  LeaseTimeoutException timeoutException(String name) {
+  LeaseTimeoutException newTimeoutException(String name) {
     return new LeaseTimeoutException(
         "another owner held the lease \""
             + name
@@ -172,7 +172,7 @@ public final class LeasedMethod {
         options.waitTime());
   }
 
-  IllegalStateException leaseLostException(String name) {
+  IllegalStateException newLeaseLostException(String name) {
     return new IllegalStateException(
         messagePrefix(method) + "not run, because its caller's lease \"" + name + "\" was lost");
   }

@@ -60,7 +60,7 @@ final class LeasedPublishers {
     // another owner has taken the lock by then, fail instead of skipping the nested work.
     Runnable fail =
         () -> {
-          throw method.timeoutException(starter.lockName);
+          throw method.newTimeoutException(starter.lockName);
         };
     return Mono.fromFuture(former.get().releaseOutcome, true)
         .thenMany(Flux.defer(() -> acquireAndRun(method, starter, fail)));

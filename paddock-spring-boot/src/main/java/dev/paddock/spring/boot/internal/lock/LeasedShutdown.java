@@ -50,7 +50,7 @@ public final class LeasedShutdown
   private final ConfigurableListableBeanFactory beans;
   private final Duration timeout;
   private String beanName = "";
-  private @Nullable LeasedInterceptor leaseInterceptor;
+  private @Nullable LeasedInterceptor leasedInterceptor;
 
   LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
@@ -92,7 +92,7 @@ public final class LeasedShutdown
     for (String name : names) {
       LeasedInterceptor interceptor = LeasedProxyCheck.findInterceptor(beans.getSingleton(name));
       if (interceptor != null) {
-        leaseInterceptor = interceptor;
+        leasedInterceptor = interceptor;
         beans.registerDependentBean(beanName, name);
       }
     }
@@ -111,7 +111,7 @@ public final class LeasedShutdown
 
   @Override
   public boolean isRunning() {
-    return leaseInterceptor != null;
+    return leasedInterceptor != null;
   }
 
   /** Makes Spring stop this bean just before the connection factories, which are in phase 0. */
@@ -136,8 +136,8 @@ public final class LeasedShutdown
 
   private void awaitCalls() {
     try {
-      if (leaseInterceptor != null) {
-        leaseInterceptor.whenCallsEnd().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      if (leasedInterceptor != null) {
+        leasedInterceptor.whenCallsEnd().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

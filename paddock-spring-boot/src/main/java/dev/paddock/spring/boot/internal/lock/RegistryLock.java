@@ -35,7 +35,7 @@ import org.springframework.dao.CannotAcquireLockException;
  */
 public class RegistryLock implements Lock {
   private static final Log log = LogFactory.getLog(RegistryLock.class);
-  private static final long MAX_REQUEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_NANOS_PER_REQUEST = TimeUnit.MINUTES.toNanos(1);
   private static final Duration OWNER_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final String name;
@@ -124,7 +124,7 @@ public class RegistryLock implements Lock {
     long left = waitNanos;
     do {
       Optional<Lease> lease =
-          requestLeaseWithRetries(options, Math.min(left, MAX_REQUEST_WAIT_NANOS), interruptibly);
+          requestLeaseWithRetries(options, Math.min(left, MAX_NANOS_PER_REQUEST), interruptibly);
       if (lease.isPresent()) {
         Hold hold = new Hold(lease.get(), expiry, own);
         Hold other = currentHold.compareAndExchange(own, hold);

@@ -29,9 +29,9 @@ import org.springframework.util.ClassUtils;
 /** Records the value types and the cacheable methods of each cache. Thread-safe. */
 public final class CacheMethods {
   private final Map<String, MultiTypeCodec> codecsByCache = new ConcurrentHashMap<>();
-  private final Map<String, Set<String>> cacheableMethods = new ConcurrentHashMap<>();
+  private final Map<String, Set<String>> methodNamesByCache = new ConcurrentHashMap<>();
 
-  public MultiTypeCodec codecOf(String cache) {
+  public MultiTypeCodec getOrAddCodec(String cache) {
     return codecsByCache.computeIfAbsent(cache, MultiTypeCodec::new);
   }
 
@@ -44,11 +44,11 @@ public final class CacheMethods {
   }
 
   boolean isCacheableIn(String cache, String method) {
-    return cacheableMethods.getOrDefault(cache, Set.of()).contains(method);
+    return methodNamesByCache.getOrDefault(cache, Set.of()).contains(method);
   }
 
   String describeMethods(String cache) {
-    Set<String> names = new TreeSet<>(cacheableMethods.getOrDefault(cache, Set.of()));
+    Set<String> names = new TreeSet<>(methodNamesByCache.getOrDefault(cache, Set.of()));
     return names.isEmpty() ? "its loaders" : String.join(", ", names);
   }
 
@@ -62,20 +62,20 @@ public final class CacheMethods {
       for (String cache : operation.getCacheNames()) {
         Type type = valueType(method, target);
         if (type != null) {
-          codecOf(cache).declare(type, name);
+          getOrAddCodec(cache).declare(type, name);
         }
         if (cacheable) {
-          cacheableMethods(cache).add(name);
+          getOrAddMethodNames(cache).add(name);
           // Spring may name a transaction after the declaring class, so add that name too.
-          cacheableMethods(cache)
+          getOrAddMethodNames(cache)
               .add(method.getDeclaringClass().getName() + "." + method.getName());
         }
       }
     }
   }
 
-  private Set<String> cacheableMethods(String cache) {
-    return cacheableMethods.computeIfAbsent(cache, c -> ConcurrentHashMap.newKeySet());
+  private Set<String> getOrAddMethodNames(String cache) {
+    return methodNamesByCache.computeIfAbsent(cache, c -> ConcurrentHashMap.newKeySet());
   }
 
   /**

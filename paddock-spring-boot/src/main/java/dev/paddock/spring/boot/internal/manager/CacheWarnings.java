@@ -27,7 +27,7 @@ final class CacheWarnings {
 
   void warnOnce(Object subject, String message) {
     if (warnedSubjects.size() < MAX_WARNINGS && warnedSubjects.add(subject)) {
-      log.warn(Logs.escaped("cache \"" + cacheName + "\": " + message));
+      log.warn(Logs.escape("cache \"" + cacheName + "\": " + message));
     }
   }
 }

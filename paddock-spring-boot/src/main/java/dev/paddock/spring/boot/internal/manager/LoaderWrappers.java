@@ -22,7 +22,7 @@ final class LoaderWrappers {
   static Claimant claimantOf(Object loader) {
     return loader instanceof Claimant.Provider source
         ? source.claimant()
-        : Caller.current(loader).claimant();
+        : Caller.current(loader).toClaimant();
   }
 
   record SpringBlockingLoader(Supplier<@Nullable Object> method, Claimant claimant)

@@ -107,7 +107,7 @@ public final class NativeCacheManager implements CacheManager, NativeCacheMarker
       return found;
     }
     PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
-    MultiTypeCodec codec = methods.codecOf(name);
+    MultiTypeCodec codec = methods.getOrAddCodec(name);
     if (own != null) {
       declareTypes(name, own, codec);
     }

@@ -65,8 +65,8 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
   }
 
   /**
-   * Runs a call during which {@link #whenSubscribed} uses {@code future}. Each call sets its
-   * own future, so that a nested cacheable method never waits for the outer method's subscriber.
+   * Runs a call during which {@link #whenSubscribed} uses {@code future}. Each call sets its own
+   * future, so that a nested cacheable method never waits for the outer method's subscriber.
    */
   private static @Nullable Object invokeWithSubscriptionFuture(
       @Nullable CompletableFuture<?> future, MethodInterceptor next, MethodInvocation call)
@@ -88,13 +88,15 @@ public final class ReactorContextInterceptor implements MethodInterceptor {
     return publisher instanceof Flux<?> flux ? flux.contextWrite(change) : publisher;
   }
 
-  private record ContextInvocation(MethodInvocation call, CompletableFuture<ContextView> subscribed)
+  private record ContextInvocation(
+      MethodInvocation call, CompletableFuture<ContextView> subscriberContext)
       implements MethodInvocation {
     @Override
     public @Nullable Object proceed() throws Throwable {
       Object publisher = invokeWithSubscriptionFuture(null, MethodInvocation::proceed, call);
-      return subscribed.isDone()
-          ? withContext(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
+      return subscriberContext.isDone()
+          ? withContext(
+              publisher, own -> own.isEmpty() ? Context.of(subscriberContext.join()) : own)
           : publisher;
     }
 

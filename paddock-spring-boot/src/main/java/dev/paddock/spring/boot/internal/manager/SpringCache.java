@@ -332,7 +332,10 @@ public final class SpringCache implements Cache, NativeCacheMarker {
     if (mayStoreLoad()) {
       return valueLoader ->
           getOrLoadAsync(
-              boundKey, newLoad(key, boundKey), valueLoader, LoaderWrappers.claimantOf(valueLoader));
+              boundKey,
+              newLoad(key, boundKey),
+              valueLoader,
+              LoaderWrappers.claimantOf(valueLoader));
     }
     // Read synchronously, so that a miss runs the method on the transaction's thread.
     ValueWrapper found = get(key);
@@ -501,7 +504,8 @@ public final class SpringCache implements Cache, NativeCacheMarker {
 
   private boolean isChangedInTransaction(Object boundKey) {
     CacheTransaction transaction = CacheTransaction.current();
-    return transaction != null && transaction.hasChanged(cacheAndPrefixId(), formattedKey(boundKey));
+    return transaction != null
+        && transaction.hasChanged(cacheAndPrefixId(), formattedKey(boundKey));
   }
 
   private void putOrInvalidate(

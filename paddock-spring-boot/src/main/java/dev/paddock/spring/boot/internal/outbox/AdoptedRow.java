@@ -114,7 +114,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
         // Clear everything: there is nothing to keep, or a custom writer's clear cannot skip keys.
         writes.evictAndConfirm(range);
       } else {
-        clearExcept(writers, store.route(), () -> keysHoldingKeptValues(writes, store.route()));
+        clearExcept(writers, store.route(), () -> findIntactKeys(writes, store.route()));
       }
     }
   }
@@ -123,8 +123,8 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   void deliver(WriterRegistry writers, FactoryRoute spareRoute) {
     if (range.isPattern()) {
       clearExcept(writers, spareRoute, Set::of);
-    } else if (keptDigests.isEmpty() || !holdsKeptValue(spareRoute, range).join()) {
-      writers.defaultWriterDeleter(spareRoute, cacheName).evict(range).toCompletableFuture().join();
+    } else if (keptDigests.isEmpty() || !checkKeptValue(spareRoute, range).join()) {
+      writers.newDeleter(spareRoute, cacheName).evict(range).toCompletableFuture().join();
     }
   }
 
@@ -134,7 +134,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
    */
   private void clearExcept(
       WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> keysToKeep) {
-    Deleter deleter = writers.defaultWriterDeleter(route, cacheName);
+    Deleter deleter = writers.newDeleter(route, cacheName);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
     Set<KeyRange> spared = keysToKeep.get();
     Deleter.ClearGuard guard =
@@ -148,15 +148,15 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   /** Waits for pending puts, and returns the keys whose values still match {@code keptDigests}. */
-  private Set<KeyRange> keysHoldingKeptValues(AdoptedWrites writes, FactoryRoute route) {
+  private Set<KeyRange> findIntactKeys(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intactKeys = new HashSet<>();
     for (Iterator<KeyRange> keys = keptDigests.keySet().iterator(); keys.hasNext(); ) {
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
       while (keys.hasNext() && reads.size() < READ_BATCH_SIZE) {
         KeyRange key = keys.next();
-        WriteSequencer.Pending pending = writes.cache().writes().pending(key.bytes());
+        WriteSequencer.Pending pending = writes.cache().writeSequencer().pending(key.bytes());
         if (pending == null || pending.whenSettled().join()) {
-          reads.put(key, holdsKeptValue(route, key));
+          reads.put(key, checkKeptValue(route, key));
         }
       }
       reads.values().removeIf(held -> !held.join());
@@ -165,7 +165,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
     return intactKeys;
   }
 
-  private CompletableFuture<Boolean> holdsKeptValue(FactoryRoute route, KeyRange key) {
+  private CompletableFuture<Boolean> checkKeptValue(FactoryRoute route, KeyRange key) {
     return new FactoryTransport(route, false)
         .get(key.bytes())
         .thenApply(stored -> isKeptValue(key, stored))

@@ -63,7 +63,7 @@ final class CacheRebuild {
         // Only log the failure, because the application did not ask for this second clear.
         log.warn(
             "Cache "
-                + Logs.escaped(cache.name())
+                + Logs.escape(cache.name())
                 + " may hold old values, because repeating its clear failed with "
                 + e.getClass().getName());
       }

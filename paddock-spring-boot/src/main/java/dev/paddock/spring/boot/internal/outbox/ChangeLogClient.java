@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeLogClient {
 
-  private static final Duration LOG_INIT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration INIT_TIMEOUT = Duration.ofSeconds(2);
 
   private final Invalidator invalidator;
   private final ChangeLog changeLog;
@@ -64,7 +64,7 @@ final class ChangeLogClient {
 
   /** Creates the change log, which also tests access to it before any value is checked. */
   void initializeLog() {
-    ThreadUtils.awaitQuietly(keepLogAlive(), LOG_INIT_TIMEOUT);
+    ThreadUtils.awaitQuietly(keepLogAlive(), INIT_TIMEOUT);
   }
 
   /** Keeps the change log from expiring, because values older than the log count as outdated. */
@@ -77,7 +77,8 @@ final class ChangeLogClient {
   }
 
   /** Adds an outbox row's key or cache to the change log. A tag counts as the whole cache. */
-  CompletableFuture<?> logChange(Invalidation invalidation, byte @Nullable [] payload, long writer) {
+  CompletableFuture<?> logChange(
+      Invalidation invalidation, byte @Nullable [] payload, long writer) {
     if (payload == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
       return changeLog.record(

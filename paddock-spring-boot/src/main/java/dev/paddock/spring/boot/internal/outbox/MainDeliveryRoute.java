@@ -53,7 +53,7 @@ final class MainDeliveryRoute implements DeliveryRoute {
       CompletionStage<Generation> byInvalidator) {
     return scriptlessDelivery == null
         ? byInvalidator
-        : scriptlessDelivery.generationWithInfoFallback(byInvalidator);
+        : scriptlessDelivery.fallBackToInfo(byInvalidator);
   }
 
   @Override

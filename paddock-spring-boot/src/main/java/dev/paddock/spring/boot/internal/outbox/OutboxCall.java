@@ -268,7 +268,7 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordingBeforeInvocationEviction = evict.isBeforeInvocation();
-        rows.rebuildRecordingClear =
+        rows.clearingRebuild =
             postponeClears && clearsBeforeInvocation(operation) ? getOrCreateRebuild() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
@@ -278,7 +278,7 @@ final class OutboxCall {
           }
         } finally {
           rows.recordingBeforeInvocationEviction = false;
-          rows.rebuildRecordingClear = null;
+          rows.clearingRebuild = null;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);
@@ -334,7 +334,7 @@ final class OutboxCall {
         if (!(e instanceof DataAccessException) && !WARNED_OF_FAILURE.getAndSet(true)) {
           log.warn(
               "The outbox does not cover a write to cache "
-                  + Logs.escaped(cache.getName())
+                  + Logs.escape(cache.getName())
                   + ", which rejected the eviction or its key with "
                   + e.getClass().getName());
         }

@@ -76,7 +76,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
   }
 
   static void addTransactionListener(Object bean) {
-    if (SpringInternals.unproxied(bean) instanceof ConfigurableTransactionManager manager
+    if (SpringInternals.unwrapProxy(bean) instanceof ConfigurableTransactionManager manager
         && manager instanceof PlatformTransactionManager
         && !manager.getTransactionExecutionListeners().contains(TransactionListener.INSTANCE)) {
       List<TransactionExecutionListener> listeners =

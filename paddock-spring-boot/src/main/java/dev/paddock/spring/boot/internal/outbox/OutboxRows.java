@@ -43,7 +43,7 @@ final class OutboxRows extends UniqueSynchronization {
   boolean recordingBeforeInvocationEviction;
 
   /** Set while a later commit of a {@link CacheRebuild} records the method's initial clear. */
-  @Nullable CacheRebuild rebuildRecordingClear;
+  @Nullable CacheRebuild clearingRebuild;
 
   private final Map<Destination, OutboxTransaction> rowsByDestination = new LinkedHashMap<>();
   private final List<PostponedRows> postponedRows = new ArrayList<>();
@@ -54,7 +54,7 @@ final class OutboxRows extends UniqueSynchronization {
 
   private Map<Destination, OutboxTransaction> insertTargets = rowsByDestination;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
-  private @Nullable OutboxRows outerSuspended;
+  private @Nullable OutboxRows outerSuspendedRows;
   private @Nullable List<Object> resourcesAtSuspension;
   private @Nullable RuntimeException insertFailure;
   private int rowCount;
@@ -102,7 +102,9 @@ final class OutboxRows extends UniqueSynchronization {
     if (active != null) {
       open.add(active);
     }
-    for (OutboxRows each = INNERMOST_SUSPENDED.get(); each != null; each = each.outerSuspended) {
+    for (OutboxRows each = INNERMOST_SUSPENDED.get();
+        each != null;
+        each = each.outerSuspendedRows) {
       open.add(each);
     }
     return open;
@@ -133,7 +135,7 @@ final class OutboxRows extends UniqueSynchronization {
     OutboxRows owner = null;
     for (OutboxRows each = INNERMOST_SUSPENDED.get();
         each != null && resource != null;
-        each = each.outerSuspended) {
+        each = each.outerSuspendedRows) {
       if (requireNonNull(each.resourcesAtSuspension).contains(resource)) {
         owner = each;
       }
@@ -286,14 +288,14 @@ final class OutboxRows extends UniqueSynchronization {
   public void suspend() {
     resourcesAtSuspension =
         List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
-    outerSuspended = INNERMOST_SUSPENDED.get();
+    outerSuspendedRows = INNERMOST_SUSPENDED.get();
     INNERMOST_SUSPENDED.set(this);
   }
 
   @Override
   public void resume() {
     resourcesAtSuspension = null;
-    INNERMOST_SUSPENDED.set(outerSuspended);
+    INNERMOST_SUSPENDED.set(outerSuspendedRows);
   }
 
   @Override
@@ -308,7 +310,7 @@ final class OutboxRows extends UniqueSynchronization {
     committed = true;
     for (OutboxRows each = INNERMOST_SUSPENDED.get();
         each != null && rowCount > 0;
-        each = each.outerSuspended) {
+        each = each.outerSuspendedRows) {
       each.innerCommitSeen = true;
     }
     postponedRows.forEach(each -> each.rows.values().forEach(each.receiver));

@@ -33,7 +33,7 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
     OutboxRows transaction = OutboxRows.currentIfWritable();
-    CacheRebuild rebuild = transaction == null ? null : transaction.rebuildRecordingClear;
+    CacheRebuild rebuild = transaction == null ? null : transaction.clearingRebuild;
     if (rebuild != null && rebuild.tryDeferClear(writes, range)) {
       return;
     }

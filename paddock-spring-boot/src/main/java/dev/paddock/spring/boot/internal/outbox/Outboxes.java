@@ -73,7 +73,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final ProtectionContext protection;
   private final OutboxSettings settings;
   private final String baseName;
-  private final Relays.TableSettings tables;
+  private final Relays.TableSettings tableSettings;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
   private final Map<String, OutboxResources> resourcesByOutboxName = new ConcurrentHashMap<>();
@@ -111,7 +111,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
           settings.getTable(),
           new IllegalArgumentException("it may have only letters, digits, _, $ and dots"));
     }
-    this.tables =
+    this.tableSettings =
         new Relays.TableSettings(
             sources,
             settings.getSchemas(),
@@ -225,7 +225,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private String stableFactoryName(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)
-          && SpringInternals.unproxied(beans.getBean(name)) == SpringInternals.unproxied(factory)) {
+          && SpringInternals.unwrapProxy(beans.getBean(name))
+              == SpringInternals.unwrapProxy(factory)) {
         return name;
       }
     }
@@ -244,13 +245,12 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
     ChangeLogClient changeLog =
-        new ChangeLogClient(
-            paddock, store == null ? null : new KeyDeleter(store, store.route()));
+        new ChangeLogClient(paddock, store == null ? null : new KeyDeleter(store, store.route()));
     MainDeliveryRoute route = new MainDeliveryRoute(changeLog, store, spare, gate);
     Relays relays =
         new Relays(
             name,
-            tables,
+            tableSettings,
             changeLog.invalidator().environment(),
             (source, table, label) ->
                 register(
@@ -267,7 +267,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     resourcesByOutboxName.put(name, new OutboxResources(relays, store, spare));
     changeLog.initializeLog();
     return new JdbcRecorder(
-        relays, List.copyOf(tables.sources().values()), changeLog, warnedTransactionNames);
+        relays, List.copyOf(tableSettings.sources().values()), changeLog, warnedTransactionNames);
   }
 
   private Outbox build(Outbox.Builder builder, String table) {

@@ -37,7 +37,7 @@ final class ScriptlessDelivery {
     return scriptsRefused;
   }
 
-  CompletionStage<Generation> generationWithInfoFallback(CompletionStage<Generation> byScript) {
+  CompletionStage<Generation> fallBackToInfo(CompletionStage<Generation> byScript) {
     return byScript
         .whenComplete(
             (read, failure) -> {

@@ -285,7 +285,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource system) {
           for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
             if (name.startsWith("PADDOCK_")
-                && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, higherSources)
+                && !readCacheVariable(
+                    name, String.valueOf(system.getProperty(name)), caches, higherSources)
                 && !variablesQueriedBySpring.contains(name.replaceFirst("_\\d+_?$", ""))
                 && !UNRELATED_VARIABLES.matcher(name).matches()
                 && !isUsedInPlaceholder(name, sources)) {
@@ -352,7 +353,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           .flatMap(key -> Stream.of("." + cache, "[" + key + "]"))
           .map(key -> ConfigurationPropertyName.adapt("paddock.caches" + key + "." + property, '.'))
           .anyMatch(
-              name -> higherSources.stream().anyMatch(each -> each.getConfigurationProperty(name) != null));
+              name ->
+                  higherSources.stream()
+                      .anyMatch(each -> each.getConfigurationProperty(name) != null));
     }
 
     private static boolean isUsedInPlaceholder(

@@ -46,7 +46,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
   private final boolean mayOpenEnginesEarly;
 
   /** Cache-asides to open once all singletons exist, unless a call has opened them by then. */
-  private final Set<StartupAside> createdDuringStartup = ConcurrentHashMap.newKeySet();
+  private final Set<StartupAside> startupAsides = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
 
@@ -74,44 +74,45 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
       throw new IllegalArgumentException(
           "the name of a cache-aside must not be empty or have control characters");
     }
-    if (!started && createdDuringStartup.size() < MAX_TRACKED_STARTUP_ASIDES) {
-      createdDuringStartup.add(new StartupAside(name, template));
+    if (!started && startupAsides.size() < MAX_TRACKED_STARTUP_ASIDES) {
+      startupAsides.add(new StartupAside(name, template));
     }
     Duration configured = new AdoptedOptions(name, properties).timeToLive();
     Duration ttl =
         configured == null || configured.compareTo(Duration.ofMillis(1)) < 0 ? null : configured;
-    return new DefaultCacheAside<>(key -> keyOf(name, ttl, template, key));
+    return new DefaultCacheAside<>(key -> newKey(name, ttl, template, key));
   }
 
-  private <K, V> TemplateKey<K, V> keyOf(
+  private <K, V> TemplateKey<K, V> newKey(
       String name, @Nullable Duration ttl, RedisTemplate<K, V> appTemplate, K key) {
     if (adoption == null || !(mayOpenEnginesEarly || started)) {
       return new TemplateKey<>(appTemplate, false, null, name, ttl, key, traceSupplier);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(appTemplate);
     boolean plain = adoption.interception().isPlainOrWarn(template, CUSTOM_TEMPLATE_WARNING);
-    return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traceSupplier);
+    return new TemplateKey<>(
+        template, plain, findOrOpenStore(template), name, ttl, key, traceSupplier);
   }
 
   /** Looks up the store on every call, because applications replace and restart their factories. */
-  private @Nullable AdoptedStore storeOf(RedisTemplate<?, ?> template) {
+  private @Nullable AdoptedStore findOrOpenStore(RedisTemplate<?, ?> template) {
     RedisConnectionFactory factory = template.getConnectionFactory();
     return adoption == null || factory == null ? null : adoption.findOrOpenStore(factory);
   }
 
   public List<String> namesCreatedDuringStartup() {
-    return createdDuringStartup.stream().map(StartupAside::name).toList();
+    return startupAsides.stream().map(StartupAside::name).toList();
   }
 
   @Override
   public void afterSingletonsInstantiated() {
     started = true;
-    for (StartupAside aside : new ArrayList<>(createdDuringStartup)) {
+    for (StartupAside aside : new ArrayList<>(startupAsides)) {
       // Skip a proxied or subclassed template, which may choose its factory per request.
       boolean plain =
           adoption != null
               && adoption.interception().isPlainOrWarn(aside.template, CUSTOM_TEMPLATE_WARNING);
-      AdoptedStore store = plain ? storeOf(aside.template) : null;
+      AdoptedStore store = plain ? findOrOpenStore(aside.template) : null;
       if (store != null) {
         store.getOrOpenCacheAside(aside.name);
       }

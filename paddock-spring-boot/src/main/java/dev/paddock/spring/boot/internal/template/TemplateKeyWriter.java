@@ -64,12 +64,12 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public Deleter deleter() {
-    return revoker().deleter();
+    return revoker().newDeleter();
   }
 
   @Override
   public CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
-    return revoker().deleter().batchDeletes(writes);
+    return revoker().newDeleter().batchDeletes(writes);
   }
 
   private TemplateRevoker revoker() {

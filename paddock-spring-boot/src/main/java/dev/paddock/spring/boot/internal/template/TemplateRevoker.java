@@ -37,13 +37,15 @@ import org.springframework.data.redis.connection.RedisConnection;
 record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemplateAndFactory)
     implements CommitRevocations.Revoker {
 
-  TemplateDeleter deleter() {
+  TemplateDeleter newDeleter() {
     return new TemplateDeleter(store, plainTemplateAndFactory);
   }
 
   @Override
   public Pending revokeLeases(Collection<KeyRange> keys) {
-    return cache.writes().revokeLeases(keys, deleter(), ActiveLoad.grantsOfCurrentThread());
+    return cache
+        .writeSequencer()
+        .revokeLeases(keys, newDeleter(), ActiveLoad.grantsOfCurrentThread());
   }
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
@@ -74,6 +76,6 @@ record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean plainTemp
             return completedFuture(true);
           }
         };
-    cache.writes().revokeLeases(keys, pipelined, ActiveLoad.grantsOfCurrentThread());
+    cache.writeSequencer().revokeLeases(keys, pipelined, ActiveLoad.grantsOfCurrentThread());
   }
 }

@@ -27,7 +27,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
    * limit bounds memory, because each load holds about 5 KB. Further loads take no lease, and store
    * their values as they would without Paddock.
    */
-  public static final int MAX_DEFERRED_LOADS = 5_000;
+  public static final int MAX_DEFERRED_FILLS = 5_000;
 
   private final Map<WriteTarget, Runnable> pendingWrites = new LinkedHashMap<>();
 

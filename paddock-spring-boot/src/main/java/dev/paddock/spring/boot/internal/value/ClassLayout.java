@@ -51,7 +51,7 @@ final class ClassLayout {
   /** Static final fields that may hold an instance of the class, as in a Kotlin object. */
   final Map<String, Field> singletonFields = new HashMap<>();
 
-  final @Nullable CollectionKind collectionSuperclass;
+  final @Nullable CollectionKind superclassKind;
 
   private final Class<?> type;
   private final @Nullable Constructor<?> constructor;
@@ -72,8 +72,8 @@ final class ClassLayout {
         addField(field);
       }
     }
-    collectionSuperclass = CollectionKind.ofClass(owner);
-    if (collectionSuperclass == null && !STATELESS_SUPERCLASSES.contains(owner)) {
+    superclassKind = CollectionKind.ofClass(owner);
+    if (superclassKind == null && !STATELESS_SUPERCLASSES.contains(owner)) {
       throw new UnsupportedValueException(type, "extends " + owner.getName());
     }
     List<Class<?>> parameters = new ArrayList<>();
@@ -85,7 +85,7 @@ final class ClassLayout {
     }
     try {
       constructor =
-          type.isRecord() || collectionSuperclass != null
+          type.isRecord() || superclassKind != null
               ? ReflectionUtils.accessibleConstructor(type, parameters.toArray(Class<?>[]::new))
               : null;
     } catch (NoSuchMethodException e) {

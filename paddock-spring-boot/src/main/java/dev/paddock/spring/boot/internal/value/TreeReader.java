@@ -25,7 +25,7 @@ public final class TreeReader {
   private final List<@Nullable Object> objectsById = new ArrayList<>();
   private final BitSet fullyReadIds = new BitSet();
   private final BitSet idsInCycle = new BitSet();
-  private final List<Runnable> deferredCollectionAdds = new ArrayList<>();
+  private final List<Runnable> deferredAdditions = new ArrayList<>();
 
   private TreeReader(AllowedClasses classes) {
     this.classes = classes;
@@ -34,7 +34,7 @@ public final class TreeReader {
   public static Object read(List<?> tree, AllowedClasses classes) {
     TreeReader reader = new TreeReader(classes);
     Object value = requireNonNull(reader.readNode(tree.get(0)));
-    reader.deferredCollectionAdds.forEach(Runnable::run);
+    reader.deferredAdditions.forEach(Runnable::run);
     return value;
   }
 
@@ -129,7 +129,7 @@ public final class TreeReader {
       items.add(item);
     }
     if (objectKeys && !idsInCycle.isEmpty()) {
-      deferredCollectionAdds.add(() -> CollectionKind.addItems(container, items));
+      deferredAdditions.add(() -> CollectionKind.addItems(container, items));
       return false;
     }
     CollectionKind.addItems(container, items);
@@ -151,7 +151,7 @@ public final class TreeReader {
     if (instance == null) {
       instance = layout.instantiate(layout.fields.keySet().stream().map(fields::get).toArray());
     } else {
-      if (layout.collectionSuperclass != null) {
+      if (layout.superclassKind != null) {
         (instance instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) instance).clear();
         addItemsOrDefer(instance, (List<?>) parts.get(3));
       }

@@ -158,10 +158,10 @@ public final class TreeWriter {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     layout.fields.forEach(
         (name, field) -> fields.put(name, writeNode(ReflectionUtils.getField(field, value))));
-    if (forComparison && layout.collectionSuperclass != null) {
-      fields.put("", writeNode(layout.collectionSuperclass.constructorArgument(value)));
+    if (forComparison && layout.superclassKind != null) {
+      fields.put("", writeNode(layout.superclassKind.constructorArgument(value)));
     }
-    Object items = layout.collectionSuperclass == null ? null : writeItems(value);
+    Object items = layout.superclassKind == null ? null : writeItems(value);
     return list(
         "object", type, fields, items, forComparison ? null : singletonFieldName(layout, value));
   }

@@ -74,12 +74,13 @@ public record AdoptedPut(
 
   /** Sends this put's command in the background, after earlier writes of the key. */
   public void enqueue(Supplier<CompletionStage<?>> command) {
-    writes.startBackgroundWrite(() -> writes.cache().writes().putInBackground(toChange(), command));
+    writes.startBackgroundWrite(
+        () -> writes.cache().writeSequencer().putInBackground(toChange(), command));
   }
 
   public void enqueueEviction() {
     writes.startBackgroundWrite(
-        () -> writes.cache().writes().evictInBackground(toRevokingChange(null)));
+        () -> writes.cache().writeSequencer().evictInBackground(toRevokingChange(null)));
   }
 
   public CompletionStage<?> storeAsync() {
@@ -96,6 +97,6 @@ public record AdoptedPut(
 
   /** Like {@link #toChange}, but always revokes leases, as the put may turn into an eviction. */
   private Change toRevokingChange(byte @Nullable [] storedValue) {
-    return writes.newChange(KeyRange.key(key), storedValue, writes.deleter());
+    return writes.newChange(KeyRange.key(key), storedValue, writes.newDeleter());
   }
 }

@@ -69,16 +69,16 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   /** Throws unless Redis confirms that the values are gone. */
   public void evictAndConfirm(KeyRange range) {
     cache
-        .writes()
-        .<RuntimeException>run(newChange(range, null, deleter()), Supplier::get, null, false);
+        .writeSequencer()
+        .<RuntimeException>run(newChange(range, null, newDeleter()), Supplier::get, null, false);
   }
 
   /** Evicts without waiting, and revokes the calling thread's own leases too. */
   public void evictInBackground(byte[] key) {
     cache
-        .writes()
+        .writeSequencer()
         .evictInBackground(
-            new Change(toEngineRange(KeyRange.key(key)), null, deleter(), List.of()));
+            new Change(toEngineRange(KeyRange.key(key)), null, newDeleter(), List.of()));
   }
 
   /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
@@ -96,7 +96,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     CallerThreadSender caller =
         new CallerThreadSender(writer, change.range().isPattern() ? SCAN_TIMEOUT : REVOKE_TIMEOUT);
     return cache
-        .writes()
+        .writeSequencer()
         .run(change, caller, command, cache.engine().configuration().returnWhenQueued());
   }
 
@@ -117,14 +117,14 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   Change newPutChange(byte[] key, byte[] value, @Nullable Duration ttl) {
-    Deleter deleter = deleter();
+    Deleter deleter = newDeleter();
     KeyRange changed = toEngineRange(KeyRange.key(key));
     List<Grant> own = grantsToKeep(List.of(changed));
-    boolean revokes = cache.writes().putMustRevokeLeases(ttl, deleter, own);
+    boolean revokes = cache.writeSequencer().putMustRevokeLeases(ttl, deleter, own);
     return new Change(changed, value, deleter, own, revokes);
   }
 
-  Deleter deleter() {
+  Deleter newDeleter() {
     return writer.allowsDirectAccess()
         ? new FactoryDeleter(writer, cache.name(), count -> {})
         : new CustomWriterDeleter(writer, cache.name());

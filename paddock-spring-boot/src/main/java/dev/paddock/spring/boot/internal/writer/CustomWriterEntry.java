@@ -123,7 +123,7 @@ public final class CustomWriterEntry extends ClaimableEntry
             load.discardValue();
           }
         };
-    return synchronousStorer(put -> ExpectedPut.runAndIntercept(id(), load, fill, put));
+    return newSynchronousStorer(put -> ExpectedPut.runAndIntercept(id(), load, fill, put));
   }
 
   private boolean write(byte[] value, @Nullable Duration ttl) {

@@ -49,8 +49,8 @@ final class InterceptedWrites {
       WriteSequencer.Pending pending =
           writes
               .cache()
-              .writes()
-              .revokeLeases(ranges, writes.deleter(), writes.grantsToKeep(ranges));
+              .writeSequencer()
+              .revokeLeases(ranges, writes.newDeleter(), writes.grantsToKeep(ranges));
       // With the outbox, do not wait for Redis while the commit holds a database connection.
       return commitWaits && !registry.hasOutbox() ? pending : null;
     }
@@ -66,9 +66,9 @@ final class InterceptedWrites {
       if (bypass.revokesLeases() && !put.isFill()) {
         Change change = put.toChange();
         if (change.revokesLeases()) {
-          cache.writes().revokeLeases(change);
+          cache.writeSequencer().revokeLeases(change);
         } else {
-          cache.writes().stopSharingLoads(change.range());
+          cache.writeSequencer().stopSharingLoads(change.range());
         }
       }
       command.send();
@@ -118,7 +118,7 @@ final class InterceptedWrites {
           new FactoryDeleter(
               writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
       writes.startBackgroundWrite(
-          () -> cache.writes().evictInBackground(writes.newChange(range, null, counting)));
+          () -> cache.writeSequencer().evictInBackground(writes.newChange(range, null, counting)));
       countEviction(range);
     } else if (range.isPattern() && mayClearDirectly(range)) {
       AtomicInteger deleted = new AtomicInteger();
@@ -128,7 +128,7 @@ final class InterceptedWrites {
       writer.statistics().incDeletesBy(cache.name(), deleted.get());
       result = returnsResult ? deleted.get() > 0 : null;
     } else if (directKey && !returnsResult) {
-      writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), null);
+      writes.runBlockingWrite(writes.newChange(range, null, writes.newDeleter()), null);
       countEviction(range);
     } else if (directKey && mayUseProbingDeleter(range)) {
       ProbingDeleter probe = new ProbingDeleter(writer, cache.name(), range.bytes());
@@ -138,7 +138,8 @@ final class InterceptedWrites {
               () -> probe.foundNoValueOrLease ? countEviction(range) : call.proceed());
     } else {
       result =
-          writes.runBlockingWrite(writes.newChange(range, null, writes.deleter()), call::proceed);
+          writes.runBlockingWrite(
+              writes.newChange(range, null, writes.newDeleter()), call::proceed);
     }
     CommitRevocations.revokeAgainLater(
         new CommitRevoker(writes, registry, waits), writes.toEngineRange(range));
@@ -174,7 +175,7 @@ final class InterceptedWrites {
     BypassMode bypass = cache.bypass();
     return bypass == null
             || registry.hasOutbox()
-            || cache.writes().hasBackgroundPut(writes.toEngineRange(range))
+            || cache.writeSequencer().hasBackgroundPut(writes.toEngineRange(range))
         ? null
         : bypass;
   }
@@ -182,7 +183,7 @@ final class InterceptedWrites {
   private @Nullable BypassMode bypassForPut(byte[] key) {
     BypassMode bypass = bypassForWrite(KeyRange.key(key));
     return bypass == null
-            || cache.writes().hasUnfinishedWrite(writes.toEngineRange(KeyRange.key(key)))
+            || cache.writeSequencer().hasUnfinishedWrite(writes.toEngineRange(KeyRange.key(key)))
         ? null
         : bypass;
   }
@@ -191,7 +192,7 @@ final class InterceptedWrites {
   private boolean mayUseProbingDeleter(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().usesSingleServer()
-        && cache.writes().pending(range.bytes()) == null;
+        && cache.writeSequencer().pending(range.bytes()) == null;
   }
 
   private @Nullable Object countEviction(KeyRange range) {

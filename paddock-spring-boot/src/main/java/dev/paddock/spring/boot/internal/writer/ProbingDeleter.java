@@ -39,7 +39,7 @@ final class ProbingDeleter extends FactoryDeleter {
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     List<byte[]> named = new ArrayList<>(List.of(key));
-    withoutForbiddenAlternateKeys(keys)
+    skipAlternateKeysIfDenied(keys)
         .forEach(each -> named.addAll(Collections.nCopies(2, leaseKeyOf(each))));
     byte[][] all = named.toArray(byte[][]::new);
     return fallBackOnErrorReply(

@@ -103,7 +103,7 @@ final class ProtectedRead {
   private GuardedRead newGuardedRead(@Nullable ReadObserver observer, boolean sync) {
     return new GuardedRead(
         cache.coordinator(),
-        writerKey.circuit(),
+        writerKey.circuitBreaker(),
         false,
         writer.route(),
         key,
@@ -133,7 +133,7 @@ final class ProtectedRead {
   }
 
   private CompletableFuture<?> retrieve(@Nullable ReadObserver observer, MethodInvocation call) {
-    WriteSequencer.Pending pending = cache.writes().pending(writer.engineKey(key));
+    WriteSequencer.Pending pending = cache.writeSequencer().pending(writer.engineKey(key));
     // A custom writer may need the calling thread, so read now without awaiting pending writes.
     if (pending == null || !writer.allowsDirectAccess()) {
       return retrieve(observer, call, pending == null);
@@ -190,7 +190,7 @@ final class ProtectedRead {
             || writerKey.earlyRefresher() == null
             || ActiveLoad.isDeeplyNested()
             || !EarlyRefreshHit.shouldRefreshAfterHit(
-                miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
+                miss, Caller.current(loader).toClaimant().method(), isActualTransactionActive())) {
           return miss.value();
         }
         refresh = new EarlyRefreshHit(miss, miss.value(), () -> ttl);

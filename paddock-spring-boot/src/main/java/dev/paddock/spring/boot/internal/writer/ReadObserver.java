@@ -41,7 +41,8 @@ public final class ReadObserver {
      * loading the value. The breaker then knows that it can safely make later reads fail fast.
      */
     public void reportIgnoredErrorIfAny() {
-      ReadCircuitBreaker circuit = outcome == ReadOutcome.FAILED ? writerKey.circuit() : null;
+      ReadCircuitBreaker circuit =
+          outcome == ReadOutcome.FAILED ? writerKey.circuitBreaker() : null;
       if (circuit != null) {
         circuit.onReadErrorIgnored();
       }
@@ -84,7 +85,7 @@ public final class ReadObserver {
   private @Nullable Reply rejectedReply;
   private boolean hasValueFromOtherLoad;
   private volatile byte @Nullable [] unprotectedKey;
-  private volatile @Nullable ObserveModeStats observation;
+  private volatile @Nullable ObserveModeStats observeStats;
 
   public ReadObserver(Cache cache, Object key) {
     this.cache = cache;
@@ -183,7 +184,7 @@ public final class ReadObserver {
 
   void onUnprotectedRead(byte[] key, @Nullable ObserveModeStats stats) {
     unprotectedKey = key;
-    observation = stats;
+    observeStats = stats;
   }
 
   public boolean isUnprotected() {
@@ -195,8 +196,8 @@ public final class ReadObserver {
   }
 
   /** Returns the observe-mode counters to which the caller reports its load, or null if none. */
-  public @Nullable ObserveModeStats observation() {
-    return observation;
+  public @Nullable ObserveModeStats observeStats() {
+    return observeStats;
   }
 
   void onCacheAccess(AdoptedCache cache) {

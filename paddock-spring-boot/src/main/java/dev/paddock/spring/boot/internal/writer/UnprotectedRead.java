@@ -28,32 +28,32 @@ record UnprotectedRead(
     AdoptedCache cache,
     byte[] key,
     WriterRegistry registry,
-    @Nullable ObserveModeStats observation) {
+    @Nullable ObserveModeStats observeStats) {
   @Nullable Object serveRead(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
     boolean getOrLoad = call.getArguments().length == 5;
     ReadObserver observer = ReadObserver.current();
     if (observer != null) {
-      observer.onUnprotectedRead(key, getOrLoad ? null : observation);
+      observer.onUnprotectedRead(key, getOrLoad ? null : observeStats);
     }
-    if (getOrLoad && (registry.hasOutbox() || (observation != null && !writerMayLock(call)))) {
+    if (getOrLoad && (registry.hasOutbox() || (observeStats != null && !writerMayLock(call)))) {
       return readLoadAndPut(call.getArguments());
     }
-    if (observation == null) {
+    if (observeStats == null) {
       return call.proceed();
     }
     if (getOrLoad) {
-      return observeGetOrLoad(call, observation);
+      return observeGetOrLoad(call, observeStats);
     }
     Object found;
     try {
       found = call.proceed();
     } catch (RuntimeException e) {
-      observation.onFailedRead();
+      observeStats.onFailedRead();
       throw e;
     }
     if (!(found instanceof CompletableFuture<?> reply)) {
-      observation.onRead(found != null);
+      observeStats.onRead(found != null);
       return found;
     }
     // Return the writer's own future to the application, not the one that whenComplete creates.
@@ -61,9 +61,9 @@ record UnprotectedRead(
         reply.whenComplete(
             (value, failure) -> {
               if (failure == null) {
-                observation.onRead(value != null);
+                observeStats.onRead(value != null);
               } else {
-                observation.onFailedRead();
+                observeStats.onFailedRead();
               }
             });
     return found;
@@ -108,7 +108,7 @@ record UnprotectedRead(
             Boolean.TRUE.equals(args[4])
                 ? target.get(cache.name(), key, ttl)
                 : target.get(cache.name(), key);
-    byte[] hit = observation == null ? get.get() : observation.<byte[]>readAndCount(get);
+    byte[] hit = observeStats == null ? get.get() : observeStats.<byte[]>readAndCount(get);
     if (hit != null) {
       return hit;
     }
@@ -126,7 +126,7 @@ record UnprotectedRead(
   }
 
   private byte[] runLoader(Object loader) {
-    Runnable end = observation == null ? () -> {} : observation.startLoad();
+    Runnable end = observeStats == null ? () -> {} : observeStats.startLoad();
     try {
       return (byte[]) ((Supplier<?>) loader).get();
     } finally {
@@ -139,8 +139,8 @@ record UnprotectedRead(
     // Use get-or-load as a put-if-absent: it returns our own array only if the key was absent.
     boolean alreadyPresent =
         writer.writerWithoutStats().get(cache.name(), key, () -> value, ttl, false) != value;
-    if (observation != null) {
-      observation.recordCheckedLoad(alreadyPresent);
+    if (observeStats != null) {
+      observeStats.recordCheckedLoad(alreadyPresent);
     }
     if (alreadyPresent) {
       writer.target().put(cache.name(), key, value, ttl);
@@ -152,14 +152,14 @@ record UnprotectedRead(
 
   /** In observe mode, checks for a sample of loads whether another caller stored the key first. */
   void sampleAvoidableLoad() {
-    if (observation == null) {
+    if (observeStats == null) {
       return;
     }
     if (writer.targetWritesInBackground()) {
-      observation.sampleAvoidableLoadAsync(
+      observeStats.sampleAvoidableLoadAsync(
           () -> writer.writerWithoutStats().retrieve(cache.name(), key));
     } else {
-      observation.sampleAvoidableLoad(() -> writer.writerWithoutStats().get(cache.name(), key));
+      observeStats.sampleAvoidableLoad(() -> writer.writerWithoutStats().get(cache.name(), key));
     }
   }
 }

@@ -124,7 +124,7 @@ public abstract sealed class WriterBinding {
   abstract @Nullable EarlyRefresher earlyRefresher(AdoptedCache cache);
 
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
-  abstract @Nullable ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key);
+  abstract @Nullable ReadCircuitBreaker circuitBreaker(AdoptedCache cache, byte[] key);
 
   int scanBatchSize() {
     return scanBatchSize;
@@ -168,7 +168,7 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key) {
+    ReadCircuitBreaker circuitBreaker(AdoptedCache cache, byte[] key) {
       return cache.coordinator().circuitBreakerFor(key, store().shardOf(key));
     }
   }
@@ -202,7 +202,7 @@ public abstract sealed class WriterBinding {
     }
 
     @Override
-    @Nullable ReadCircuitBreaker circuit(AdoptedCache cache, byte[] key) {
+    @Nullable ReadCircuitBreaker circuitBreaker(AdoptedCache cache, byte[] key) {
       return null;
     }
   }

@@ -61,7 +61,7 @@ public final class WriterDispatcher {
     }
     Object result = serve(call, cache, key);
     BypassMode bypass = cache.bypass();
-    if (bypass == null || bypass.observation() != null) {
+    if (bypass == null || bypass.stats() != null) {
       trackUnprotectedLoads(call.getMethod().getName(), cache, key, result);
     }
     return result;
@@ -90,7 +90,7 @@ public final class WriterDispatcher {
     BypassMode bypass = cache.bypass();
     if (bypass != null) {
       UnprotectedRead unprotected =
-          new UnprotectedRead(writer, cache, key, registry, bypass.observation());
+          new UnprotectedRead(writer, cache, key, registry, bypass.stats());
       ReadObserver observer = ReadObserver.current();
       if (reads && (observer == null || !observer.isRepeatedLookup())) {
         return unprotected.serveRead(call);

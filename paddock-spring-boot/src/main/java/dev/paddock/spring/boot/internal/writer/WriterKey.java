@@ -32,8 +32,8 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.earlyRefresher(cache);
   }
 
-  @Nullable ReadCircuitBreaker circuit() {
-    return writer.circuit(cache, key);
+  @Nullable ReadCircuitBreaker circuitBreaker() {
+    return writer.circuitBreaker(cache, key);
   }
 
   /** Returns whether a loaded value may be stored only under a lease, as the outbox requires. */
@@ -48,7 +48,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   }
 
   boolean circuitBlocksFills() {
-    ReadCircuitBreaker circuit = circuit();
+    ReadCircuitBreaker circuit = circuitBreaker();
     return circuit != null && circuit.lastTimeoutIfOpen() != null && cache.bypass() == null;
   }
 
@@ -57,12 +57,12 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
    * the old value. If Redis is unreachable, throws the same exception as a read.
    */
   boolean awaitPendingWrites() {
-    if (cache.writes().isIdle()) {
+    if (cache.writeSequencer().isIdle()) {
       return true;
     }
     WriteSequencer.Pending pending;
     try (CallerThreadScope scope = writer.route().openCallerThreadScope()) {
-      pending = cache.writes().pending(writer.engineKey(key));
+      pending = cache.writeSequencer().pending(writer.engineKey(key));
       if (pending == null) {
         return true;
       }

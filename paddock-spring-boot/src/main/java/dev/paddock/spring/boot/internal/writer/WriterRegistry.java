@@ -91,7 +91,7 @@ public final class WriterRegistry {
     return all.stream().map(writer -> new AdoptedWrites(writer, cache)).toList();
   }
 
-  public Deleter defaultWriterDeleter(FactoryRoute spare, String name) {
+  public Deleter newDeleter(FactoryRoute spare, String name) {
     WriterBinding writer = defaultWriter;
     if (writer == null) {
       throw notAdoptedException(name);
@@ -100,7 +100,7 @@ public final class WriterRegistry {
   }
 
   private static IllegalStateException notAdoptedException(String name) {
-    return new IllegalStateException("this process has not adopted cache " + Logs.escaped(name));
+    return new IllegalStateException("this process has not adopted cache " + Logs.escape(name));
   }
 
   /**
@@ -108,7 +108,8 @@ public final class WriterRegistry {
    * {@code lastStep} receives a task that closes it. The caller must run that task later.
    */
   public CompletableFuture<?> resendOnSpareConnection(Consumer<Runnable> lastStep) {
-    List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
+    List<AdoptedCache> unfinished =
+        store.caches().filter(each -> !each.writeSequencer().isIdle()).toList();
     SpareRoute spare =
         unfinished.isEmpty() || defaultWriter == null || store.isClosed()
             ? null
@@ -122,8 +123,8 @@ public final class WriterRegistry {
             .map(
                 cache ->
                     cache
-                        .writes()
-                        .resendUnconfirmed(defaultWriterDeleter(spare.route(), cache.name())))
+                        .writeSequencer()
+                        .resendUnconfirmed(newDeleter(spare.route(), cache.name())))
             .toArray(CompletableFuture[]::new));
   }
 }
