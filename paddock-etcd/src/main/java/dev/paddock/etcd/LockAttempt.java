@@ -27,7 +27,7 @@ final class LockAttempt {
   private long initialTtlSeconds;
   private long fencingToken;
   private final String holderLabel;
-  private final AtomicReference<Environment.Timer> removalTimer = new AtomicReference<>(() -> {});
+  private final AtomicReference<Environment.Timer> forgetTimer = new AtomicReference<>(() -> {});
 
   LockAttempt(String holderLabel) {
     this.holderLabel = holderLabel;
@@ -38,7 +38,7 @@ final class LockAttempt {
   }
 
   void replaceRemovalTimer(Environment.Timer timer) {
-    removalTimer.getAndSet(timer).cancel();
+    forgetTimer.getAndSet(timer).cancel();
   }
 
   /** Records the granted etcd lease. Returns false if the attempt has been abandoned. */

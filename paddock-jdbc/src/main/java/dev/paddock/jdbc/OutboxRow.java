@@ -8,10 +8,10 @@ import dev.paddock.spi.Generation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One row of the outbox table. Its state is one of the constants below, or {@linkplain
- * #deliveredStateFor identifies} the {@link Generation} of the server that the row was delivered
- * to.
+ * One row of the outbox table.
  *
+ * @param state a delivery step from {@link #NEW} to {@link #REPEATS_FINISHED}. Larger values encode
+ *     the {@link Generation} of the server that received the row
  * @param replacementPayload if not null, the committing thread passes this payload to the custom
  *     handler instead of sending the row; it is not stored in the table
  */

@@ -137,7 +137,7 @@ public final class EntryPolicy<V> {
     return store.nowMillis(key) < entry.softExpiryMillis();
   }
 
-  /** Returns whether an entry is recent enough to be served while it is refreshed. */
+  /** Returns whether a call with these options may be served the entry while it is refreshed. */
   public boolean inStaleWindow(StoreKey key, StoredEntry entry, CallOptions<?, V> options) {
     return inWindow(key, entry, options, staleWindowMillis);
   }

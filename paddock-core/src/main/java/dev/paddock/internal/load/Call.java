@@ -201,7 +201,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Fails the call, unless it has already ended. */
   public abstract void fail(Throwable failure);
 
-  /** Called when this caller's own loader has returned, and only storing the value remains. */
+  /** Called when this caller's own loader has returned, or a bulk read is done with the key. */
   public abstract void onLoaderReturned();
 
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A flight's requests for the lease, and what the replies say about other holders. Confined to the
- * flight's serialized tasks.
+ * flight's serialized tasks, except for the volatile fields.
  */
 final class LeaseRequests<K, V> {
   private static final int MAX_RESENDS = 3;

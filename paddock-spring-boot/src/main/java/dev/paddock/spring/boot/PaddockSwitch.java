@@ -18,8 +18,9 @@ package dev.paddock.spring.boot;
  * refresh can reduce protection further, but never restores protection that was switched off here.
  * The caches of {@link PaddockCacheManager} are always protected. All methods are thread-safe.
  *
- * <p>After protection is switched off, failed writes are still replayed, without deleting a later
- * put. Writes also still revoke leases in the background, because other instances may be protected.
+ * <p>After protection is switched off, a failed write is still replayed as an eviction, which keeps
+ * the value of a later put. Writes also still revoke leases in the background, because other
+ * instances may be protected.
  */
 public interface PaddockSwitch {
   /** Returns the current mode of the cache or cache-aside with this name. */
