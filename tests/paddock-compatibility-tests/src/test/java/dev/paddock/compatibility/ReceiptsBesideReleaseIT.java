@@ -276,7 +276,8 @@ final class ReceiptsBesideReleaseIT {
     double earlier = current.misses();
     current.startHerd(method, key, value);
     released.startHerd(method, key, value);
-    awaitThat("the waiters", () -> current.misses() >= earlier + HERD && keys.isAwaited(redisKey));
+    awaitThat("this version's misses", () -> current.misses() >= earlier + HERD);
+    awaitThat("the other process's mark on the lease", () -> keys.isAwaited(redisKey));
   }
 
   private static List<String> answers(AdoptedOperations process) {
