@@ -324,7 +324,8 @@ record Mutation(
             ENGINE + "load/LoadCompletion.java",
             WorldType.CACHE,
             "    flight.finish();\n    for (Call<K, V> call : served)",
-            "    table.cache.engine().schedule(() -> context.serial().execute(flight::finish), 1_000_000L);\n" + "    for (Call<K, V> call : served)"),
+            "    table.cache.engine().schedule(() -> context.serial().execute(flight::finish), 1_000_000L);\n"
+                + "    for (Call<K, V> call : served)"),
         of(
             "push-without-poll",
             "waiters rely on the notification, which may be lost",
