@@ -222,7 +222,7 @@ final class ProtectedRead {
                 ? new CustomWriterEntry(miss, false, copy)
                 : new AdoptedEntry(
                     miss,
-                    /* sync= */ true,
+                    /* isSyncMethod= */ true,
                     /* defersPut= */ false,
                     copy,
                     error -> {
