@@ -113,7 +113,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
     LettuceTransport transport;
     try {
-      PrimaryConnection primary =
+      Primary primary =
           ConnectionUtils.retryIfClosedEarly(
               () ->
                   RedisUris.hasSentinels(target)
@@ -127,7 +127,7 @@ final class LettuceStoreFactory implements StoreFactory {
                               redactor),
                           environment,
                           deadline)
-                      : new PrimaryConnection.FixedPrimary(
+                      : new Primary.Fixed(
                           target,
                           awaitConnection(
                               client.connectAsync(ByteArrayCodec.INSTANCE, target),
@@ -170,8 +170,8 @@ final class LettuceStoreFactory implements StoreFactory {
     return transport;
   }
 
-  private static PrimaryConnection awaitOpen(
-      SentinelPrimary primary, Environment environment, long deadline) throws Exception {
+  private static Primary awaitOpen(SentinelPrimary primary, Environment environment, long deadline)
+      throws Exception {
     try {
       await(primary.open(), environment, deadline);
       return primary;

@@ -43,9 +43,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final Environment environment;
-  private final PrimaryConnection primary;
+  private final Primary primary;
   private final @Nullable OwnedClient ownedClient;
-  private final CommandGate gate;
+  private final Link gate;
   private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
@@ -63,7 +63,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       @Nullable OwnedClient ownedClient,
       RedisURI uri,
       Redactor redactor,
-      PrimaryConnection primary,
+      Primary primary,
       Environment environment,
       StoreOptions options) {
     this.environment = environment;
@@ -72,7 +72,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     String address = RedisUris.address(uri);
     long commandNanos = options.commandTimeout().toNanos();
     this.gate =
-        new CommandGate(
+        new Link(
             environment,
             address,
             redactor,
@@ -97,7 +97,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     },
                     () -> {}));
     this.connectionPolicy = new ConnectionPolicy(environment);
-    primary.startReportingTo(gate, subscriptions::reconnect);
+    primary.serve(gate, subscriptions::reconnect);
   }
 
   /** Sends later reads through a master/replica connection, which closes with this transport. */
@@ -233,7 +233,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  CommandGate gate() {
+  Link gate() {
     return gate;
   }
 

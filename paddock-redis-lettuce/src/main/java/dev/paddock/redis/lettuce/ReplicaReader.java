@@ -21,7 +21,7 @@ final class ReplicaReader implements RedisCall.Owner {
 
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
-  private final CommandGate primaryGate;
+  private final Link primaryGate;
   private final long timeoutNanos;
   private final AtomicInteger pendingReads = new AtomicInteger();
 
@@ -31,7 +31,7 @@ final class ReplicaReader implements RedisCall.Owner {
   ReplicaReader(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,
-      CommandGate primaryGate,
+      Link primaryGate,
       long timeoutNanos) {
     this.environment = environment;
     this.connection = connection;

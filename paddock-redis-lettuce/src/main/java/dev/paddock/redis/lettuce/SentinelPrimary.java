@@ -36,9 +36,8 @@ import org.jspecify.annotations.Nullable;
  * lookup trusts the first Sentinel that answers, waits for any Sentinel that hangs, and runs only
  * at a reconnect.
  */
-final class SentinelPrimary implements PrimaryConnection {
-  private static final System.Logger log =
-      System.getLogger(PrimaryConnection.class.getPackageName());
+final class SentinelPrimary implements Primary {
+  private static final System.Logger log = System.getLogger(Primary.class.getPackageName());
 
   private final Environment environment;
   private final RedisClient client;
@@ -55,7 +54,7 @@ final class SentinelPrimary implements PrimaryConnection {
   private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
       ConcurrentHashMap.newKeySet();
 
-  private volatile @Nullable FixedPrimary currentPrimary;
+  private volatile @Nullable Fixed currentPrimary;
   private volatile boolean closed;
 
   SentinelPrimary(
@@ -86,7 +85,7 @@ final class SentinelPrimary implements PrimaryConnection {
         .thenAccept(first -> currentPrimary = first);
   }
 
-  private CompletionStage<FixedPrimary> connectTo(HostPort host) {
+  private CompletionStage<Fixed> connectTo(HostPort host) {
     RedisURI uri =
         RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
@@ -96,7 +95,7 @@ final class SentinelPrimary implements PrimaryConnection {
               if (closed) {
                 closeConnection(connection);
               }
-              return new FixedPrimary(uri, connection);
+              return new Fixed(uri, connection);
             });
   }
 
@@ -105,7 +104,7 @@ final class SentinelPrimary implements PrimaryConnection {
     return CompletableFuture.completedFuture(uri)
         .thenComposeAsync(
             target -> {
-              FixedPrimary now = currentPrimary;
+              Fixed now = currentPrimary;
               if (now != null) {
                 ConnectionUtils.requireClientRunning(now.connection());
               }
@@ -125,7 +124,7 @@ final class SentinelPrimary implements PrimaryConnection {
   }
 
   @Override
-  public void startReportingTo(CommandGate gate, Runnable onFailover) {
+  public void serve(Link gate, Runnable onFailover) {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, gate, commandTimeoutNanos, () -> sendRole(gate, connection()));
@@ -145,13 +144,13 @@ final class SentinelPrimary implements PrimaryConnection {
   }
 
   private static RedisCall<List<byte[]>> sendRole(
-      CommandGate gate, StatefulRedisConnection<byte[], byte[]> to) {
+      Link gate, StatefulRedisConnection<byte[], byte[]> to) {
     RedisCall<List<byte[]>> call = RedisCall.of(gate.newUntrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
-  private CompletionStage<FixedPrimary> requirePrimary(CommandGate gate, FixedPrimary next) {
+  private CompletionStage<Fixed> requirePrimary(Link gate, Fixed next) {
     RedisCall<List<byte[]>> role = sendRole(gate, next.connection());
     runAfterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
@@ -168,7 +167,7 @@ final class SentinelPrimary implements PrimaryConnection {
         });
   }
 
-  private void switchPrimary(FixedPrimary next, PrimaryCheck check) {
+  private void switchPrimary(Fixed next, PrimaryCheck check) {
     StatefulRedisConnection<byte[], byte[]> former = connection();
     forwardConnectionEvents(next.connection(), check);
     check.onDisconnected();

@@ -20,8 +20,8 @@ final class LinkBacklogTest {
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
   private final List<RedisCall<?>> wired = new ArrayList<>();
-  private final CommandGate link =
-      new CommandGate(
+  private final Link link =
+      new Link(
           environment,
           "h:1",
           Redactor.noOp(),
@@ -39,12 +39,12 @@ final class LinkBacklogTest {
 
   @Test
   void slowServer_getsEveryCommandInOrder_withinTheWindow() {
-    send(2 * CommandGate.MAX_IN_FLIGHT);
+    send(2 * Link.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
-      assertThat(wired.size() - answered).isBetween(1, CommandGate.MAX_IN_FLIGHT);
+      assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
       link.onReplyBytesReceived();
       wired.get(answered).complete();
-      send(answered < CommandGate.MAX_IN_FLIGHT ? 1 : 0);
+      send(answered < Link.MAX_IN_FLIGHT ? 1 : 0);
       environment.advance(Duration.ofMillis(10));
     }
 
@@ -54,15 +54,13 @@ final class LinkBacklogTest {
 
   @Test
   void silentServer_losesItsBacklogUnsent() {
-    send(CommandGate.MAX_IN_FLIGHT + 10);
+    send(Link.MAX_IN_FLIGHT + 10);
     environment.advance(TIMEOUT);
     assertThat(sent).noneMatch(RedisCall::isDone);
 
     environment.advance(TIMEOUT);
 
-    assertThat(link.pendingCount())
-        .isEqualTo(wired.size())
-        .isEqualTo(CommandGate.MAX_IN_FLIGHT + 1);
+    assertThat(link.pendingCount()).isEqualTo(wired.size()).isEqualTo(Link.MAX_IN_FLIGHT + 1);
     assertThatThrownBy(sent.get(sent.size() - 1)::join).hasMessageContaining("not sent");
   }
 }

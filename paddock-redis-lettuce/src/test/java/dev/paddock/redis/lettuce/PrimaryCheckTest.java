@@ -27,8 +27,8 @@ final class PrimaryCheckTest {
   private final List<RedisCall<?>> wired = new ArrayList<>();
   private final List<CompletableFuture<List<byte[]>>> asked = new ArrayList<>();
   private boolean closed;
-  private final CommandGate link =
-      new CommandGate(
+  private final Link link =
+      new Link(
           environment,
           "m",
           RedisUris.redactorFor(RedisUris.parse("redis://h:1")),

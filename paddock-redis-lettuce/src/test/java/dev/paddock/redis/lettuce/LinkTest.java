@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-final class CommandGateTest {
+final class LinkTest {
   private static final Duration BRIDGE = Duration.ofSeconds(1);
   private static final int MAX_PENDING = 3;
 
@@ -32,8 +32,8 @@ final class CommandGateTest {
   private final List<RedisCall<?>> wired = new ArrayList<>();
   private final AtomicInteger readOnly = new AtomicInteger();
   private Consumer<RedisCall<?>> wire = wired::add;
-  private final CommandGate link =
-      new CommandGate(
+  private final Link link =
+      new Link(
           environment,
           "h:1",
           RedisUris.redactorFor(RedisUris.parse("redis://:hunter22@h:1")),

@@ -9,20 +9,20 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import java.util.concurrent.CompletableFuture;
 
 /** The server that a {@link LettuceTransport} sends its commands to. Thread-safe. */
-interface PrimaryConnection {
+interface Primary {
   RedisURI uri();
 
   StatefulRedisConnection<byte[], byte[]> connection();
 
   /** Starts reporting the connection's state to the gate, and failovers to {@code onFailover}. */
-  void startReportingTo(CommandGate gate, Runnable onFailover);
+  void serve(Link gate, Runnable onFailover);
 
   CompletableFuture<?> close();
 
-  record FixedPrimary(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
-      implements PrimaryConnection {
+  record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
+      implements Primary {
     @Override
-    public void startReportingTo(CommandGate gate, Runnable onFailover) {
+    public void serve(Link gate, Runnable onFailover) {
       connection.addListener(gate);
     }
 
