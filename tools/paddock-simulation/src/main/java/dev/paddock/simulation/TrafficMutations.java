@@ -33,7 +33,7 @@ final class TrafficMutations {
             "a caller whose method has failed claims the key again",
             ENGINE + "client/ClaimLoop.java",
             "? loaded",
-            "? getAsync(loader, left)"),
+            "? getAsync(loader, callerLeft)"),
         of(
             "hedges-do-not-double",
             "hedged loads follow each other at a fixed interval",

@@ -132,7 +132,10 @@ final class EventLoopProgram {
     }
     System.out.println("blocked " + BLOCKED.size());
     BLOCKED.clear();
-    onEventLoop(() -> here.changed(1).toFuture()).get(60, TimeUnit.SECONDS);
+    // If Redis replies before the thread parks, BlockHound sees nothing.
+    for (int i = 0; i < 100 && BLOCKED.isEmpty(); i++) {
+      onEventLoop(() -> here.changed(1).toFuture()).get(60, TimeUnit.SECONDS);
+    }
     System.out.println("eviction blocks " + !BLOCKED.isEmpty());
   }
 
