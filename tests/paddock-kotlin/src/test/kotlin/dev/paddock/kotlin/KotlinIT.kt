@@ -7,7 +7,9 @@ package dev.paddock.kotlin
 import dev.paddock.Cache
 import dev.paddock.Loader
 import dev.paddock.Paddock
+import dev.paddock.internal.claim.Coordinator
 import dev.paddock.jackson.JacksonCodec
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext
 import dev.paddock.testkit.RedisServerProcess
 import java.time.Duration
 import java.util.concurrent.atomic.AtomicInteger
@@ -16,6 +18,7 @@ import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.async
 import kotlinx.coroutines.awaitAll
+import kotlinx.coroutines.channels.Channel
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.future.await
 import kotlinx.coroutines.future.future
@@ -39,6 +42,7 @@ data class Post(val id: Long, val title: String)
 /** A source that counts, and can be held up. */
 class Database {
     val queries = AtomicInteger()
+    val arrivals = Channel<Long>(Channel.UNLIMITED)
     val open = CompletableDeferred<Unit>()
 
     fun findPost(id: Long): Post? {
@@ -47,6 +51,7 @@ class Database {
     }
 
     suspend fun findPostLater(id: Long): Post? {
+        arrivals.send(id)
         open.await()
         return findPost(id)
     }
@@ -155,6 +160,25 @@ class KotlinIT {
                 assertEquals(4, database.queries.get())
             }
             assertThrows<IllegalArgumentException> { runBlocking { titles.find(0) } }
+        }
+    }
+
+    @Test
+    fun observedSuspendFunction_countsAsALoadUntilItReturns() {
+        SpringApplication(Application::class.java).run(
+            "--spring.data.redis.url=${server.uri()}",
+            "--spring.cache.type=redis",
+            "--paddock.defaults.protection=observe",
+        ).use { context ->
+            val titles = context.getBean(Titles::class.java)
+            val database = context.getBean(Database::class.java)
+            runBlocking {
+                val asked = List(3) { async { titles.find(100) }.also { database.arrivals.receive() } }
+                database.open.complete(Unit)
+                assertEquals(List(3) { "post 100" }, asked.awaitAll())
+            }
+            val caches = ProtectionContext.engines(context.beanFactory).flatMap { it.caches() }
+            assertEquals(3, caches.maxOf { Coordinator.of(it).observeModeStats().counts().peakLoads() })
         }
     }
 

@@ -59,7 +59,7 @@ final class ObservedLoad {
 
   /**
    * Runs the method and counts it as a load. For a future, Mono or Flux, the load lasts until that
-   * result completes. For a suspend function, it ends immediately.
+   * result completes. Spring turns a suspend function into a Mono.
    */
   @Nullable Object runAndCount(CacheOperationInvoker method, ReturnKind kind) {
     methodRan = true;
@@ -73,7 +73,7 @@ final class ObservedLoad {
     }
     if (result instanceof CompletableFuture<?> future) {
       var unused = future.whenComplete((value, failure) -> end.run());
-    } else if (kind == ReturnKind.PUBLISHER) {
+    } else if (kind == ReturnKind.PUBLISHER || kind == ReturnKind.SUSPENDING) {
       return ReactorSupport.withEndCallback(result, end);
     } else {
       end.run();
