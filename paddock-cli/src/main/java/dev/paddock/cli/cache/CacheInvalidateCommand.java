@@ -230,9 +230,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     FillLease lease = before.lease();
     CacheScanner.Sample sample =
         missing && (lease == null || lease.owner() == null)
-            ? inspector
-                .scanner(options.prefix(), cache)
-                .sample(cacheKey, DEFAULT_SCAN_KEYS, terminal)
+            ? inspector.scanner(options.prefix(), cache).sample(cacheKey, sampleSize(), terminal)
             : null;
     if (sample != null && sample.hasOnlySpringValues()) {
       return reportSpringCache(terminal, sample);
@@ -255,6 +253,10 @@ final class CacheInvalidateCommand implements Callable<Integer> {
             + "; it was "
             + (missing ? "being loaded" : before.summary());
     return report(terminal, makeStale ? Outcome.MADE_STALE : Outcome.INVALIDATED, null, text);
+  }
+
+  private long sampleSize() {
+    return scanKeys == null ? DEFAULT_SCAN_KEYS : scanKeys;
   }
 
   private int reportSpringCache(Terminal terminal, CacheScanner.Sample sample) {
@@ -284,8 +286,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       throws InterruptedException {
     String name = options.prefix() + cache;
     CacheScanner keys = inspector.scanner(options.prefix(), cache);
-    CacheScanner.Sample sample =
-        keys.sample(null, scanKeys == null ? DEFAULT_SCAN_KEYS : scanKeys, terminal);
+    CacheScanner.Sample sample = keys.sample(null, sampleSize(), terminal);
     // Refuse only after a complete scan, because a partial scan could have missed Paddock's values.
     if (sample.hasOnlySpringValues() && sample.complete()) {
       return reportSpringCache(terminal, sample);

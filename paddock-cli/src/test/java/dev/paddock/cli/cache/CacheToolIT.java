@@ -216,6 +216,10 @@ final class CacheToolIT {
       assertThat(unprefixed.out()).contains("some exist for shop:posts[2]: add --prefix shop:");
       assertThat(cache("show", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
       assertThat(cache("invalidate", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
+      assertThat(cache("invalidate", "psots[2]", "7", "--scan-keys=1", at[0], at[1]).out())
+          .as("a partial scan cannot tell that the cache is empty")
+          .contains("nothing was stored")
+          .doesNotContain("no values were found");
 
       // Add keys that are not Paddock's or belong to another cache.
       server.console().command("SET", "shop:posts[2]:counter", "12345");
