@@ -107,8 +107,7 @@ final class ReportBuilder {
         name == null
             ? null
             : TuningAdvice.of(
-                buildProfile(name, false, parts, ProtectionMode.ON, config.timeToLive(), true),
-                stats);
+                buildProfile(name, parts, ProtectionMode.ON, config.timeToLive(), true), stats);
     return new CacheReport(
         parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
   }
@@ -143,7 +142,6 @@ final class ReportBuilder {
     TuningAdvice.CacheProfile profile =
         buildProfile(
             protectionSwitch.aliases().reportedName(name),
-            true,
             parts,
             mode,
             changeable,
@@ -167,14 +165,12 @@ final class ReportBuilder {
 
   private TuningAdvice.CacheProfile buildProfile(
       String name,
-      boolean adopted,
       List<CacheInstance> parts,
       ProtectionMode mode,
       @Nullable Duration timeToLive,
       boolean mayRefresh) {
     return new TuningAdvice.CacheProfile(
         name,
-        adopted,
         mode,
         timeToLive,
         mayRefresh

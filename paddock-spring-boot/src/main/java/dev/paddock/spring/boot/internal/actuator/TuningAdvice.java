@@ -25,7 +25,6 @@ record TuningAdvice(String property, String reason) {
    */
   record CacheProfile(
       String name,
-      boolean adopted,
       ProtectionMode protection,
       @Nullable Duration timeToLive,
       boolean hasWaitsAtExpiry,

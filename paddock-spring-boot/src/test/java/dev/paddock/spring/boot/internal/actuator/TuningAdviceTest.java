@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 /** Which figures lead to which property. */
 final class TuningAdviceTest {
   private String name = "posts";
-  private boolean adopted = true;
   private ProtectionMode mode = ProtectionMode.ON;
   private Duration ttl = ofMinutes(1);
   private boolean hasWaitsAtExpiry;
@@ -30,8 +29,7 @@ final class TuningAdviceTest {
   private String advice() {
     TuningAdvice advice =
         TuningAdvice.of(
-            new TuningAdvice.CacheProfile(
-                name, adopted, mode, ttl, hasWaitsAtExpiry, overloaded, limited),
+            new TuningAdvice.CacheProfile(name, mode, ttl, hasWaitsAtExpiry, overloaded, limited),
             new ReportStats(
                 10_000,
                 9_000,
@@ -76,8 +74,6 @@ final class TuningAdviceTest {
     String four =
         "paddock.caches.posts.load-limit=loads-posts\npaddock.load-limits.loads-posts.permits=4"
             + "\npaddock.caches.posts.max-queued-loads=50";
-    assertThat(advice()).isEqualTo(four);
-    adopted = false;
     assertThat(advice()).isEqualTo(four);
     limited = true;
     assertThat(advice()).isEmpty();
