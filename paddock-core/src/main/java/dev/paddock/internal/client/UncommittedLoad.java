@@ -51,9 +51,10 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>If a transaction deletes a key through a template, another caller's old row can therefore
- * still win in two ways. First, a confirming load may end after the transaction's load, and replace
- * the transaction's value. Second, if the deleted value no longer had a receipt, a load that begins
- * later but stores first keeps its own value.
+ * still win in two ways. First, a confirming load replaces the transaction's value, because it
+ * always ends later. In plain Spring, a load does that only if it happens to end last. Second, if
+ * the deleted value no longer had a receipt, a load that begins later but stores first keeps its
+ * own value.
  */
 public final class UncommittedLoad {
   private final AppKey<?> key;
