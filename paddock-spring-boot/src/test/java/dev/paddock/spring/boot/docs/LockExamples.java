@@ -46,7 +46,7 @@ final class LockExamples {
     }
 
     @Scheduled(cron = "0 0 3 * * *")
-    @Leased(value = "nightly-report", atLeastFor = "1m")
+    @Leased(value = "nightly-report", atLeastFor = "1h")
     public void report() {
       reports.write();
     }
