@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.docs;
 
 import dev.paddock.FillTimeoutException;
-import dev.paddock.TooManyLoadsException;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
@@ -30,10 +29,5 @@ final class WaitingExamples {
   @ExceptionHandler(FillTimeoutException.class)
   ResponseEntity<String> stillLoading() {
     return ResponseEntity.status(503).body("Still loading. Please try again.");
-  }
-
-  @ExceptionHandler(TooManyLoadsException.class)
-  ResponseEntity<String> busy() {
-    return ResponseEntity.status(503).body("We are busy. Please try again.");
   }
 }
