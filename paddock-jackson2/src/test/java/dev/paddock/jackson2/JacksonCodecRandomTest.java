@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +36,7 @@ import tools.jackson.core.type.TypeReference;
 /** A thousand random values, each from its own seed, which the message names on failure. */
 @ParameterizedClass
 @EnumSource(Jackson.class)
+@Tag("ci")
 final class JacksonCodecRandomTest {
   private final Jackson jackson;
 

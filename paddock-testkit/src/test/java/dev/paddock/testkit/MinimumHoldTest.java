@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -217,6 +218,7 @@ final class MinimumHoldTest {
   }
 
   @Test
+  @Tag("ci")
   void veryManyHolds_keepABoundedNumberOfTimers() {
     LeaseLock lock = fleet.process(Store.REDIS);
     LeaseOptions daily = LeaseOptions.defaults().holdAtLeast(Duration.ofDays(1));

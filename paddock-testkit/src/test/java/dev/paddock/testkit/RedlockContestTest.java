@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Instances that ask for one Redlock together. Each is close to one server, in virtual time. */
+@Tag("ci")
 final class RedlockContestTest {
   private static final String NAME = "job";
   private static final String KEY = "pdk:{redlock}:l:" + NAME;

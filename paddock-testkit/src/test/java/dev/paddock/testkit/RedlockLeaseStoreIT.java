@@ -13,8 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The conformance suite of leases on five real servers. */
+@Tag("ci")
 final class RedlockLeaseStoreIT extends LeaseStoreTck {
   private static final StoreOptions OPTIONS =
       new StoreOptions(Duration.ofSeconds(60), Duration.ofSeconds(60));

@@ -39,6 +39,7 @@ final class RedlockSimulationTest {
   private static final int ROUNDS = 40;
 
   @Test
+  @Tag("ci")
   void worlds_underRandomFaults_keepTheirPromisesAndHeal() {
     if (SEED >= 0) {
       run(SEED);

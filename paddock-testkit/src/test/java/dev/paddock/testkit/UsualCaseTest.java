@@ -16,6 +16,7 @@ import java.util.SplittableRandom;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The scripts of Redlock that try the usual case before they go by the rules: from whatever there
  * is on a server, the rules alone would have come to the same.
  */
+@Tag("ci")
 final class UsualCaseTest {
   private static final int STATES = 6_000;
   private static final String USUAL = "if votes_for == fingerprint and";

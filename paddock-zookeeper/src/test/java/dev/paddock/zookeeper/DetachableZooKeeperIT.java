@@ -25,9 +25,11 @@ import org.apache.zookeeper.client.StaticHostProvider;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that go at each moment of their connecting. */
+@Tag("ci")
 final class DetachableZooKeeperIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int SESSION_MILLIS = 10_000;

@@ -13,8 +13,10 @@ import org.apache.curator.test.TestingServer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The conformance suite of leases on a real ZooKeeper. */
+@Tag("ci")
 final class ZooKeeperLeaseStoreIT extends LeaseStoreTck {
   private static final StoreOptions OPTIONS =
       new StoreOptions(Duration.ofSeconds(60), Duration.ofSeconds(60));

@@ -92,6 +92,7 @@ final class AdviceTest {
 
   @ParameterizedTest
   @CsvSource({"50, 0.5, 4", "20, 0.2, 8", "200, 0.1, 3"})
+  @Tag("ci")
   void loadsOfAnExpiry_areThoseOfCacheAside(double rate, double load, int processes) {
     Workload workload = workload(rate, load, load, 5, processes);
     Advice advice = new Advice(workload);
@@ -164,6 +165,7 @@ final class AdviceTest {
   }
 
   @Test
+  @Tag("ci")
   void withPaddock_oneLoadForEachExpiry_andWaitersAsPredicted() {
     Workload workload = workload(50, 0.5, 0.5, 5, 4);
     Advice advice = new Advice(workload);
@@ -243,6 +245,7 @@ final class AdviceTest {
   }
 
   @Test
+  @Tag("ci")
   void lease_isThatWhichTheProductMeasures() {
     for (double p99 : new double[] {0.1, 0.9, 3}) {
       Advice advice = new Advice(workload(10, 0.05, p99, 60, 1));

@@ -77,6 +77,7 @@ final class DoctorTrialIT {
   }
 
   @Test
+  @Tag("ci")
   void existingFencingCounters_areKept() {
     SERVER.console().command("FLUSHALL");
     Set<String> counters =
@@ -99,6 +100,7 @@ final class DoctorTrialIT {
         "+setrange +incr",
         "&pdk:changes:shop:* ~pdk:tag:shop:*"
       })
+  @Tag("ci")
   void missingRules_areNamedInAFault(String rules) {
     List<String> missing = List.of(rules.split(" ", -1));
     Ran ran =
@@ -118,6 +120,7 @@ final class DoctorTrialIT {
 
   @ParameterizedTest
   @CsvSource({"cache,1", "near-cache,2"})
+  @Tag("ci")
   void noSubscriptions_areAFaultOnlyWhereValuesGoStale(String feature, int exitCode) {
     Ran ran = doctor(user(SERVER, "tools", acl -> acl + " -subscribe"), "--for=" + feature);
 
@@ -137,6 +140,7 @@ final class DoctorTrialIT {
   }
 
   @Test
+  @Tag("ci")
   void unreachableServer_forSpring_saysThatAdoptedCachesFail() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.kill();
@@ -148,6 +152,7 @@ final class DoctorTrialIT {
   }
 
   @Test
+  @Tag("ci")
   void fullServer_failsTheFillAndTheLease() {
     try (RedisServerProcess full = RedisServerProcess.start("--maxmemory", "1")) {
       assertThat(doctor(full.uri()).out()).contains("FAULT    fill", "FAULT    lease");
@@ -202,6 +207,7 @@ final class DoctorTrialIT {
   }
 
   @Test
+  @Tag("ci")
   void integerTimeAndAnOldVersionNumber_areAccepted() throws IOException {
     try (CloudRedisProxy endpoint = new CloudRedisProxy(SERVER.port())) {
       endpoint.reportTimeAsIntegers();

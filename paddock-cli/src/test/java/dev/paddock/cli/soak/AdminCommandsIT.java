@@ -10,9 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.paddock.StoreException;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The soak's own connection to a server whose connections are cut. */
+@Tag("ci")
 final class AdminCommandsIT {
   @Test
   void command_onAConnectionThatWasCut_isRunOnANewOne() {

@@ -11,8 +11,10 @@ import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The conformance suite, each store with a client of its own. */
+@Tag("ci")
 final class JedisFillStoreIT extends FillStoreTck {
   private static RedisServerProcess server;
 

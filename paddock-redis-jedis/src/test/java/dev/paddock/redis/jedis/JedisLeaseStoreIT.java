@@ -12,8 +12,10 @@ import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The conformance suite of leases, each store with a client of its own. */
+@Tag("ci")
 final class JedisLeaseStoreIT extends LeaseStoreTck {
   private static RedisServerProcess server;
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -172,6 +173,7 @@ final class BulkIT {
 
   /** One round trip after the other would take 200 ms 2,001 times. */
   @Test
+  @Tag("ci")
   void thousandColdKeys_overALongLine_arePipelined() {
     try (FaultProxy proxy = FaultProxy.to(server.port())) {
       Cache<String, String> cache = cache(proxy.uri());
@@ -190,6 +192,7 @@ final class BulkIT {
 
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
+  @Tag("ci")
   void oppositeOrder_inTwoProcesses_neverBlocks(int count) throws Exception {
     List<String> reversed = new ArrayList<>(keys(count));
     Collections.reverse(reversed);

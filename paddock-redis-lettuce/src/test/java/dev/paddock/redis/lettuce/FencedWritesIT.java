@@ -27,6 +27,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fenced writes on real servers. */
@@ -201,6 +202,7 @@ final class FencedWritesIT {
   }
 
   @Test
+  @Tag("ci")
   void cluster_anyKey_sharesItsSlotWithItsFence() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       RedisClusterClient clients =

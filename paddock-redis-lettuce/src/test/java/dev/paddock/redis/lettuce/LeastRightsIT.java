@@ -17,11 +17,13 @@ import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Caches work without the permissions that only optional features need. */
+@Tag("ci")
 final class LeastRightsIT {
 
   @ParameterizedTest

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class LettuceOpenIT {
@@ -366,6 +367,7 @@ final class LettuceOpenIT {
   }
 
   @Test
+  @Tag("ci")
   void passwordThatNoLongerHolds_isInNoExceptionOfACommand() throws Exception {
     admin.command("ACL", "SETUSER", "leaver", "on", ">" + PASSWORD, "~*", "&*", "+@all");
     LettuceTransport transport =

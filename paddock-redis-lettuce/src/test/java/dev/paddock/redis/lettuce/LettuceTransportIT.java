@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -297,6 +298,7 @@ final class LettuceTransportIT {
   }
 
   @Test
+  @Tag("ci")
   void primaryThatBecameAReplica_isLeftForANewConnection() throws Exception {
     // The clock stands still, so that the interval between reconnects never ends.
     LettuceTransport transport = open(server.uri(), new VirtualEnvironment(0));
@@ -325,6 +327,7 @@ final class LettuceTransportIT {
   }
 
   @Test
+  @Tag("ci")
   void idleTransport_sendsNothing() throws Exception {
     LettuceTransport transport = open(server.uri(), environment);
     assertThat(get(transport.get(bytes("k")))).isNull();

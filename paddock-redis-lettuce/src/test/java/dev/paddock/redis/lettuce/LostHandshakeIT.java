@@ -21,11 +21,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A connection that closes before the client has seen the reply to its handshake. */
+@Tag("ci")
 final class LostHandshakeIT {
   enum Client {
     STORE,

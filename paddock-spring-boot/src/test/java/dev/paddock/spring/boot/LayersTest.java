@@ -25,9 +25,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which package of the Spring module may use which. */
+@Tag("ci")
 final class LayersTest {
   private static final String ROOT = "dev.paddock.spring.boot";
   private static final String INTERNAL = ROOT + ".internal";

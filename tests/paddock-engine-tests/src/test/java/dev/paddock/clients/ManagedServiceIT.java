@@ -98,6 +98,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
+  @Tag("ci")
   void demotedPrimary_isLeftAfterOneFailedWrite() {
     RedisServerProcess old = closing(RedisServerProcess.start());
     endpoint.backendPort = old.port();
@@ -138,6 +139,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
+  @Tag("ci")
   void expiredCredentials_areReplacedByReconnecting() {
     Cache<String, String> cache = cache(endpoint.uri()).build();
     LeaseLock lock = lock(endpoint.uri());
@@ -151,6 +153,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
+  @Tag("ci")
   void closedConnections_failNoCall() {
     Cache<String, String> cache = cache(endpoint.uri()).build();
     LeaseLock lock = lock(endpoint.uri());
@@ -266,6 +269,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
+  @Tag("ci")
   void shardedPublish_stillReachesNearCaches() {
     String sharded =
         """

@@ -40,6 +40,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -775,6 +776,7 @@ final class BulkTest {
   }
 
   @Test
+  @Tag("ci")
   void manyChunks_ofAClosedPaddock_failWithoutNesting() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1));
     a.close();

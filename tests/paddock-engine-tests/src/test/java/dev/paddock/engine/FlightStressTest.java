@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
  * seed, {@code -Dpaddock.stress.seed=N}; how they interleave does not.
  */
 @Timeout(120)
+@Tag("ci")
 final class FlightStressTest {
   private static final long SEED = Long.getLong("paddock.stress.seed", 1);
   private static final int THREADS = 8;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -42,6 +43,7 @@ final class KeyRangeIT {
   }
 
   @Test
+  @Tag("ci")
   void matcher_ofRandomPatternsWithManyStars_agreesWithKeys() {
     assertAgreement("aab", 16, "aaabb*****?", 14);
   }

@@ -17,10 +17,12 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real Redis evicts the markers of invalidated values under memory pressure. */
+@Tag("ci")
 final class LostMarkersIT {
   private static final Duration LONG = Duration.ofMinutes(1);
 

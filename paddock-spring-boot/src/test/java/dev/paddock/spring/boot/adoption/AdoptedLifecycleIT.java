@@ -178,6 +178,7 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
+  @Tag("ci")
   void redisThatHangsAtTheStart_isNotAwaited_andTheFirstLoadTakesALease() {
     redis.pause();
     try (EngineLog log = new EngineLog();
@@ -243,6 +244,7 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
+  @Tag("ci")
   void tenantsInCacheNames_addNoStateAndNoMeters_andStayProtected() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     try (Instance app =
@@ -264,6 +266,7 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
+  @Tag("ci")
   void evictionOnAStoppedFactory_blamesNoAcl() {
     try (EngineLog log = new EngineLog();
         Instance app = new Instance(redis.port(), ADOPTED)) {
@@ -277,6 +280,7 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
+  @Tag("ci")
   void factoryThatIsStopped_losesItsEngine_andGetsANewOneWhenItRestarts() {
     LettuceConnectionFactory other =
         new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port()));

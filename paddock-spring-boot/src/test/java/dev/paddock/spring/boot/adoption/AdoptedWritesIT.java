@@ -27,6 +27,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void methodThatChangesItsOwnKey_isCached_unlessAnotherCallerChangesItToo(String client) {
     Instance app = start(CLIENT + client);
     Library library = app.library;
@@ -157,6 +159,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void evictionsInATransaction_costOneCommandEach_andReportOnlyValues(String client) {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
@@ -192,6 +195,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce, true", "lettuce, false", "jedis, true", "jedis, false"})
+  @Tag("ci")
   void writeOnOneRoute_stopsLoadsOnTheOther(String client, boolean directWrite) {
 
     Instance direct =
@@ -226,6 +230,7 @@ final class AdoptedWritesIT {
   }
 
   @Test
+  @Tag("ci")
   void commitThatComesLate_isStillCached_andStillFenced() {
     Instance app = start().allowHedges();
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -246,6 +251,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
+  @Tag("ci")
   void transactionThatLoadsAKeyTwice_cachesItsLastValue(String client, boolean evicts) {
     Instance app = start(CLIENT + client);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -280,6 +286,7 @@ final class AdoptedWritesIT {
   }
 
   @Test
+  @Tag("ci")
   void putAfterALongClear_isReadableAndSurvives_andNoClearedValueIsRead() {
     Instance app = start();
     Cache books = app.cache("books");
@@ -314,6 +321,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void replayOfARefusedClear_removesOnlyOlderValues(String client) {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
@@ -345,6 +353,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
+  @Tag("ci")
   void unreadableValue_underSync_isReplacedByOneLoad(Library.Shape shape) {
     Instance app = start();
     redis.console().command("SET", "books::1", "from an older release");
@@ -359,6 +368,7 @@ final class AdoptedWritesIT {
   }
 
   @Test
+  @Tag("ci")
   void callsOfACache_neverAskForItsHashCode() {
     class Unhashable extends ConcurrentMapCache {
       Unhashable(String name) {

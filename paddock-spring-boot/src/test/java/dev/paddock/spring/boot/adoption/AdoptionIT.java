@@ -177,6 +177,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void vetoedResult_thatNobodyWaitsFor_isNotSerialized() {
     List<String> serialized = new CopyOnWriteArrayList<>();
     var serializer =
@@ -352,6 +353,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void jedisPool_ofOneConnection_isEnough() {
     String[] properties = {ADOPTED, JEDIS, "spring.data.redis.jedis.pool.max-active=1"};
     Instance here = start(properties);
@@ -367,6 +369,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void summary_listsLazyBeans_withoutCreatingThem() {
     var context =
         start(
@@ -410,6 +413,7 @@ final class AdoptionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {WITHOUT_PADDOCK, ADOPTED})
+  @Tag("ci")
   void asynchronousMethod_keepsThreadLocals_whereSpringDoes(String mode) {
     Library library = start(manager(AdoptionIT::answeringAtOnce), mode).library;
     Library.TENANT.set("north");
@@ -434,6 +438,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void ownInterceptor_stays_andWhatItLeavesUnprotectedIsNamed(CapturedOutput log) {
     Consumer<AnnotationConfigApplicationContext> beans =
         context ->
@@ -581,6 +586,7 @@ final class AdoptionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void deleteMatching_throughTheFactory_scansOutsideScripts(String client) throws IOException {
     try (CloudRedisProxy endpoint = new CloudRedisProxy(redis.port());
         Instance app =
@@ -805,6 +811,7 @@ final class AdoptionIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("ci")
   void transactionThatEvictedAKey_getsAndStoresItsOwnRow_besideAnOlderLoad(boolean clears) {
     Instance instance = start(ADOPTED);
     HeldQuery outside = new HeldQuery(() -> "old");
@@ -847,6 +854,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void method_slowerThanMaxLoadTime_failsNobody_andIsCached() {
     Instance instance = start(ADOPTED, "paddock.defaults.max-load-time=100ms");
     HeldQuery query = new HeldQuery(() -> "slow");
@@ -901,6 +909,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void fullRedis_reachesTheErrorHandler_andHealth() {
     Instance instance = start(ADOPTED, JEDIS);
     Library.Query fillUp =
@@ -914,6 +923,7 @@ final class AdoptionIT {
   }
 
   @Test
+  @Tag("ci")
   void writerWithoutAFactory_worksAsBefore_withOneWarning(CapturedOutput log) {
     Instance instance =
         start(

@@ -31,6 +31,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -58,6 +59,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 /** Proxies, subclasses and sessions between a caller and Redis, which may route by tenant. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
 final class InterceptionIT {
   private static final Duration TTL = Duration.ofMinutes(10);
   private static final String JEDIS = "spring.data.redis.client-type=jedis";

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -204,6 +205,7 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void scanningClear_deletesTheReceiptsThatItsRevocationHasMissed(String client) {
     Instance app = startScanning(client);
     Cache books = app.cache("books");
@@ -240,6 +242,7 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void scanningClear_whoseAclForbidsReceipts_deletesTheValues(String client) {
     Instance app = startScanning(client);
     redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~books::*");

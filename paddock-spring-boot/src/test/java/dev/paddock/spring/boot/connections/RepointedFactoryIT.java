@@ -44,6 +44,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A connection factory whose database the application changes while it runs. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class RepointedFactoryIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
 
@@ -137,7 +138,6 @@ final class RepointedFactoryIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce,false", "lettuce,true", "jedis,false"})
-  @Tag("ci")
   @ExtendWith(OutputCaptureExtension.class)
   void ownManager_stopsCaching_andItsWritesFollowTheFactory(
       String client, boolean otherServer, CapturedOutput log) {
@@ -188,7 +188,6 @@ final class RepointedFactoryIT {
   }
 
   @Test
-  @Tag("ci")
   void ownManager_whoseFirstServerIsGone_replaysAClearThatTheNewOneRefused() {
     try (RedisServerProcess other = RedisServerProcess.start();
         Instance app = new Instance(redis.port());

@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -149,6 +150,7 @@ final class EarlyEvictionIT {
 
   @ParameterizedTest
   @EnumSource(names = "OWN_MANAGER", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("ci")
   void clear_stopsLoadsToo_andKeepsWhatTheMethodHasStored(CacheKind kind) {
     start(kind);
 
@@ -161,6 +163,7 @@ final class EarlyEvictionIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "OWN_MANAGER"})
+  @Tag("ci")
   void asynchronousMethod_stopsLoadsWhenItsResultIsComplete(CacheKind kind) {
     start(kind);
 
@@ -178,6 +181,7 @@ final class EarlyEvictionIT {
   }
 
   @Test
+  @Tag("ci")
   void putAfterAnAsynchronousMethod_isKept() {
     start(CacheKind.OWN_MANAGER);
 
@@ -193,6 +197,7 @@ final class EarlyEvictionIT {
   }
 
   @Test
+  @Tag("ci")
   void future_keepsItsFailure_andCanBeCancelled() {
     start(CacheKind.LETTUCE);
     CompletableFuture<String> failing = new CompletableFuture<>();

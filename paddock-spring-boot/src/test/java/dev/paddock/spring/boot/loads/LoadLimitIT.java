@@ -152,6 +152,7 @@ final class LoadLimitIT {
 
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
+  @Tag("ci")
   void waitersOfAVetoedResult_needPermitsToo(String mode) {
     Instance app = start(mode);
     HeldQuery vetoed = new HeldQuery(() -> "draft");
@@ -179,6 +180,7 @@ final class LoadLimitIT {
 
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
+  @Tag("ci")
   void callersInTransactions_getThePermitThatOthersLeave(String mode) {
     beans = context -> context.registerBean(DataSource.class, () -> new DriverManagerDataSource());
     Library here = start(mode, "paddock.load-limits.db.permits=2").library;

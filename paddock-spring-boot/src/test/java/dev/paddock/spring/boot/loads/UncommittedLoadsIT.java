@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -164,6 +165,7 @@ final class UncommittedLoadsIT {
     "ASIDE,true",
     "ASIDE,false"
   })
+  @Tag("ci")
   void confirmingLoadOfATransaction_staysOnlyIfThatCommits(Front front, boolean commits) {
     Key key = start(front);
     // The key is in doubt only there, so a transaction waits here.
@@ -234,6 +236,7 @@ final class UncommittedLoadsIT {
     "ASIDE,true",
     "INTERCEPTED_ASIDE,false"
   })
+  @Tag("ci")
   void readerThatLosesItsLeaseAndEndsFirst_leavesNoOldRow(Front front, boolean equalSeq) {
     Key key = start(front);
     Query losing =
@@ -272,6 +275,7 @@ final class UncommittedLoadsIT {
     "SYNC,false,false",
     "ASIDE,true,false"
   })
+  @Tag("ci")
   void oldRowThatOvertookTheLoad_isGoneForOtherInstances_whenThePutWouldHaveReplacedIt(
       Front front, boolean deletes, boolean transactionAware) {
     Key here = start(front, link.port());
@@ -318,6 +322,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("ci")
   void openTransaction_keepsNoLoadedValue(Front front) {
     Key key = start(front);
 
@@ -346,6 +351,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "JEDIS", "CUSTOM_WRITER"})
+  @Tag("ci")
   void putThatWaitsForTheCommit_leavesNoOldRowOfALoadThatOvertookIt(CacheKind kind) {
     Instance app = kind.start(redis.port(), context -> context.register(Early.class)).allowHedges();
     started.add(app);
@@ -366,6 +372,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "ASIDE"})
+  @Tag("ci")
   void evictionAtARollback_isNoUnseenDelete(Front front) {
     Key key = start(front);
 
@@ -412,6 +419,7 @@ final class UncommittedLoadsIT {
     "CLEAR,false",
     "CUSTOM_WRITER,true"
   })
+  @Tag("ci")
   void evictionThatWaitsForTheCommit_stillLetsTheTransactionReadItsChange(
       Front front, boolean commits) {
     Key key = start(front);
@@ -440,6 +448,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER"})
+  @Tag("ci")
   void updateThatWaitsForTheCommit_stillLetsTheTransactionReadItsChange(Front front) {
     Key key = start(front);
     Instance app = started.get(0);

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +102,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
+  @Tag("ci")
   void waiterThatHoldsTheLoadersMonitor_isChosenFromTheHerd(String mode) {
     Instance instance = instance(mode);
     Object monitor = new Object();
@@ -155,6 +157,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
+  @Tag("ci")
   void nestedCallOnAnotherThread_ends_andTheOuterResultIsStored(String mode) {
     Library library = instance(mode).library;
 

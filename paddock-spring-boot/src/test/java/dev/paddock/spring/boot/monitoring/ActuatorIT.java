@@ -256,6 +256,7 @@ final class ActuatorIT {
 
   @Test
   @ExtendWith(OutputCaptureExtension.class)
+  @Tag("ci")
   void observing_logsTheAddressOfTheReport(CapturedOutput log) {
     start(
             requireNonNull(server).port(),
@@ -271,6 +272,7 @@ final class ActuatorIT {
 
   @ParameterizedTest
   @CsvSource({"health, false", "paddock, true"})
+  @Tag("ci")
   void exposingEveryEndpoint_showsKeysOnlyIfPaddockIsNamedToo(String named, boolean shown) {
     try (var open =
             start(

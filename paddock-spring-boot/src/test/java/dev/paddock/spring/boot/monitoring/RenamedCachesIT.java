@@ -24,6 +24,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,6 +180,7 @@ final class RenamedCachesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lists", "books"})
+  @Tag("ci")
   void moreTenantsThanEngines_areAddedUp_andSwitched(String configured) {
     start(Kind.ADOPTED, "paddock.caches." + configured + ".max-load-time=1m");
     List<String> tenants = IntStream.range(0, 270).mapToObj(i -> "t" + i).toList();
@@ -195,6 +197,7 @@ final class RenamedCachesIT {
   }
 
   @Test
+  @Tag("ci")
   void overloadOfOneTenant_leadsToALimitForAll() {
     start(Kind.ADOPTED);
 

@@ -158,6 +158,7 @@ final class ReplayIT {
     Instance.ADOPTED + ", lettuce",
     Instance.ADOPTED + ", jedis"
   })
+  @Tag("ci")
   void shutdown_replaysWhatIsStillQueued(String mode, String client) {
     Instance app = start(true, mode, "spring.data.redis.client-type=" + client);
     Instance there = start(false, mode);
@@ -230,6 +231,7 @@ final class ReplayIT {
   }
 
   @Test
+  @Tag("ci")
   void overflow_keepsOtherDataUnderACustomPrefix() {
     Instance app =
         new Instance(
@@ -267,6 +269,7 @@ final class ReplayIT {
   }
 
   @Test
+  @Tag("ci")
   void overflowAfterAFailedClear_stillDistrustsEveryKey() {
     Library library =
         start(
@@ -337,6 +340,7 @@ final class ReplayIT {
   }
 
   @Test
+  @Tag("ci")
   void evictedMarker_doesNotUndoAllEntries() {
     Library library = start(false, "paddock.defaults.tag-lag=0").library;
     library.find("1", () -> "old");

@@ -328,6 +328,7 @@ final class OutboxIT {
 
   @ParameterizedTest
   @CsvSource({"native,true", "adopted,false"})
+  @Tag("ci")
   void frozenRedis_connectionIsReleased_andOnlyThenDoesTheCallerWait(
       String mode, boolean cacheOutside) throws Exception {
     Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
@@ -412,6 +413,7 @@ final class OutboxIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"native", "aware"})
+  @Tag("ci")
   void putThatFollowsTheCommit_outlivesTheDelivery(String mode) throws SQLException {
     Instance app = start(mode, true, "paddock.outbox.poll-interval=1m");
     Editor editor = app.context.getBean(Editor.class);
@@ -444,6 +446,7 @@ final class OutboxIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"native", "adopted"})
+  @Tag("ci")
   void keyThatCannotBeConverted_goesToTheErrorHandler_andTheWriteCommits(String mode)
       throws SQLException {
     Editor editor = start(mode, true).context.getBean(Editor.class);
@@ -453,6 +456,7 @@ final class OutboxIT {
   }
 
   @Test
+  @Tag("ci")
   void clearAroundManyCommits_hasARowInEach_butScansAFewTimes() throws SQLException {
     Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
     Editor editor = app.context.getBean(Editor.class);
@@ -473,6 +477,7 @@ final class OutboxIT {
 
   @ParameterizedTest
   @CsvSource({"off,false", "no,false", "0,false", "on,true", "TRUE,true"})
+  @Tag("ci")
   void enabled_isReadAsABoolean(String value, boolean enabled) throws SQLException {
     Outbox.createTable(database);
     Contexts.runner(redis.port())
@@ -482,6 +487,7 @@ final class OutboxIT {
   }
 
   @Test
+  @Tag("ci")
   void transactionOnAnotherDatabase_addsNoRowToAnEnclosingOneThatCannotWrite() throws SQLException {
     Instance app = start("native", true, "paddock.outbox.poll-interval=1m");
     Runnable evict = () -> inOtherDatabase(() -> app.cache("k").evict("k"));
@@ -565,6 +571,7 @@ final class OutboxIT {
   }
 
   @Test
+  @Tag("ci")
   void deliveryOfAnEviction_revokesTheLeaseOfTheSignalledRouteToo() throws SQLException {
     Instance app = start(Instance.ADOPTED, false, "paddock.outbox.poll-interval=50ms");
     byte[] lease =

@@ -52,6 +52,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** With the outbox, a value that was read before a commit is not cached after it. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class OutboxLateValuesIT {
 
   private final RedisServerProcess redis = RedisServerProcess.start();
@@ -201,7 +202,6 @@ final class OutboxLateValuesIT {
     eventually(() -> cached(app, "1") == null);
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(strings = {"aware", "custom"})
   void otherManagers(String mode) throws SQLException {
@@ -347,7 +347,6 @@ final class OutboxLateValuesIT {
     assertThat(cached(app, "untouched")).isEqualTo("kept");
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(strings = {"native", "aware"})
   void cachePut_afterTheThreadsOwnInnerCommit_isNotStored(String mode) throws SQLException {
@@ -426,7 +425,6 @@ final class OutboxLateValuesIT {
     }
   }
 
-  @Tag("ci")
   @Test
   void manyPutsInOneTransaction_areAllStored_withFewInfoCommands() throws SQLException {
     Instance app = start("adopted");
@@ -450,7 +448,6 @@ final class OutboxLateValuesIT {
         .sum();
   }
 
-  @Tag("ci")
   @Test
   void transactionOlderThanARestartOfRedis_storesNothing_butTheNextOneDoes() throws SQLException {
     Instance app = start("adopted");
@@ -472,7 +469,6 @@ final class OutboxLateValuesIT {
     assertThat(cached(app, "k")).isEqualTo("new");
   }
 
-  @Tag("ci")
   @Test
   void aclWithoutTheChangeLog_keepsDeliveringAndStoring() throws SQLException {
     redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~prices*", "~pdk:adopted:*");

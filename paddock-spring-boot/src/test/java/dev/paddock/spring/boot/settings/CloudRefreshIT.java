@@ -16,6 +16,7 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,7 @@ final class CloudRefreshIT {
         "paddock.caches.lists.overload-exceptions=shop.Missing",
         "paddock.protect-all=maybe"
       })
+  @Tag("ci")
   void typo_warns_andTheRestApplies(String typo, CapturedOutput log) {
     try (Instance app =
         start(

@@ -38,6 +38,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -154,6 +155,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
+  @Tag("ci")
   void observe_seesAnotherProcessLoad_butNotAnotherTenants() {
     var tenants =
         Instance.manager(
@@ -185,6 +187,7 @@ final class ProtectionSwitchIT {
 
   /** That load's read may have timed out, and a check would then cost another timeout. */
   @Test
+  @Tag("ci")
   void observe_thatBeginsDuringALoad_doesNotCheckIt() {
     Instance app = start(OBSERVING, "spring.data.redis.client-type=jedis");
     app.library.find("observed", () -> "Tides");
@@ -202,6 +205,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
+  @Tag("ci")
   void observe_withALockingWriter_countsWithoutWaitingForItsOwnLock() {
     Instance app =
         start(
@@ -250,6 +254,7 @@ final class ProtectionSwitchIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void switchOff_whileRedisIsFrozen_endsEveryWait(String client, CapturedOutput log) {
     String[] properties = {
       "spring.data.redis.client-type=" + client,
@@ -451,6 +456,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
+  @Tag("ci")
   void observedCacheBesideAProtectedOne_countsOnlyTheLoadsThatRun() {
     Instance app = start();
     switchOf(app).set("shelf:top", OBSERVE);
