@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.client;
 
+import dev.paddock.internal.async.CallerStack;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -187,7 +188,7 @@ public final class ClaimLoop<V> {
               "a load of the key failed a moment ago", null, config.coolDown());
     }
     if (failure != null && isConfiguredFailure(failure)) {
-      throw (RuntimeException) failure;
+      throw CallerStack.applyTo((RuntimeException) failure);
     }
     if (failure instanceof CancellationException) {
       return onCancelled();

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.async.CallerStack;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
@@ -40,7 +41,11 @@ public final class BlockingCall<K, V> extends Call<K, V> {
     }
   }
 
-  private record Failed(Throwable cause) {}
+  private record Failed(Throwable cause, Thread origin) {
+    Failed(Throwable cause) {
+      this(cause, Thread.currentThread());
+    }
+  }
 
   private static final VarHandle MAILBOX = varHandle("mailbox", QueuedStep.class);
   private static final VarHandle OUTCOME = varHandle("outcome", Object.class);
@@ -208,7 +213,8 @@ public final class BlockingCall<K, V> extends Call<K, V> {
       throw e;
     }
     if (failed.cause instanceof RuntimeException e) {
-      throw e;
+      // Keep a trace from this thread, which may lead into the caller's own fallback function.
+      throw failed.origin == thread ? e : CallerStack.applyTo(e);
     }
     throw new IllegalStateException(failed.cause);
   }
