@@ -25,6 +25,9 @@ public class OptionWording {
   public static final String OUTBOX_TERM = "the transactional outbox";
   public static final String CODEC_TERM = "the codec";
 
+  /** Spring's {@code otherwise=run-method}, which plain Java does not have. */
+  public static final String RUN_METHOD_TERM = "runMethod";
+
   public static final OptionWording PLAIN_JAVA = new OptionWording();
 
   private static final Pattern TERM_PATTERN =
@@ -59,7 +62,7 @@ public class OptionWording {
    * that is not an option is returned unchanged.
    */
   protected @Nullable String userFacingName(String term) {
-    return term.equals("overloadExceptions") ? null : term;
+    return term.equals("overloadExceptions") || term.equals(RUN_METHOD_TERM) ? null : term;
   }
 
   /** Returns sentences for the log that say how calls behave while Redis is unreachable. */

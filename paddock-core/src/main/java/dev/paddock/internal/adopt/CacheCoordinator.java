@@ -251,6 +251,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public void loadAfterMaxWait() {
+    flights.waitPolicy.loadAfterMaxWait();
+  }
+
+  @Override
   public void setUnseenDeleteAdvice(Supplier<String> setting) {
     flights.keysInDoubt.setConfirmAlwaysAdvice(setting);
   }

@@ -85,6 +85,8 @@ final class CallerResponder<K, V> {
       table.runLoaderDirectly(call, requireNonNull(call.loader));
     } else if (queued) {
       table.fallbackHandler.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
+    } else if (table.waitPolicy.loadsAfterMaxWait(call)) {
+      table.loadWithoutWaiting(call);
     } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
         && !table.fallbackHandler.hasStale(call)) {
       table.loadAlone(call, FlightMode.DEGRADED);

@@ -67,9 +67,12 @@ public final class LoadWarnings {
         () ->
             "a load took longer than usual, so a waiter runs %s beside it (a hedged load). Look for"
                 + " a slow source, an exhausted connection pool, a lock that waiters hold, or a long"
-                + " transaction that defers the put."
+                + " transaction that defers the put. Waiters keep their threads."
                 + wording.rewordOrOmit(
-                    " Waiters keep their threads, for as long as maxWait allows."));
+                    " If the method has its own bulkhead, circuit breaker or fallback, let them"
+                        + " reach it: keep maxWait short, with "
+                        + OptionWording.RUN_METHOD_TERM
+                        + "."));
   }
 
   void reportBypass(Call<?, ?> call) {
@@ -119,7 +122,11 @@ public final class LoadWarnings {
           () ->
               wording.reword("a call failed after waiting for another caller's load for maxWait = ")
                   + maxWait
-                  + ". If %s is slow but healthy, raise that limit.");
+                  + ". If %s is slow but healthy, raise that limit."
+                  + wording.rewordOrOmit(
+                      " To run the method instead of failing, set "
+                          + OptionWording.RUN_METHOD_TERM
+                          + "."));
     }
   }
 

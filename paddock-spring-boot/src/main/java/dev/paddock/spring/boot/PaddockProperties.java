@@ -256,7 +256,12 @@ public final class PaddockProperties {
     /**
      * One caller per lease runs the method alongside the slow load. The others get an exception.
      */
-    LOAD_DEGRADED
+    LOAD_DEGRADED,
+    /**
+     * The caller runs its method, as it would without Paddock, but within any load limit. This has
+     * no effect in Paddock's own manager.
+     */
+    RUN_METHOD
   }
 
   /** The settings of one cache, under {@code paddock.caches.<name>}. */
@@ -446,8 +451,7 @@ public final class PaddockProperties {
     private @Nullable ConfirmLoads confirmLoads;
 
     /**
-     * What a caller gets after max-wait: fail or load-degraded, fail by default. Outside Paddock's
-     * own manager, a caller fails only if max-wait is set, and else runs its method.
+     * What a caller gets after max-wait: fail, run-method or load-degraded, fail by default. Without max-wait, a caller runs its method. Paddock's own manager does not support run-method, and fails even without max-wait.
      */
     private @Nullable Otherwise otherwise;
 
@@ -720,9 +724,7 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code otherwise}: What a caller gets after max-wait: fail or load-degraded, fail by default.
-     * Outside Paddock's own manager, a caller fails only if max-wait is set, and else runs its
-     * method.
+     * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded, fail by default. Without max-wait, a caller runs its method. Paddock's own manager does not support run-method, and fails even without max-wait.
      */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;

@@ -4,6 +4,9 @@
  */
 package dev.paddock.spring.boot.docs;
 
+import dev.paddock.spring.boot.PaddockProperties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,7 +43,7 @@ final class ProductionChecklistIT {
   static class Caching {}
 
   static class Posts {
-    @Cacheable(cacheNames = "posts", key = "#p0")
+    @Cacheable(cacheNames = "posts", key = "#p0", unless = "#result == 'fallback'")
     public String find(String id, Supplier<String> query) {
       return query.get();
     }
@@ -56,16 +59,19 @@ final class ProductionChecklistIT {
           .withUserConfiguration(Caching.class, Posts.class)
           .withBean(PaddockListener.class, () -> this::onEvent)
           .withPropertyValues(Instance.ADOPTED, "spring.cache.redis.time-to-live=1s")
-          .withPropertyValues(checklist())
+          .withPropertyValues(propertiesUnder("## Production checklist"))
+          .withPropertyValues(propertiesUnder("### Choose `max-wait`"))
           .run(
               context -> {
                 assertThat(context.getBean(JdbcTemplate.class).getQueryTimeout()).isEqualTo(3);
                 assertThat(context.getBean(HikariDataSource.class).getConnectionTimeout())
                     .isEqualTo(3000);
                 Posts posts = context.getBean(Posts.class);
+                var settings = context.getBean(PaddockProperties.class).getCaches().get("posts");
+                assertThat(settings.getMaxWait()).hasSeconds(1);
                 assertPopularKeyIsRefreshed(posts);
                 assertEvictionStopsALoad(posts);
-                assertWaitersLeaveAHungQuery(posts);
+                assertWaitersReachTheFallback(posts);
                 assertHungRedisTimesOut(posts, redis);
               });
     }
@@ -92,27 +98,22 @@ final class ProductionChecklistIT {
     assertThat(posts.find("changed", () -> "new")).isEqualTo("new");
   }
 
-  private static void assertWaitersLeaveAHungQuery(Posts posts) {
-    HeldQuery query =
-        new HeldQuery(
-            () -> {
-              throw new QueryTimeoutException("the query timed out");
-            });
-    var calls = Stream.generate(() -> later(() -> posts.find("hung", query))).limit(20).toList();
+  /** The method has a bulkhead of one call, and a fallback for the others. */
+  private static void assertWaitersReachTheFallback(Posts posts) {
+    HeldQuery hung = new HeldQuery(() -> "post");
+    Semaphore bulkhead = new Semaphore(1);
+    Supplier<String> query = () -> bulkhead.tryAcquire() ? hung.get() : "fallback";
+    var load = later(() -> posts.find("hung", query));
+    hung.awaitRuns(1);
     try {
-      // Only the first load and its hedges may still hold a thread.
-      eventually(() -> calls.stream().filter(call -> !call.isDone()).count() == query.runs());
-      assertThat(calls)
-          .filteredOn(call -> call.isDone())
-          .hasSizeGreaterThanOrEqualTo(17)
-          .allSatisfy(
-              call ->
-                  assertThatThrownBy(call::join).hasCauseInstanceOf(FillTimeoutException.class));
+      var waiters =
+          Stream.generate(() -> later(() -> posts.find("hung", query))).limit(20).toList();
+      assertThat(waiters).extracting(CompletableFuture::join).containsOnly("fallback");
     } finally {
-      query.release();
+      hung.release();
     }
-    eventually(() -> calls.stream().allMatch(call -> call.isCompletedExceptionally()));
-    assertThat(posts.find("hung", () -> "recovered")).isEqualTo("recovered");
+    assertThat(load.join()).isEqualTo("post");
+    assertThat(posts.find("hung", () -> "uncached")).isEqualTo("post");
   }
 
   private static void assertHungRedisTimesOut(Posts posts, RedisServerProcess redis) {
@@ -127,8 +128,8 @@ final class ProductionChecklistIT {
     }
   }
 
-  /** Returns the page's first block of properties. This test runs in modules at two depths. */
-  private static String[] checklist() throws IOException {
+  /** Returns the first block of properties after a heading. This test runs in modules at two depths. */
+  private static String[] propertiesUnder(String heading) throws IOException {
     Path page =
         Stream.of("..", "../..")
             .map(root -> Path.of(root, "docs/operations/rollout.md"))
@@ -136,6 +137,7 @@ final class ProductionChecklistIT {
             .findFirst()
             .orElseThrow();
     return Files.readAllLines(page).stream()
+        .dropWhile(line -> !line.equals(heading))
         .dropWhile(line -> !line.equals("```properties"))
         .skip(1)
         .takeWhile(line -> !line.equals("```"))

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
+import dev.paddock.spring.boot.PaddockProperties.Otherwise;
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.ConfirmLoads;
@@ -62,12 +63,16 @@ public final class AdoptedOptions {
   private final String name;
   private final PaddockProperties properties;
   private final boolean hasMaxWait;
+  private final boolean runsMethodAfterWait;
   private final @Nullable Duration timeToLive;
 
   public AdoptedOptions(String name, PaddockProperties properties) {
     this.name = name;
     this.properties = properties;
-    this.hasMaxWait = perCacheOrDefault(CacheSettings::getMaxWait).isPresent();
+    Otherwise otherwise = perCacheOrDefault(CacheSettings::getOtherwise).orElse(Otherwise.FAIL);
+    this.hasMaxWait =
+        perCacheOrDefault(CacheSettings::getMaxWait).isPresent() && otherwise != Otherwise.RUN_METHOD;
+    this.runsMethodAfterWait = !hasMaxWait && otherwise != Otherwise.LOAD_DEGRADED;
     this.timeToLive = perCacheSetting(CacheSettings::getTimeToLive);
   }
 
@@ -84,8 +89,14 @@ public final class AdoptedOptions {
     return perCacheOrDefault(CacheSettings::getEnabled).orElse(true);
   }
 
+  /** Returns whether a {@code max-wait} is set that may fail a call. */
   public boolean hasMaxWait() {
     return hasMaxWait;
+  }
+
+  /** Returns whether every caller whose wait runs out goes on to run its own method. */
+  boolean runsMethodAfterWait() {
+    return runsMethodAfterWait;
   }
 
   public ConfirmLoads confirmLoads() {
@@ -134,8 +145,7 @@ public final class AdoptedOptions {
             each ->
                 !INHERITED_PROPERTIES.contains(each) && !NON_INHERITED_PROPERTIES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
-    if (!hasMaxWait) {
-      // Report "fail" as "run-method": without max-wait, a timed-out waiter runs its method.
+    if (runsMethodAfterWait) {
       settings.replace("otherwise", "fail", "run-method");
     }
     if (coordinated) {

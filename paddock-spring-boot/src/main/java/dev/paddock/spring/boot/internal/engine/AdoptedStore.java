@@ -247,6 +247,9 @@ public final class AdoptedStore {
           .coordinator()
           .setUnseenDeleteAdvice(
               () -> CacheOptions.propertyName(reported.get(), "confirm-loads=always"));
+      if (options.runsMethodAfterWait()) {
+        cache.coordinator().loadAfterMaxWait();
+      }
       if (hasDataSource) {
         cache.coordinator().reserveDbConnectionPermits();
       }

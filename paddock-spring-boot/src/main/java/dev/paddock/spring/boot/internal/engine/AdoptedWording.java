@@ -66,6 +66,7 @@ final class AdoptedWording extends PropertyWording {
   protected @Nullable String userFacingName(String term) {
     return switch (term) {
       case FALLBACK_TERM -> null;
+      case RUN_METHOD_TERM -> super.userFacingName("otherwise") + "=run-method";
       case OUTBOX_TERM -> usages.contains(CacheUsage.ADOPTED) ? super.userFacingName(term) : null;
       case CODEC_TERM -> isCoordinatedOnly() ? null : "the value serializer";
       default -> super.userFacingName(term);

@@ -62,6 +62,9 @@ final class IneffectiveProperties {
   private static final String MAX_CONCURRENT_LOADS_PROPERTY = "max-concurrent-loads";
   private static final String UNKNOWN_CACHE_MESSAGE =
       " names no cache that is known at startup; it applies only if one is created later";
+  private static final String RUN_METHOD_MESSAGE =
+      "=run-method has no effect on Paddock's own cache manager, where a caller whose wait runs"
+          + " out gets a stale value or a FillTimeoutException";
   private static final String LOAD_LIMIT_ADVICE =
       "it applies only to Paddock's own cache manager. To limit other loads, define"
           + " paddock.load-limits.<name>.permits and set paddock.defaults.load-limit=<name>";
@@ -159,6 +162,11 @@ final class IneffectiveProperties {
         verdict == null
             || verdict.equals(Verdict.UNKNOWN)
             || verdict.equals(Verdict.ADOPTED_OR_COORDINATED);
+    if (Verdict.NATIVE.equals(verdict) || (unknown && hasNativeManager)) {
+      settings.stream()
+          .filter(setting -> setting.value == PaddockProperties.Otherwise.RUN_METHOD)
+          .forEach(setting -> warnings.add(setting.nameAsWritten + RUN_METHOD_MESSAGE));
+    }
     Predicate<String> notAboutLoads =
         name ->
             !ON_OFF_PROPERTIES.contains(name)

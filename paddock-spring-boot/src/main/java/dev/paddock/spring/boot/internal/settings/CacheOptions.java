@@ -109,11 +109,7 @@ public final class CacheOptions {
           new Option<>(
               "otherwise",
               CacheSettings::getOtherwise,
-              (b, choice) ->
-                  b.otherwise(
-                      choice == PaddockProperties.Otherwise.FAIL
-                          ? Otherwise.fail()
-                          : Otherwise.loadDegraded()),
+              CacheOptions::applyOtherwise,
               CacheOptions::describeOtherwiseOption),
           new Option<>(
               "lease-time",
@@ -288,6 +284,16 @@ public final class CacheOptions {
   public static List<Class<? extends Throwable>> overloadExceptions(
       String cache, PaddockProperties properties) {
     return get(cache, properties, CacheSettings::getOverloadExceptions).orElse(List.of());
+  }
+
+  /** Skips {@code run-method}, which is no option of the builder. {@code AdoptedOptions} has it. */
+  private static void applyOtherwise(
+      CacheBuilder<Object, Object> builder, PaddockProperties.Otherwise choice) {
+    if (choice == PaddockProperties.Otherwise.FAIL) {
+      builder.otherwise(Otherwise.fail());
+    } else if (choice == PaddockProperties.Otherwise.LOAD_DEGRADED) {
+      builder.otherwise(Otherwise.loadDegraded());
+    }
   }
 
   private static String describeOtherwiseOption(CacheConfiguration<?, ?> configuration) {
