@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.client;
 
-import dev.paddock.internal.async.CallerStack;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -13,6 +12,7 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.async.CallerStack;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;

@@ -4,11 +4,11 @@
  */
 package dev.paddock.internal.load;
 
-import dev.paddock.internal.async.CallerStack;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.PaddockInterruptedException;
+import dev.paddock.internal.async.CallerStack;
 import dev.paddock.spi.StoreKey;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

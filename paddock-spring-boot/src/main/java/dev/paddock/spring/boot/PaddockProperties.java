@@ -451,7 +451,9 @@ public final class PaddockProperties {
     private @Nullable ConfirmLoads confirmLoads;
 
     /**
-     * What a caller gets after max-wait: fail, run-method or load-degraded, fail by default. Without max-wait, a caller runs its method. Paddock's own manager does not support run-method, and fails even without max-wait.
+     * What a caller gets after max-wait: fail, run-method or load-degraded, fail by default.
+     * Without max-wait, a caller runs its method. Paddock's own manager does not support
+     * run-method, and fails even without max-wait.
      */
     private @Nullable Otherwise otherwise;
 
@@ -724,7 +726,9 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded, fail by default. Without max-wait, a caller runs its method. Paddock's own manager does not support run-method, and fails even without max-wait.
+     * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded, fail
+     * by default. Without max-wait, a caller runs its method. Paddock's own manager does not
+     * support run-method, and fails even without max-wait.
      */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;

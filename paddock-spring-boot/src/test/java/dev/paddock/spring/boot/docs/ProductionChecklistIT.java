@@ -4,9 +4,6 @@
  */
 package dev.paddock.spring.boot.docs;
 
-import dev.paddock.spring.boot.PaddockProperties;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.paddock.CacheEvent;
-import dev.paddock.FillTimeoutException;
 import dev.paddock.PaddockListener;
+import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -23,6 +20,8 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -128,7 +127,9 @@ final class ProductionChecklistIT {
     }
   }
 
-  /** Returns the first block of properties after a heading. This test runs in modules at two depths. */
+  /**
+   * Returns the first block of properties after a heading. This test runs in modules at two depths.
+   */
   private static String[] propertiesUnder(String heading) throws IOException {
     Path page =
         Stream.of("..", "../..")

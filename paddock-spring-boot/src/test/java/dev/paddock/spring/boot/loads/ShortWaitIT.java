@@ -85,8 +85,14 @@ final class ShortWaitIT {
   void runMethod_behindAHungLoad_runsTheMethodAndReportsNoFailure(CacheKind kind) {
     try (Instance app = start(kind, RUN_METHOD);
         EngineLog log = new EngineLog()) {
-      for (Shape shape :
-          kind == CacheKind.LETTUCE ? List.of(Shape.values()) : List.of(Shape.PLAIN, Shape.SYNC)) {
+      // The coordinated cache serializes sync methods with a lock of its own.
+      List<Shape> shapes =
+          switch (kind) {
+            case COORDINATED -> List.of(Shape.PLAIN);
+            case CUSTOM_WRITER -> List.of(Shape.PLAIN, Shape.SYNC);
+            default -> List.of(Shape.values());
+          };
+      for (Shape shape : shapes) {
         assertThat(besideHungLoad(query -> shape.read(app.library, id + shape, query)))
             .as("%s", shape)
             .isEqualTo("own");

@@ -16,6 +16,7 @@ import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.settings.InactiveAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -36,6 +38,7 @@ import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ByteArrayResource;
 
 /** Properties and environment variables as people type them. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -155,6 +158,26 @@ final class TypedPropertiesIT {
             "Ignoring PADDOCK_CACHES_USER_ROLES_TIME_TO_LIVE")
         .doesNotContain("secret", "PADDOCK_DEFAULTS_MAX_WAIT has", "COMMANDTIMEOUT", "PERMITS")
         .doesNotContain("TRUSTEDADVICE", "PAUSE", "SERVICE_HOST", "REDIS_PASSWORD");
+  }
+
+  @Test
+  void cacheName_withAnEscapedColonInYaml_isAnsweredWithAKeyThatWorks(CapturedOutput log) {
+    ApplicationContextRunner orders = runner("spring.cache.cache-names=app:orders");
+    with(orders, yaml("paddock.caches[app\\:orders].max-wait: 2s"))
+        .run(context -> assertThat(context).hasNotFailed());
+    String key = "\"[app:orders]\":";
+    assertThat(log).contains("in YAML the key " + key);
+
+    with(orders, yaml("paddock.caches:\n  " + key + "\n    max-wait: 2s"))
+        .run(context -> assertThat(of(context, "app:orders").maxWait()).hasSeconds(2));
+  }
+
+  private static Map<String, Object> yaml(String text) {
+    var reader = new YamlPropertiesFactoryBean();
+    reader.setResources(new ByteArrayResource(text.getBytes(StandardCharsets.UTF_8)));
+    Map<String, Object> values = new HashMap<>();
+    reader.getObject().forEach((name, value) -> values.put(name.toString(), value));
+    return values;
   }
 
   @Test

@@ -4,12 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-import dev.paddock.spring.boot.PaddockProperties.Otherwise;
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.PaddockProperties.Otherwise;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,7 +71,8 @@ public final class AdoptedOptions {
     this.properties = properties;
     Otherwise otherwise = perCacheOrDefault(CacheSettings::getOtherwise).orElse(Otherwise.FAIL);
     this.hasMaxWait =
-        perCacheOrDefault(CacheSettings::getMaxWait).isPresent() && otherwise != Otherwise.RUN_METHOD;
+        perCacheOrDefault(CacheSettings::getMaxWait).isPresent()
+            && otherwise != Otherwise.RUN_METHOD;
     this.runsMethodAfterWait = !hasMaxWait && otherwise != Otherwise.LOAD_DEGRADED;
     this.timeToLive = perCacheSetting(CacheSettings::getTimeToLive);
   }

@@ -267,7 +267,9 @@ final class IneffectiveProperties {
                 + cache
                 + "\": write "
                 + CacheOptions.bracketedPrefix(cache)
-                + ".*");
+                + ".* in a properties file, or in YAML the key "
+                + CacheOptions.yamlKey(cache)
+                + " under paddock.caches");
         return;
       }
     }

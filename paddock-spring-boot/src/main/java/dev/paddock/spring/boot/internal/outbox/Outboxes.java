@@ -73,6 +73,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final ProtectionContext protection;
   private final OutboxSettings settings;
   private final String baseName;
+  private final String nameForNativeCaches;
   private final Relays.TableSettings tableSettings;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> openOutboxes = new ConcurrentHashMap<>();
@@ -92,6 +93,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     this.protection = protection;
     this.settings = settings;
     this.baseName = Objects.requireNonNullElse(settings.getName(), applicationName);
+    // Replace a blank name only here. For adopted caches it is valid, and stored rows may have it.
+    this.nameForNativeCaches = baseName.isBlank() ? applicationName : baseName;
     Map<String, DataSource> sources = new LinkedHashMap<>();
     sources.put(
         Objects.requireNonNullElse(settings.getDataSource(), "(default)"),
@@ -159,7 +162,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               beans.registerDependentBean(name, BEAN_NAME);
               protection.adoption().adopt(manager);
             });
-    nativeCacheManagers().forEach(own -> own.useOutbox(open(baseName, own.paddock(), null, null)));
+    nativeCacheManagers()
+        .forEach(own -> own.useOutbox(open(nameForNativeCaches, own.paddock(), null, null)));
     protection.adoption().setStoreListener(this::outboxOpenerFor);
     Beans.existingSingletons(beans, ConfigurableTransactionManager.class)
         .forEach(OutboxHooks::addTransactionListener);

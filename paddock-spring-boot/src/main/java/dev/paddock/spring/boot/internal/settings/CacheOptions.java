@@ -434,6 +434,11 @@ public final class CacheOptions {
     return bracketedPrefix("paddock.caches", cache);
   }
 
+  /** Returns a cache's name as a YAML key, which needs quotes but no escaped colons or spaces. */
+  public static String yamlKey(String cache) {
+    return "\"[" + cache.replace("\\", "\\\\").replace("\"", "\\\"") + "]\":";
+  }
+
   private static String bracketedPrefix(String map, String key) {
     StringBuilder text = new StringBuilder(map + "[");
     for (int i = 0; i < key.length(); i++) {

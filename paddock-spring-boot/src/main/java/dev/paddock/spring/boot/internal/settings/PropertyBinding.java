@@ -42,13 +42,14 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Binds {@link PaddockProperties} leniently. It accepts {@code early-refresh=true}, and lets
- * environment variables configure a cache of any name. It warns of numbers without a unit and of
- * variables that set nothing.
+ * Binds {@link PaddockProperties} leniently. It accepts {@code early-refresh=true}, treats a blank
+ * value as unset, and lets environment variables configure a cache of any name. It warns of missing
+ * and misplaced units, and of variables and system properties that set nothing.
  */
 public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
   private static final String CACHE_VARIABLE_PREFIX = "PADDOCK_CACHES_";
@@ -62,6 +63,18 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       Pattern.compile(
           "PADDOCK_(REDIS_(URI|PASSWORD|SERVER)|SERVERS|ETCD|POSTGRES|MYSQL|PGBOUNCER|GRADLE"
               + "|CHROMIUM|PROMTOOL|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
+
+  /** Matches the system properties of builds and of the testkit. */
+  private static final Pattern UNRELATED_SYSTEM_PROPERTIES =
+      Pattern.compile(
+          "paddock\\.(version|tier|selectedOnly|clientVersions|schedule\\..*|(.*\\.)?seed)");
+
+  /**
+   * The last name elements of the texts that may be empty: {@code key-prefix} and {@code
+   * load-limit}, where that overrides a default, and the names that are part of stored data.
+   */
+  private static final Set<String> TEXTS_THAT_MAY_BE_BLANK =
+      Set.of("keyprefix", "loadlimit", "nameprefix", "name");
 
   private static final Map<String, Double> EARLY_REFRESH_BY_KEYWORD =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
@@ -123,6 +136,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
     private final Set<String> variablesQueriedBySpring = new HashSet<>();
 
+    private final Set<ConfigurationPropertyName> namesQueriedBySpring = new HashSet<>();
+
     private @Nullable PaddockProperties properties;
 
     /** Whether the properties bean was bound before, which makes this binding a refresh. */
@@ -144,6 +159,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       if (instance != null && instance.get() instanceof PaddockProperties root) {
         properties = root;
         CacheSettingsMap.of(root).refreshedBySpringCloud = isSpringCloudRefresh();
+      }
+      if (isBindingPaddockProperties()) {
+        namesQueriedBySpring.add(name);
       }
       if (properties != null) {
         variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.UNIFORM));
@@ -169,16 +187,52 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           : environment.resolvePlaceholders(property.getValue().toString());
     }
 
+    private boolean isBlank(ConfigurationPropertyName name, BindContext context) {
+      ConfigurationProperty property = context.getConfigurationProperty();
+      return isBindingPaddockProperties()
+          && property != null
+          && name.equals(property.getName())
+          && currentPropertyText(context).isBlank();
+    }
+
+    private void checkUnit(ConfigurationPropertyName name, String text, Object value) {
+      String shown = environmentVariableName == null ? name.toString() : environmentVariableName;
+      String warning = missingUnitWarning(shown, text, value.getClass());
+      if (warning != null) {
+        warnings.add(warning);
+      } else if (value instanceof Double && text.toLowerCase(Locale.ROOT).endsWith("d")) {
+        // Java's parser takes a final "d" for the suffix of a double literal.
+        warnings.add(
+            "%s=%s is read as %s, because it is %s, not a duration. Remove the unit."
+                .formatted(
+                    shown,
+                    text,
+                    value,
+                    isEarlyRefresh(name) ? "a factor" : "a fraction of the TTL, such as 0.8"));
+      }
+    }
+
+    private static boolean isEarlyRefresh(ConfigurationPropertyName name) {
+      return name.getLastElement(Form.UNIFORM).equals("earlyrefresh");
+    }
+
     @Override
     public @Nullable Object onSuccess(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
+      if (result instanceof List && isBlank(name, context)) {
+        return super.onSuccess(name, target, context, new ArrayList<>());
+      }
+      if (result instanceof String
+          && isBlank(name, context)
+          && !name.isLastElementIndexed()
+          && !TEXTS_THAT_MAY_BE_BLANK.contains(name.getLastElement(Form.UNIFORM))) {
+        return null;
+      }
       if (isBindingPaddockProperties()
-          && (result instanceof Duration || result instanceof DataSize)) {
-        String shown = environmentVariableName == null ? name.toString() : environmentVariableName;
-        String warning = missingUnitWarning(shown, currentPropertyText(context), result.getClass());
-        if (warning != null) {
-          warnings.add(warning);
-        }
+          && (result instanceof Duration
+              || result instanceof DataSize
+              || result instanceof Double)) {
+        checkUnit(name, currentPropertyText(context).strip(), result);
       }
       // Reject overload-exceptions that are not Throwables, because Spring accepts any class.
       if (isBindingPaddockProperties()
@@ -198,8 +252,12 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     public @Nullable Object onFailure(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
         throws Exception {
+      if (isBlank(name, context) && !name.isLastElementIndexed()) {
+        suppressUnboundError(name, target, context);
+        return null;
+      }
       Double beta =
-          isBindingPaddockProperties() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
+          isBindingPaddockProperties() && isEarlyRefresh(name)
               ? EARLY_REFRESH_BY_KEYWORD.get(
                   currentPropertyText(context).strip().toLowerCase(Locale.ROOT))
               : null;
@@ -246,12 +304,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         BindContext context,
         @Nullable Object result)
         throws Exception {
-      ConfigurationProperty property = context.getConfigurationProperty();
-      if (isBindingPaddockProperties()
-          && result == null
-          && property != null
-          && name.equals(property.getName())
-          && currentPropertyText(context).isBlank()) {
+      if (result == null && isBlank(name, context)) {
         suppressUnboundError(name, target, context);
       }
       try {
@@ -273,7 +326,33 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         if (!beanAlreadyBound.getAndSet(true)) {
           caches.hasReadEnvironment = true;
           readEnvironmentVariables(caches, context.getSources());
+          checkSystemProperties(context.getSources());
           warnings.forEach(log);
+        }
+      }
+    }
+
+    /** Warns of unknown system properties, which Spring Boot exempts from its own check. */
+    private void checkSystemProperties(Iterable<ConfigurationPropertySource> sources) {
+      for (ConfigurationPropertySource source : sources) {
+        if (source.getUnderlyingSource() instanceof EnumerablePropertySource<?> system
+            && system
+                .getName()
+                .equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME)) {
+          for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
+            if (name.startsWith("paddock.")
+                && !namesQueriedBySpring.contains(
+                    ConfigurationPropertyName.adapt(
+                        name.replaceFirst("(\\[\\d+]|\\.\\d+)$", ""), '.'))
+                && !UNRELATED_SYSTEM_PROPERTIES.matcher(name).matches()
+                && !isUsedInPlaceholder(name, sources)) {
+              warnings.add(
+                  "The system property "
+                      + Logs.escape(name)
+                      + " has no effect, because it names no property. Check its spelling, as in"
+                      + " paddock.defaults.protection or paddock.caches.<name>.protection.");
+            }
+          }
         }
       }
     }
@@ -328,6 +407,11 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
               new Binder(new MapConfigurationPropertySource(alone))
                   .bind("cache", Bindable.of(CacheSettings.class), handler);
           if (!bound.isBound()) {
+            // The variable is either blank, or names no property if the cache's name ends here.
+            if (handler.namesQueriedBySpring.contains(
+                ConfigurationPropertyName.adapt("cache." + property, '.'))) {
+              return true;
+            }
             continue;
           }
           if (!isOverridden(cache, property, caches, higherSources)) {

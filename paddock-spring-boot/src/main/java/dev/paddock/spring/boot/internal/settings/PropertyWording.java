@@ -48,7 +48,7 @@ public class PropertyWording extends OptionWording {
     return switch (term) {
       case PERMITS_TERM ->
           CacheOptions.get(cacheName.get(), properties, CacheSettings::getLoadLimit)
-              .map(limit -> CacheOptions.mapEntryPrefix("paddock.load-limits", limit) + ".permits")
+              .map(limit -> LoadLimits.prefixOf(limit) + ".permits")
               .orElse(term);
       case FALLBACK_TERM -> FALLBACK_TERM + " in a PaddockCacheCustomizer";
       case OUTBOX_TERM -> OUTBOX_TERM + " (paddock.outbox.enabled=true)";

@@ -1,0 +1,154 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.spring.boot.LoadLimitSettings;
+import dev.paddock.spring.boot.OutboxSettings;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.PaddockProperties.LeaseSettings;
+import dev.paddock.spring.boot.internal.settings.PropertyBinding;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/** Binds the properties alone, without the rest of the application. */
+@ExtendWith(OutputCaptureExtension.class)
+final class PropertyBindingTest {
+  @EnableConfigurationProperties(PaddockProperties.class)
+  static class OnlyProperties {}
+
+  /** A source replaces the JVM's own of the same name. */
+  private static PaddockProperties bind(PropertySource<?>... sources) {
+    try (var context = new AnnotationConfigApplicationContext()) {
+      Stream.of(sources).forEach(context.getEnvironment().getPropertySources()::addLast);
+      context.register(OnlyProperties.class, PropertyBinding.class);
+      context.refresh();
+      return context.getBean(PaddockProperties.class);
+    }
+  }
+
+  private static PropertySource<?> file(Map<String, Object> values) {
+    return new MapPropertySource("file", values);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " ", "${UNSET_VARIABLE:}"})
+  void everyProperty_blank_hasItsDefault(String blank) {
+    Map<String, Object> values = new HashMap<>();
+    Map.of(
+            "paddock.", PaddockProperties.class,
+            "paddock.defaults.", CacheSettings.class,
+            "paddock.leases.", LeaseSettings.class,
+            "paddock.outbox.", OutboxSettings.class,
+            "paddock.load-limits.database.", LoadLimitSettings.class)
+        .forEach(
+            (prefix, type) ->
+                Stream.of(BeanUtils.getPropertyDescriptors(type))
+                    .filter(property -> property.getWriteMethod() != null)
+                    .map(property -> DataObjectPropertyName.toDashedForm(property.getName()))
+                    .forEach(name -> values.put(prefix + name, blank)));
+    Stream.of(
+            "defaults.key-prefix",
+            "defaults.load-limit",
+            "defaults.overload-exceptions",
+            "leases.name-prefix",
+            "outbox.name")
+        .forEach(meaningful -> values.remove("paddock." + meaningful));
+
+    PaddockProperties bound = bind(file(values));
+
+    assertThat(values).hasSizeGreaterThan(50);
+    assertThat(bound).usingRecursiveComparison().isEqualTo(bind());
+  }
+
+  @Test
+  void emptyValue_thatHasAMeaning_isKept() {
+    PaddockProperties bound =
+        bind(
+            file(
+                Map.of(
+                    "paddock.caches.posts.key-prefix", "",
+                    "paddock.caches.posts.load-limit", "",
+                    "paddock.caches.posts.overload-exceptions", "",
+                    "paddock.outbox.name", "")));
+
+    CacheSettings posts = bound.getCaches().get("posts");
+    assertThat(posts.getKeyPrefix()).isEmpty();
+    assertThat(posts.getLoadLimit()).isEmpty();
+    assertThat(posts.getOverloadExceptions()).isEmpty();
+    assertThat(bound.getOutbox().getName()).isEmpty();
+  }
+
+  @Test
+  void cacheVariable_blank_isNotCalledMisspelled(CapturedOutput log) {
+    bind(
+        new SystemEnvironmentPropertySource(
+            "systemEnvironment",
+            Map.of("PADDOCK_CACHES_USER_ROLES_MAX_WAIT", "", "PADDOCK_CACHES_POSTS_MAX_WIAT", "")));
+
+    assertThat(log).contains("POSTS_MAX_WIAT has no effect").doesNotContain("USER_ROLES");
+  }
+
+  @Test
+  void systemProperties_thatSetNothing_areNamedWithoutTheirValues(CapturedOutput log) {
+    bind(
+        new MapPropertySource(
+            "systemProperties",
+            Map.of(
+                "paddock.protection", "secret",
+                "paddock.caches.posts.max-wiat", "secret",
+                "paddock.defaults.maxWait", "1s",
+                "paddock.caches[app:orders].max-wait", "1s",
+                "paddock.caches.userRoles.max_wait", "1s",
+                "paddock.load-limits.main-db.permits", "2",
+                "paddock.trusted-advice[0]", "com.example.Advice",
+                "paddock.pause", "1s",
+                "paddock.version", "1.0")),
+        file(Map.of("paddock.defaults.cool-down", "${paddock.pause}")));
+
+    assertThat(log.getAll().lines().filter(line -> line.contains("has no effect")))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("system property paddock.caches.posts.max-wiat "),
+            line -> assertThat(line).contains("system property paddock.protection "));
+    assertThat(log).doesNotContain("secret");
+  }
+
+  @Test
+  void fractions_writtenAsDays_keepTheirValueAndGetAWarning(CapturedOutput log) {
+    PaddockProperties bound =
+        bind(
+            file(
+                Map.of(
+                    "paddock.caches.posts.early-refresh-at", "1d",
+                    "paddock.caches.posts.early-refresh", "2D",
+                    "paddock.caches.posts.jitter", "0.5d",
+                    "paddock.caches.users.early-refresh-at", "0.8",
+                    "paddock.caches.users.time-to-live", "1d")));
+
+    assertThat(bound.getCaches().get("posts").getEarlyRefreshAt()).isEqualTo(1.0);
+    assertThat(log)
+        .contains(
+            "posts.early-refresh-at=1d is read as 1.0, because it is a fraction",
+            "posts.early-refresh=2D is read as 2.0, because it is a factor",
+            "posts.jitter=0.5d is read as 0.5")
+        .doesNotContain("users");
+  }
+}
