@@ -1,8 +1,8 @@
 // Saves the runs as an HTML page or as a picture.
+import { headline, titleOf } from './captions.js';
 import { css } from './charts.js';
 import { h, present } from './dom.js';
 import { experiments, planText } from './experiments.js';
-import { headline } from './model.js';
 
 /** @import { Settings } from './experiments.js' */
 /** @import { Side } from './side.js' */
@@ -45,7 +45,7 @@ export async function toHtml(sides, history, fragment) {
 <html lang="en" data-state="idle"><head><meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Paddock lab: ${runs.a.settings.experiment} and ${runs.b.settings.experiment}</title>
+<title>Paddock lab: ${titleOf(runs.a.settings.experiment)} | ${titleOf(runs.b.settings.experiment)}</title>
 <style>${style}</style></head><body><div id="app"></div>
 <script type="application/json" id="paddock-export">${json}</script>
 <script>${js.replaceAll('</script', '<\\/script')}</script></body></html>
@@ -90,10 +90,11 @@ export function toPng(sides) {
       ctx.fillText(line, x, y);
       y += size * 1.5;
     };
-    text(`${side.name.toUpperCase()}  ${model.settings.experiment}`, 700, 17, '--ink');
+    text(`${side.name.toUpperCase()}  ${titleOf(model.settings.experiment)}`, 700, 17, '--ink');
     text(planText(model.settings), 400, 12, '--ink-soft');
     if (model.row) {
-      text(`${headline(model.row)}: ${model.row.observed}`, 600, 13, model.row.met ? '--accepted-ink' : '--refused-ink');
+      const result = headline(model.row);
+      text(`${result.text} (${model.row.observed})`, 600, 13, result.good ? '--accepted-ink' : '--refused-ink');
     }
     for (const each of side.element.querySelectorAll('.chart')) {
       const [canvas] = plotsIn(each);

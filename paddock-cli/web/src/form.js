@@ -1,4 +1,5 @@
 // The form with the settings of one side.
+import { titleOf } from './captions.js';
 import { h, present } from './dom.js';
 import { experimentOf, experiments, limitsSource, reads } from './experiments.js';
 import { CHOICES, hasRelease, topologiesOf } from './settings.js';
@@ -36,7 +37,7 @@ export class SettingsForm {
     for (const label of new Set(experiments.map((e) => e.workload))) {
       const options = experiments.filter((e) => e.workload === label);
       if (options.length) {
-        experiment.append(h('optgroup', { label }, ...options.map((e) => h('option', { value: e.name }, e.name === 'free' ? 'free: choose all' : e.name))));
+        experiment.append(h('optgroup', { label }, ...options.map((e) => h('option', { value: e.name }, titleOf(e.name)))));
       }
     }
     this.controls.experiment = experiment;

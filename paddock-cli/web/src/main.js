@@ -1,5 +1,6 @@
 import 'uplot/dist/uPlot.min.css';
 import './style.css';
+import { headline, titleOf } from './captions.js';
 import { drawKey } from './charts.js';
 import { h } from './dom.js';
 import { FREE, experiments, reads, setExperiments } from './experiments.js';
@@ -156,14 +157,14 @@ function remember(side) {
   showHistory();
 }
 
-const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99', 'max', 'Redis cmds', 'expected', 'observed', 'met'];
+const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99', 'max', 'Redis cmds', 'expected', 'observed', 'outcome'];
 
 function showHistory() {
   const body = document.getElementById('history');
   document.getElementById('history-section').hidden = history.length === 0;
   body.replaceChildren(
     ...history.map(({ settings, row, measured }, i) => {
-      const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, row.name);
+      const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, titleOf(row.name));
       again.addEventListener('click', (e) => {
         e.preventDefault();
         if (busy) return;
@@ -171,15 +172,16 @@ function showHistory() {
         sides.a.change('experiment', settings.experiment);
         document.getElementById('side-a').scrollIntoView();
       });
+      const { text, good } = headline(row);
       const cells = [
         [`${i + 1}`, 'num'],
-        [exported ? row.name : again, 'name'],
+        [exported ? titleOf(row.name) : again, 'name'],
         ...[row.loads, row.mostLoadsAtOnce, row.staleAnswers, row.waitMillis.p50, row.waitMillis.p99, row.waitMillis.max, row.redisCommands].map((value) =>
           measured ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
         ),
         [row.expected, 'text'],
         [row.observed, 'text'],
-        [row.met ? '✓ yes' : '✗ no', row.met ? 'yes' : 'no'],
+        [text, good ? 'yes' : 'no'],
       ];
       return h('tr', {}, ...cells.map(([value, kind], column) => h('td', { class: kind, 'data-label': COLUMNS[column] }, value)));
     }),

@@ -12,16 +12,6 @@ export function milliseconds(ms) {
   return Math.abs(ms) >= 10_000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms)} ms`;
 }
 
-/**
- * The verdict of a run in a few words.
- * @param {{met: boolean, coldStart?: {missedTarget: ?string}}} row
- * @returns {string}
- */
-export function headline(row) {
-  if (!row.met) return '✗ Not as expected';
-  return row.coldStart?.missedTarget ? '✓ As expected, apart from timing' : '✓ As expected';
-}
-
 export class RunModel {
   /** A run that reads has callers in processes; one about leases has holders only. */
   constructor(settings, reads = true) {

@@ -1,10 +1,10 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
-import { captionOf } from './captions.js';
+import { captionOf, headline, titleOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
 import { experimentOf, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
-import { RunModel, headline } from './model.js';
+import { RunModel } from './model.js';
 import { topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
 
@@ -53,7 +53,7 @@ function preview(side, outcome, loads) {
     h('h3', {}, `What Run ${side} will show`),
     h('p', { class: 'outcome' }, outcome),
     h('p', {}, `The run uses real ${loads ? 'JVMs and a real Redis' : 'Redis servers'}, which the lab starts on this machine. The results appear here:`),
-    h('ul', {}, ...['A verdict says whether the run went as expected.', ...parts].map((part) => h('li', {}, part))),
+    h('ul', {}, ...['A headline says how the run ended.', ...parts].map((part) => h('li', {}, part))),
   ];
 }
 
@@ -107,14 +107,15 @@ export class Side {
     this.element = h(
       'section',
       { class: 'side', id: `side-${this.name}`, 'aria-label': `Run ${upper}` },
-      h('header', { class: 'side-head' }, h('h2', {}, h('span', { class: 'letter' }, upper), h('span', { class: 'name' })), this.status),
+      h('header', { class: 'side-head' }, h('h2', {}, h('span', { class: 'letter' }, upper), h('span', { class: 'title' }), h('code', { class: 'name' })), this.status),
       this.summary,
       this.settingsElement,
       this.preview,
       this.verdict,
       this.charts,
     );
-    this.title = present(this.element.querySelector('.name'));
+    this.title = present(this.element.querySelector('.title'));
+    this.identifier = present(this.element.querySelector('.name'));
     this.lanes = new Lanes(this.lanesElement, (/** @type {string} */ text) => (this.readout.textContent = text));
     this.source = new SourceChart(this.sourceElement);
     this.answers = new AnswerChart(this.answersElement);
@@ -155,7 +156,8 @@ export class Side {
   sync() {
     const s = this.settings;
     const { setup, outcome } = captionOf(s, experiments);
-    this.title.textContent = s.experiment;
+    this.title.textContent = titleOf(s.experiment);
+    this.identifier.textContent = s.experiment;
     this.summary.textContent = setup;
     this.preview.replaceChildren(...preview(this.name.toUpperCase(), outcome, reads(s)));
     if (this.form) this.form.show(s);
@@ -201,8 +203,9 @@ export class Side {
     /** @type {(label: string, value: string | number, name: string, unit?: string) => HTMLElement} */
     const figure = (label, value, name, unit) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${value}`, unit ? ' ' : '', unit ? h('small', {}, unit) : ''));
     const waits = row.waitMillis;
+    const { text, good } = headline(row);
     this.verdict.replaceChildren(
-      h('p', { class: row.met ? 'met yes' : 'met no' }, h('b', {}, headline(row)), ' ', h('span', { class: 'observed' }, row.observed)),
+      h('p', { class: good ? 'met yes' : 'met no' }, h('b', {}, text), ' ', h('span', { class: 'observed' }, row.observed)),
       h('p', { class: 'expected' }, h('span', {}, 'Expected: '), row.expected),
       !model.isMeasured()
         ? ''

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { RunModel, headline, kindOf, niceWidth, pack, steps } from '../src/model.js';
+import { RunModel, kindOf, niceWidth, pack, steps } from '../src/model.js';
 import { DEFAULTS, fromFragment, toFragment, toPlan } from '../src/settings.js';
 
 const free = { ...DEFAULTS, experiment: 'free', processes: 3, strategy: 'lock', release: 'del', fault: 'kill' };
@@ -118,12 +118,6 @@ test('a lease that is renewed after it seemed to run out was in doubt, and is no
   };
   assert.deepEqual(after('ran out'), [['lease', 'doubted'], 0]);
   assert.deepEqual(after('INVALIDATED'), [['lease', 'expiring', 'lost'], 3000]);
-});
-
-test('a missed timing target shows in the headline', () => {
-  assert.equal(headline({ met: true }), '✓ As expected');
-  assert.equal(headline({ met: true, coldStart: { missedTarget: '80 %' } }), '✓ As expected, apart from timing');
-  assert.equal(headline({ met: false, coldStart: { missedTarget: '80 %' } }), '✗ Not as expected');
 });
 
 test('a stalled source has signs, and is not shown as a paused process', () => {

@@ -137,9 +137,14 @@ final class LabPageIT {
     assertThat(text("#side-a .expected")).isEqualTo("Expected: " + row.get("expected"));
     boolean slow =
         row.get("coldStart") instanceof Map<?, ?> cold && cold.get("missedTarget") != null;
-    String met = slow ? "✓ As expected, apart from timing" : "✓ As expected";
-    assertThat(text("#side-a .met b"))
-        .isEqualTo(Boolean.TRUE.equals(row.get("met")) ? met : "✗ Not as expected");
+    boolean met = Boolean.TRUE.equals(row.get("met"));
+    String headline = text("#side-a .met b");
+    assertThat(headline.equals("✗ Not as expected")).as(headline).isEqualTo(!met);
+    assertThat(headline.endsWith("; timing target missed")).as(headline).isEqualTo(met && slow);
+    if (met && headline.matches("\\d.*")) {
+      assertThat(headline).startsWith(row.get("loads") + " load");
+    }
+    assertThat(text("#history tr:last-child td:last-child")).isEqualTo(headline);
     List<Map<String, Object>> marks = marks(run);
     Map<?, ?> counts =
         Objects.requireNonNull((Map<?, ?>) browser.evaluate("paddockLab.counts('a')"));
@@ -192,7 +197,8 @@ final class LabPageIT {
     for (String name : List.of("p50", "p99", "max")) {
       assertThat(text("[data-figure=" + name + "]")).isEqualTo(waits.get(name) + " ms");
     }
-    assertThat(text("#history tr:last-child td.name")).isEqualTo(row.get("name"));
+    assertThat(text("#history tr:last-child td.name")).isEqualTo(text("#side-a .title"));
+    assertThat(text("#side-a .name")).isEqualTo(row.get("name"));
   }
 
   /** All that the page offers, on one server where that will do. */
@@ -287,6 +293,9 @@ final class LabPageIT {
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
 
     assertThat(text("#side-a .name")).isEqualTo(experiment);
+    assertThat(text("#side-a .title"))
+        .matches("[A-Z].* .*")
+        .isEqualTo(text("#experiment-a option:checked"));
     assertThat(showsPreview()).isTrue();
     assertThat(text("#side-a .summary")).matches("[A-Z0-9].*[.]");
     assertThat(text("#side-a .outcome")).matches("[A-Z].*[.]");
