@@ -11,6 +11,7 @@ import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Numbers;
 import dev.paddock.internal.Checks;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -189,12 +190,8 @@ public final class AdviseCommand implements Callable<Integer> {
     if (metrics != null) {
       PrometheusScrape scrape;
       String name;
-      try {
-        scrape =
-            PrometheusScrape.decode(
-                metrics.equals("-")
-                    ? System.in.readAllBytes()
-                    : Files.readAllBytes(Path.of(metrics)));
+      try (InputStream file = metrics.equals("-") ? null : Files.newInputStream(Path.of(metrics))) {
+        scrape = new PrometheusScrape(file == null ? System.in : file);
         name = selectCache(scrape);
         metered = rate == null ? requestRateOf(scrape, name) : UNKNOWN;
       } catch (IOException e) {

@@ -4,10 +4,8 @@
  */
 package dev.paddock.cli.advise;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,35 +20,41 @@ final class PrometheusScrape {
   private static final String UPTIME_METRIC = "process_uptime_seconds";
   private static final String LOAD_BUCKET_METRIC = "paddock_load_seconds_bucket";
   private static final String READ_METRIC = "paddock_read_total";
+  private static final int MAX_KEPT_CHARS = 10_000_000;
 
   private final List<Sample> samples = new ArrayList<>();
+  private int keptChars;
 
-  /** Parses a scrape. Throws {@link IllegalArgumentException} at the first invalid line. */
-  PrometheusScrape(List<String> lines) {
+  /**
+   * Reads a scrape of any size, and keeps only the series that it needs. Throws {@link
+   * IllegalArgumentException} at the first invalid line.
+   */
+  PrometheusScrape(InputStream in) throws IOException {
     Set<String> series = new HashSet<>();
-    for (int i = 0; i < lines.size(); i++) {
-      String line = lines.get(i).strip();
-      if (line.isEmpty() || line.startsWith("#")) {
-        continue;
+    LineReader lines = new LineReader(in);
+    try {
+      for (String line = lines.next(); line != null; line = lines.next()) {
+        add(line.strip(), series);
       }
-      try {
-        add(Sample.parse(line), series);
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("line " + (i + 1) + " " + e.getMessage(), e);
-      }
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("line " + lines.lineNumber() + " " + e.getMessage(), e);
     }
   }
 
-  /** Decodes UTF-8, or UTF-16 with a byte-order mark, which PowerShell's redirection writes. */
-  static PrometheusScrape decode(byte[] bytes) {
-    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    String text = new String(bytes, mark == 0xFEFF || mark == 0xFFFE ? UTF_16 : UTF_8);
-    return new PrometheusScrape(text.replaceFirst("^\uFEFF", "").lines().toList());
-  }
-
-  private void add(Sample sample, Set<String> series) {
+  private void add(String line, Set<String> series) {
+    if (line.isEmpty() || line.startsWith("#")) {
+      return;
+    }
+    Sample sample = Sample.parse(line);
     if (!List.of(READ_METRIC, LOAD_BUCKET_METRIC, UPTIME_METRIC).contains(sample.name())) {
       return;
+    }
+    keptChars += line.length();
+    if (keptChars > MAX_KEPT_CHARS) {
+      throw new IllegalArgumentException(
+          "exceeds the limit of 10 MB for Paddock's read and load series: keep only those of one"
+              + " cache, and "
+              + UPTIME_METRIC);
     }
     if (!Double.isFinite(sample.value()) || sample.value() < 0) {
       throw new IllegalArgumentException("has the impossible value " + sample.value());

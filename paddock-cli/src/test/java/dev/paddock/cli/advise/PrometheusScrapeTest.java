@@ -7,6 +7,15 @@ package dev.paddock.cli.advise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -16,6 +25,33 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class PrometheusScrapeTest {
+  private static PrometheusScrape parse(List<String> lines) {
+    return parse(lines.iterator());
+  }
+
+  /** Passes the lines on as they are read, so that a large scrape is never in memory. */
+  private static PrometheusScrape parse(Iterator<String> lines) {
+    @SuppressWarnings("JdkObsolete") // SequenceInputStream takes no iterator.
+    Enumeration<InputStream> parts =
+        new Enumeration<>() {
+          @Override
+          public boolean hasMoreElements() {
+            return lines.hasNext();
+          }
+
+          @Override
+          public InputStream nextElement() {
+            return new ByteArrayInputStream(
+                (lines.next() + "\r\n").getBytes(StandardCharsets.UTF_8));
+          }
+        };
+    try (InputStream in = new SequenceInputStream(parts)) {
+      return new PrometheusScrape(in);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private static String pick(Random random, String... choices) {
     return choices[random.nextInt(choices.length)];
   }
@@ -44,7 +80,7 @@ final class PrometheusScrapeTest {
               .collect(Collectors.joining());
       int count = random.nextInt(1_000_000);
       String line = sample(random, cache, count);
-      PrometheusScrape scrape = new PrometheusScrape(List.of(line, "# EOF"));
+      PrometheusScrape scrape = parse(List.of(line, "# EOF"));
 
       assertThat(scrape.cacheNames()).as(line).containsExactly(cache);
       assertThat(scrape.readCount(cache)).as(line).isEqualTo(count);
@@ -60,7 +96,7 @@ final class PrometheusScrapeTest {
 
       assertThatIllegalArgumentException()
           .as(line)
-          .isThrownBy(() -> new PrometheusScrape(List.of("", line)))
+          .isThrownBy(() -> parse(List.of("", line)))
           .withMessageStartingWith("line 2 ");
     }
   }
@@ -69,7 +105,7 @@ final class PrometheusScrapeTest {
   @ValueSource(strings = {"5d", "5,5", "NaN", "-1", "+Inf", ""})
   void counter_thatIsNoCount_isRejected(String value) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new PrometheusScrape(List.of("paddock_read_total{cache=\"p\"} " + value)))
+        .isThrownBy(() -> parse(List.of("paddock_read_total{cache=\"p\"} " + value)))
         .withMessageStartingWith("line 1 ");
   }
 
@@ -77,10 +113,10 @@ final class PrometheusScrapeTest {
   void concatenatedScrapes_areNotAddedUp() {
     String line = "paddock_read_total{cache=\"p\"} 5";
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new PrometheusScrape(List.of(line, line)))
+        .isThrownBy(() -> parse(List.of(line, line)))
         .withMessageContaining("line 2 repeats");
     PrometheusScrape federated =
-        new PrometheusScrape(
+        parse(
             List.of(
                 "process_uptime_seconds{instance=\"a\"} 5",
                 "process_uptime_seconds{instance=\"b\"} 9"));
@@ -93,6 +129,37 @@ final class PrometheusScrapeTest {
   void otherMetrics_mayHaveLongLabelsAndSpecialValues() {
     List<String> lines =
         List.of("x{a=\"" + "b\\n".repeat(50_000) + "\"} NaN", "y -Inf", "process_uptime_seconds 6");
-    assertThat(new PrometheusScrape(lines).uptimeSeconds()).isEqualTo(6);
+    assertThat(parse(lines).uptimeSeconds()).isEqualTo(6);
+  }
+
+  @Test
+  void otherMetrics_beyondTheSizeLimit_areReadAndDropped() {
+    Stream<String> others =
+        Collections.nCopies(120, "x{a=\"" + "b".repeat(100_000) + "\"} 1").stream();
+
+    PrometheusScrape scrape =
+        parse(Stream.concat(others, Stream.of("process_uptime_seconds 6")).iterator());
+
+    assertThat(scrape.uptimeSeconds()).isEqualTo(6);
+  }
+
+  @Test
+  void paddocksSeries_withoutEnd_areRefusedAtAStatedSize() {
+    String padding = "p".repeat(100_000);
+    Iterator<String> endless =
+        Stream.iterate(0, i -> i + 1)
+            .map(i -> "paddock_read_total{cache=\"" + padding + i + "\"} 1")
+            .iterator();
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> parse(endless))
+        .withMessageContaining("line 100 exceeds the limit of 10 MB");
+  }
+
+  @Test
+  void line_thatIsTooLong_isRefusedAtAStatedSize() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> parse(List.of("# HELP", "x".repeat(1_000_001))))
+        .withMessageContaining("line 2 is longer than 1 MB");
   }
 }
