@@ -12,6 +12,7 @@ import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
+import dev.paddock.cli.tool.Quoting;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm.FillLease;
 import java.time.Duration;
@@ -344,8 +345,8 @@ final class CacheInvalidateCommand implements Callable<Integer> {
           "Nothing was deleted: "
               + survey.withColons().text()
               + " may belong to other caches. If so, name one of them, with --prefix "
-              + name
-              + ": or its full prefix. If they all belong to this cache, add"
+              + Quoting.shellWord(name + ":")
+              + " or its full prefix. If they all belong to this cache, add"
               + " --keys-with-colons");
     }
     if (!confirm(

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.cli.tool.MasterConnections;
+import dev.paddock.cli.tool.Quoting;
 import dev.paddock.cli.tool.RawCommands;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;
@@ -71,7 +72,7 @@ final class CacheScanner {
   }
 
   static String evictionEndpoint(String cache) {
-    return "DELETE /actuator/paddock/" + cache + "?key=KEY";
+    return "DELETE /actuator/paddock/" + Quoting.pathSegment(cache) + "?key=KEY";
   }
 
   private static String escapeGlob(String text) {
@@ -103,7 +104,7 @@ final class CacheScanner {
           + " belongs to Spring's Redis cache, which this tool cannot read or change. Evict a key with "
           + evictionEndpoint(cache)
           + ", or all keys with DELETE /actuator/caches/"
-          + cache;
+          + Quoting.pathSegment(cache);
     }
 
     String notFoundHint(String cache) {
@@ -113,7 +114,9 @@ final class CacheScanner {
               + otherPrefix
               + cache
               + ": "
-              + (otherPrefix.isEmpty() ? "leave out --prefix" : "add --prefix " + otherPrefix);
+              + (otherPrefix.isEmpty()
+                  ? "leave out --prefix"
+                  : "add --prefix " + Quoting.shellWord(otherPrefix));
     }
   }
 

@@ -6,6 +6,7 @@ package dev.paddock.cli.doctor;
 
 import dev.paddock.cli.doctor.ServerInfo.Replica;
 import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.tool.Quoting;
 import dev.paddock.redis.StoredForm;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -494,7 +495,7 @@ final class ServerChecks {
               + (missing.cardinality() == 1 ? " has" : " have")
               + " no master: "
               + (serving ? "their keys are unavailable" : "the cluster is down"),
-          "redis-cli --cluster fix " + address + " assigns them");
+          "redis-cli --cluster fix " + Quoting.shellWord(address) + " assigns them");
     } else if (serving) {
       ok("cluster", address, served + " slots are served by " + masters + " masters");
     } else {

@@ -83,6 +83,15 @@ final class SpringKeysIT {
         .contains("shop:users::1", "/actuator/paddock/users?key=");
   }
 
+  @Test
+  void suggestions_forNamesWithSpecialCharacters_canBePasted() {
+    SERVER.console().command("SET", "$shop:plans#1h::1", "old");
+
+    assertThat(cache("invalidate plans#1h 1").out()).contains("add --prefix '$shop:'");
+    assertThat(cache("invalidate plans#1h 1 --prefix=$shop:").out())
+        .contains("/actuator/paddock/plans%231h?key=", "/actuator/caches/plans%231h");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {":1", "--all --yes", "--all --delete --yes --keys-with-colons"})
   void ownCacheOfTheSameName_isStillInvalidated(String arguments) {
