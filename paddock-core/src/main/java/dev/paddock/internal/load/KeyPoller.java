@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
@@ -39,7 +40,7 @@ final class KeyPoller {
   private boolean notifiedDuringPoll;
   private @Nullable StoredEntry publishedEntry;
   private @Nullable HintSubscription subscription;
-  private long pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
+  private Backoff pollIntervals = intervalsFrom(INITIAL_POLL_INTERVAL_NANOS);
   private Environment.@Nullable Timer timer;
   private long nextPollNanos;
 
@@ -90,8 +91,7 @@ final class KeyPoller {
           .whenComplete(
               (ready, error) -> serialExecutor.accept(() -> onSubscribeResult(opened, ready)));
     }
-    long delay = (long) (pollIntervalNanos * (0.75 + 0.5 * engine.randomDouble()));
-    pollIntervalNanos = Math.min(pollIntervalNanos * 2, MAX_POLL_INTERVAL_NANOS);
+    long delay = (long) (pollIntervals.nextNanos() * (0.75 + 0.5 * engine.randomDouble()));
     // Add jitter, so that the waiting processes do not all poll at the same moment.
     long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_JITTER_NANOS * engine.randomDouble());
     schedulePoll(Math.min(delay, takeover));
@@ -137,7 +137,7 @@ final class KeyPoller {
       events.onSubscribeCompleted(Boolean.TRUE.equals(ready));
     }
     if (newSubscription == subscription && Boolean.TRUE.equals(ready)) {
-      pollIntervalNanos = SUBSCRIBED_POLL_INTERVAL_NANOS;
+      pollIntervals = intervalsFrom(SUBSCRIBED_POLL_INTERVAL_NANOS);
       onNotification(null);
     }
   }
@@ -149,7 +149,11 @@ final class KeyPoller {
       subscription.close();
       subscription = null;
     }
-    pollIntervalNanos = INITIAL_POLL_INTERVAL_NANOS;
+    pollIntervals = intervalsFrom(INITIAL_POLL_INTERVAL_NANOS);
+  }
+
+  private static Backoff intervalsFrom(long firstNanos) {
+    return new Backoff(firstNanos, MAX_POLL_INTERVAL_NANOS);
   }
 
   private void cancelTimer() {

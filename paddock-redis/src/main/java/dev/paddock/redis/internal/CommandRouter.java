@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
@@ -213,10 +214,10 @@ public final class CommandRouter<N> {
     private final int slot;
     private final Command<N, T> command;
     private final boolean callerRetriesPerKey;
-    private @Nullable Long retryDeadlineNanos;
+    private long retryDeadlineNanos;
     private @Nullable StoreException unknownOutcomeError;
     private int redirectCount;
-    private long backoffNanos = MIN_BACKOFF_NANOS;
+    private @Nullable Backoff backoff;
 
     RoutedCall(int slot, Command<N, T> command, boolean callerRetriesPerKey) {
       this.slot = slot;
@@ -313,11 +314,11 @@ public final class CommandRouter<N> {
 
     private void backOff(Throwable error) {
       long now = environment.nanoTime();
-      if (retryDeadlineNanos == null) {
+      if (backoff == null) {
+        backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
         retryDeadlineNanos = now + retryBudgetNanos;
       }
-      long delay = backoffNanos / 2 + Math.floorMod(environment.randomLong(), backoffNanos / 2);
-      backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+      long delay = backoff.nextJitteredNanos(environment.randomLong());
       if (now + delay - retryDeadlineNanos >= 0
           || awaitingRetry.size() >= ConnectionPolicy.MAX_PENDING_COMMANDS) {
         fail(error);

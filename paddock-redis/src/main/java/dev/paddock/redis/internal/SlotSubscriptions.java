@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.ShortLock;
@@ -87,7 +88,7 @@ public final class SlotSubscriptions<N> {
     private @Nullable N server;
     private @Nullable HintSubscription serverSubscription;
     private boolean ended;
-    private long backoffNanos = MIN_BACKOFF_NANOS;
+    private final Backoff backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
 
     Subscription(byte[] channel, Consumer<byte[]> onMessage) {
       this.channel = channel;
@@ -165,7 +166,7 @@ public final class SlotSubscriptions<N> {
         if (ended || attempt != currentAttempt) {
           return;
         }
-        backoffNanos = MIN_BACKOFF_NANOS;
+        backoff.reset();
       } finally {
         lock.unlock();
       }
@@ -198,8 +199,7 @@ public final class SlotSubscriptions<N> {
       long pause;
       lock.lock();
       try {
-        pause = backoffNanos;
-        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+        pause = backoff.nextNanos();
       } finally {
         lock.unlock();
       }

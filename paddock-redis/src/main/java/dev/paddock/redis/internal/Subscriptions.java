@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import java.nio.ByteBuffer;
@@ -60,7 +61,7 @@ public final class Subscriptions {
   // Guarded by the lock.
   private @Nullable ConnectionSession session;
   private boolean backingOff;
-  private long backoffNanos = MIN_BACKOFF_NANOS;
+  private final Backoff backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
   private boolean lastConnectFailed;
   private int consecutiveFailures;
   private boolean closed;
@@ -180,7 +181,7 @@ public final class Subscriptions {
   }
 
   private long applyJitter(long nanos) {
-    return nanos / 2 + Math.floorMod(environment.randomLong(), nanos / 2);
+    return Backoff.withJitter(nanos, environment.randomLong());
   }
 
   private Environment.@Nullable Timer schedule(Runnable task, long delayNanos) {
@@ -401,10 +402,9 @@ public final class Subscriptions {
         lost = connection;
         lastConnectFailed = lost == null;
         if (lost != null && environment.nanoTime() - openedAtNanos >= MIN_STABLE_UPTIME_NANOS) {
-          backoffNanos = MIN_BACKOFF_NANOS;
+          backoff.reset();
         }
-        delay = backoffNanos;
-        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+        delay = backoff.nextNanos();
         backingOff = true;
         inARow = ++consecutiveFailures;
         topics.values().removeIf(topic -> topic.subscriptions.isEmpty());
