@@ -7,6 +7,7 @@ package dev.paddock.redis.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.RedisAddress.HostPort;
@@ -37,6 +38,7 @@ public final class SentinelWatch {
   private static final System.Logger log = System.getLogger("dev.paddock.redis");
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MAX_RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * How long a Sentinel's last answer stays valid after the Sentinel starts failing. This gives the
@@ -76,6 +78,13 @@ public final class SentinelWatch {
   private @Nullable HostPort currentPrimary;
   private @Nullable HostPort lastFailedPrimary;
   private boolean switchingPrimary;
+
+  /**
+   * A switch is retried at the next poll after its pause, so the two add up to the longest delay.
+   */
+  private final Backoff switchBackoff =
+      new Backoff(POLL_INTERVAL_NANOS, MAX_RETRY_DELAY_NANOS - POLL_INTERVAL_NANOS);
+
   private long answerChangeCount;
 
   /** Creates a watch that owns the Sentinel connections, and closes them in {@link #close}. */
@@ -149,6 +158,9 @@ public final class SentinelWatch {
         || next.equals(currentPrimary)) {
       return;
     }
+    if (!next.equals(lastFailedPrimary)) {
+      switchBackoff.reset();
+    }
     switchingPrimary = true;
     primaryChangeCallback
         .apply(next)
@@ -174,7 +186,8 @@ public final class SentinelWatch {
             + ", but Paddock can't move there yet: "
             + ConnectErrors.describeConnectFailure(failure, redactor));
     lastFailedPrimary = next;
-    runLater(() -> switchingPrimary = false, POLL_INTERVAL_NANOS);
+    runLater(
+        () -> switchingPrimary = false, switchBackoff.nextJitteredNanos(environment.randomLong()));
   }
 
   private void runSerially(Runnable task) {
@@ -216,6 +229,7 @@ public final class SentinelWatch {
   /** Polls one Sentinel independently, so that a hung Sentinel does not delay the others. */
   private final class Poller {
     final SentinelClient sentinel;
+    final Backoff backoff = new Backoff(RETRY_DELAY_NANOS, MAX_RETRY_DELAY_NANOS);
     boolean polledOnce;
     @Nullable Answer lastAnswer;
     @Nullable Throwable lastPollFailure;
@@ -265,7 +279,9 @@ public final class SentinelWatch {
       } else {
         recordAnswer(answer);
       }
-      runLater(this::poll, failing ? RETRY_DELAY_NANOS : POLL_INTERVAL_NANOS);
+      runLater(
+          this::poll,
+          failing ? backoff.nextJitteredNanos(environment.randomLong()) : POLL_INTERVAL_NANOS);
       if (firstPrimary.isDone()) {
         switchPrimaryIfNeeded();
       } else if (pollers.stream().allMatch(each -> each.polledOnce)) {
@@ -288,6 +304,7 @@ public final class SentinelWatch {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }
       failing = false;
+      backoff.reset();
       answerExpired = false;
     }
 

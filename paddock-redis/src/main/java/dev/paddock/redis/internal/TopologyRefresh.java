@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,15 +15,19 @@ import java.util.function.Supplier;
 
 /**
  * Coalesces requests to read the topology. One read runs at a time, followed by a short pause.
- * Requests that arrive during a read or its pause share one further read. Thread-safe.
+ * Requests that arrive during a read or its pause share one further read, and the pauses grow until
+ * one passes without a request. A read may connect to every node, and a dead primary causes
+ * requests for as long as it is down. Thread-safe.
  */
 public final class TopologyRefresh {
-  private static final long MIN_READ_INTERVAL_NANOS = 100_000_000;
+  private static final long FIRST_PAUSE_NANOS = 200_000_000;
+  private static final long MAX_PAUSE_NANOS = 1_000_000_000;
 
   private final Environment environment;
   private final Executor executor;
   private final Supplier<CompletionStage<?>> topologyReader;
   private final AtomicInteger requestCount = new AtomicInteger();
+  private final Backoff pauses = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
 
   /** The {@code topologyReader} is called on the executor and must report its own failures. */
   public TopologyRefresh(
@@ -66,16 +71,18 @@ public final class TopologyRefresh {
 
   private void pauseBeforeNextRead() {
     try {
-      environment.schedule(
-          () -> {
-            if (requestCount.getAndSet(0) > 1) {
-              request();
-            }
-          },
-          MIN_READ_INTERVAL_NANOS
-              + Math.floorMod(environment.randomLong(), MIN_READ_INTERVAL_NANOS));
+      environment.schedule(this::endPause, pauses.nextJitteredNanos(environment.randomLong()));
     } catch (RejectedExecutionException closing) {
       requestCount.set(0);
+    }
+  }
+
+  private void endPause() {
+    if (requestCount.get() == 1) {
+      pauses.reset();
+    }
+    if (requestCount.getAndSet(0) > 1) {
+      request();
     }
   }
 }

@@ -44,6 +44,7 @@ final class SentinelWatchTest {
       new SentinelWatch(environment, "main", all, failures, secrets);
   private final List<String> moves = new ArrayList<>();
   private boolean refusing;
+  private int refusedMoves;
 
   private static final class Scripted implements SentinelWatch.SentinelClient {
     String primary = "a";
@@ -96,6 +97,7 @@ final class SentinelWatchTest {
     watch.setPrimaryChangeCallback(
         host -> {
           if (refusing) {
+            refusedMoves++;
             return CompletableFuture.failedFuture(new IOException("it is a replica"));
           }
           moves.add(host.name());
@@ -238,6 +240,19 @@ final class SentinelWatchTest {
     one.primary = null;
 
     assertThat(catchThrowable(watch.start()::join)).hasMessageContaining("no primary of that name");
+  }
+
+  @Test
+  void connects_thatKeepFailing_backOff() {
+    open();
+    refusing = true;
+    one.name("b", 1);
+    two.failure = new IOException("connection refused");
+    two.questions = 0;
+    environment.advance(MINUTE);
+
+    assertThat(two.questions).isBetween(60, 100);
+    assertThat(refusedMoves).isBetween(60, 110);
   }
 
   @Test
