@@ -50,6 +50,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   private final Executor executor;
   private final UnconfirmedWrites unconfirmedWrites;
   private final LoadRevoker loadRevoker;
+  private final ClearBackoff clearBackoff;
 
   /** Twice {@code maxLoadTime}, because an overdue load can still store its result. */
   private final Duration maxTimeUntilFill;
@@ -60,6 +61,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
     this.maxTimeUntilFill = cache.config().maxLoadTime().multipliedBy(2);
     this.unconfirmedWrites = new UnconfirmedWrites(cache, this::replay);
     this.loadRevoker = new LoadRevoker(cache, flights, unconfirmedWrites);
+    this.clearBackoff = new ClearBackoff(cache.engine().env());
   }
 
   @Override
@@ -108,6 +110,15 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
     write.succeeded();
     return result;
+  }
+
+  @Override
+  public void repeatClear(KeyRange pattern, Deleter deleter) {
+    this.<RuntimeException>run(
+        new Change(pattern, null, deleter.scanning(), List.of()),
+        clear -> clearBackoff.repeat(pattern, deleter, clear),
+        null,
+        false);
   }
 
   /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
@@ -238,7 +249,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
     List<Runnable> steps = new ArrayList<>();
     PendingClear clear = registerClear(change, State.BACKGROUND, steps, new ArrayList<>());
     steps.forEach(Runnable::run);
-    runClear(clear, loadRevoker.revokeAll(clear));
+    sendClear(clear, clear.deleter)
+        .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
   }
 
   /**
@@ -354,26 +366,25 @@ final class DefaultWriteSequencer implements WriteSequencer {
     };
   }
 
-  private void runClear(PendingClear clear, CompletableFuture<?> revocation) {
+  private CompletableFuture<?> sendClear(PendingClear clear, Deleter deleter) {
     Deleter.ClearGuard guard = newClearGuard(clear);
-    revocation
+    return loadRevoker
+        .revokeAll(clear, deleter)
         .thenCompose(
             ignored ->
-                clear.deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
-                    ? WriteAttempt.startCommand(
-                            () -> clear.deleter.deleteAll(clear.range.bytes(), guard))
+                deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
+                    ? WriteAttempt.startCommand(() -> deleter.deleteAll(clear.range.bytes(), guard))
                         .thenApply(deleted -> true)
                     : COMPLETED_FUTURE)
-        .whenComplete(
-            (ignored, failure) -> {
-              guard.endBatch();
-              recordOutcome(clear, failure);
-            });
+        .whenComplete((ignored, failure) -> guard.endBatch());
   }
 
   private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
+      if (unconfirmedWrites.withLock(() -> clear.state != State.DROPPED)) {
+        clearBackoff.reset(clear.range);
+      }
       unconfirmedWrites.recordSuccess(clear);
     } else {
       queued =
@@ -472,10 +483,9 @@ final class DefaultWriteSequencer implements WriteSequencer {
       return COMPLETED_FUTURE;
     }
     if (unconfirmedWrites.tryBeginRetry(clear)) {
-      runClear(
-          clear,
-          WriteAttempt.startCommand(clear.deleter::failIfShardDown)
-              .thenCompose(up -> loadRevoker.revokeAll(clear)));
+      clearBackoff
+          .repeat(range, clear.deleter, () -> sendClear(clear, clear.deleter.scanning()))
+          .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
     }
     return clear.attemptSucceeded;
   }
@@ -509,9 +519,13 @@ final class DefaultWriteSequencer implements WriteSequencer {
 
   /** Replays failed writes now, and again after the running writes end, in case those fail too. */
   CompletableFuture<?> drain() {
-    return CompletableFuture.allOf(
-            unconfirmedWrites.replayQueue.flush(), unconfirmedWrites.whenWriteAttemptsEnd())
-        .thenCompose(ended -> unconfirmedWrites.replayQueue.flush());
+    return CompletableFuture.allOf(replayNow(), unconfirmedWrites.whenWriteAttemptsEnd())
+        .thenCompose(ended -> replayNow());
+  }
+
+  private CompletableFuture<Void> replayNow() {
+    clearBackoff.resetAll();
+    return unconfirmedWrites.replayQueue.flush();
   }
 
   void close() {

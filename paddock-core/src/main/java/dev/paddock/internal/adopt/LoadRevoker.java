@@ -209,25 +209,28 @@ final class LoadRevoker {
     CompletableFuture<?> keys = revoke(own, null, change.deleter(), change.ownGrants());
     if (clear.state == State.REVOKING_LEASES_ONLY) {
       own.forEach(key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.put(key, true)));
-      return CompletableFuture.allOf(keys, revokeAll(clear));
+      return CompletableFuture.allOf(keys, revokeAll(clear, clear.deleter));
     }
     // Ignore exemptKeys, because a foreground clear deletes even the keys written after it began.
-    return CompletableFuture.allOf(keys, revokeAll(clear, own::contains));
+    return CompletableFuture.allOf(keys, revokeAll(clear, clear.deleter, own::contains));
   }
 
   /** Revokes the leases that a clear covers, except those that a later write has revoked. */
-  CompletableFuture<?> revokeAll(PendingClear clear) {
+  CompletableFuture<?> revokeAll(PendingClear clear, Deleter deleter) {
     return revokeAll(
-        clear, key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
+        clear,
+        deleter,
+        key -> unconfirmedWrites.withLock(() -> clear.exemptKeys.getOrDefault(key, false)));
   }
 
-  private CompletableFuture<?> revokeAll(PendingClear clear, Predicate<KeyRange> exempt) {
+  private CompletableFuture<?> revokeAll(
+      PendingClear clear, Deleter deleter, Predicate<KeyRange> exempt) {
     Predicate<KeyRange> due = key -> clear.matchesPattern(key) && !exempt.test(key);
     return detachLoadsAround(
         () ->
             flights.detachMatchingLoads(
                 key -> due.test(toKeyRange(key).withSignalPrefixLike(clear.range))),
-        () -> clear.deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
+        () -> deleter.revokeAll(clear.range.bytes(), key -> exempt.test(KeyRange.key(key))));
   }
 
   /** Returns the writing caller's running loads, except those that another local write outdated. */

@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Cache-aside in plain Java: the application's commands go through the engine's own store. */
 public final class StoreCacheAside<V> implements Deleter {
+  private static final KeyRange UNUSED_KEY = new KeyRange(KeyRange.SIGNAL_PREFIX + "probe", false);
+
   private final CacheEngine<?, ?> cache;
   private final EngineContext engine;
   private final StoreGateway gateway;
@@ -109,6 +111,17 @@ public final class StoreCacheAside<V> implements Deleter {
   public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
     StoreKey storeKey = toStoreKey(key);
     return sendCommand("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
+  }
+
+  /** Deletes an unused key. An ACL may forbid that key, and still allow the clear. */
+  @Override
+  public CompletionStage<?> checkBeforeClear(KeyRange pattern) {
+    return delete(UNUSED_KEY.bytes(), null)
+        .exceptionallyCompose(
+            failure ->
+                String.valueOf(failure.getMessage()).contains("NOPERM")
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** Revokes leases by invalidating the leased keys, which the caller is about to delete anyway. */

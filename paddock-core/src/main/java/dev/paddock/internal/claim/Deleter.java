@@ -53,10 +53,16 @@ public interface Deleter {
     return this;
   }
 
-  /** Fails while a shard is down, so that replays of a clear do not rescan the healthy shards. */
-  default CompletionStage<?> failIfShardDown() {
-    return CompletableFuture.completedFuture(true);
+  /**
+   * Returns a deleter for repeating a clear. It lists keys by SCAN where it can, because KEYS
+   * blocks the server and may be why the clear failed.
+   */
+  default Deleter scanning() {
+    return this;
   }
+
+  /** Checks the store with a cheap command, and fails if a clear could not succeed now. */
+  CompletionStage<?> checkBeforeClear(KeyRange pattern);
 
   /** Deletes the lease records of some keys, in one command if possible. */
   default CompletionStage<?> revoke(List<KeyRange> keys) {

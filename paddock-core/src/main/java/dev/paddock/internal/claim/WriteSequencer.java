@@ -129,6 +129,12 @@ public interface WriteSequencer {
   <E extends Throwable> @Nullable Object run(
       Change change, Sender sender, @Nullable Command<E> command, boolean quiet) throws E;
 
+  /**
+   * Clears a pattern again, and throws unless the store confirms it. It shares its backoff with the
+   * replays of that clear, so it may fail without sending anything.
+   */
+  void repeatClear(KeyRange pattern, Deleter deleter);
+
   /** Sends a put in the background, unless a later write makes it obsolete first. */
   void putInBackground(Change change, Supplier<CompletionStage<?>> send);
 

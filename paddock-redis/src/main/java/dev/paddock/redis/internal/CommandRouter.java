@@ -4,8 +4,8 @@
  */
 package dev.paddock.redis.internal;
 
-import dev.paddock.internal.async.Backoff;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;

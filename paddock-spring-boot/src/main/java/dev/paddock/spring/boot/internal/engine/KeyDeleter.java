@@ -35,9 +35,10 @@ public class KeyDeleter extends RedisDeleter {
     return knowsValueKeys() ? new KeyDeleter(route.serverState(), route, true) : this;
   }
 
+  /** Also fails while any shard is down, so that the healthy shards are not listed in vain. */
   @Override
-  public CompletionStage<?> failIfShardDown() {
-    return route.checkShards();
+  public CompletionStage<?> checkBeforeClear(KeyRange pattern) {
+    return route.checkShards().thenCompose(up -> super.checkBeforeClear(pattern));
   }
 
   @Override

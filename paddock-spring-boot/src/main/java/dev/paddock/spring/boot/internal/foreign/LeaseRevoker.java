@@ -104,7 +104,6 @@ final class LeaseRevoker extends KeyDeleter {
   /** Always lists keys with SCAN, because KEYS would block Redis for the whole application. */
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-    return FactoryDeleter.deleteInBatches(
-        route, pattern, FactoryDeleter.BATCH_SIZE, sweep, count -> {});
+    return FactoryDeleter.scanAndDelete(route, pattern, sweep);
   }
 }

@@ -114,15 +114,28 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
         // Clear everything: there is nothing to keep, or a custom writer's clear cannot skip keys.
         writes.evictAndConfirm(range);
       } else {
-        clearExcept(writers, store.route(), () -> findIntactKeys(writes, store.route()));
+        clearExcept(
+            writers.newDeleter(store.route(), cacheName),
+            () -> findIntactKeys(writes, store.route()));
       }
+    }
+  }
+
+  /** Delivers this row for a relay, which may be repeating a delivery that failed. */
+  void deliverAgain(AdoptedStore store) {
+    if (range.isPattern()) {
+      WriterRegistry.of(store).of(cacheName).forEach(writes -> writes.repeatClear(range));
+    } else {
+      deliver(store);
     }
   }
 
   /** Delivers this row on a spare connection, without calling any custom cache writer. */
   void deliver(WriterRegistry writers, FactoryRoute spareRoute) {
     if (range.isPattern()) {
-      clearExcept(writers, spareRoute, Set::of);
+      Deleter deleter = writers.newDeleter(spareRoute, cacheName).scanning();
+      deleter.checkBeforeClear(range).toCompletableFuture().join();
+      clearExcept(deleter, Set::of);
     } else if (keptDigests.isEmpty() || !checkKeptValue(spareRoute, range).join()) {
       writers.newDeleter(spareRoute, cacheName).evict(range).toCompletableFuture().join();
     }
@@ -132,9 +145,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
    * Clears the range, apart from the keys that {@code keysToKeep} returns. Revokes leases first, so
    * that an earlier load cannot overwrite a value after {@code keysToKeep} has checked it.
    */
-  private void clearExcept(
-      WriterRegistry writers, FactoryRoute route, Supplier<Set<KeyRange>> keysToKeep) {
-    Deleter deleter = writers.newDeleter(route, cacheName);
+  private void clearExcept(Deleter deleter, Supplier<Set<KeyRange>> keysToKeep) {
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
     Set<KeyRange> spared = keysToKeep.get();
     Deleter.ClearGuard guard =

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
@@ -23,6 +25,9 @@ final class MainDeliveryRoute implements DeliveryRoute {
   private final @Nullable ScriptlessDelivery scriptlessDelivery;
   private final DeliveryGate gate;
 
+  /** The same route for the relay, or null if this is that route. */
+  private final @Nullable MainDeliveryRoute relayRoute;
+
   MainDeliveryRoute(
       ChangeLogClient changeLog,
       @Nullable AdoptedStore adoptedStore,
@@ -33,6 +38,16 @@ final class MainDeliveryRoute implements DeliveryRoute {
     this.adoptedStore = adoptedStore;
     this.spareDelivery = spareDelivery;
     this.scriptlessDelivery = adoptedStore == null ? null : new ScriptlessDelivery(adoptedStore);
+    this.relayRoute = new MainDeliveryRoute(this);
+  }
+
+  private MainDeliveryRoute(MainDeliveryRoute main) {
+    this.gate = main.gate;
+    this.changeLog = main.changeLog;
+    this.adoptedStore = main.adoptedStore;
+    this.spareDelivery = main.spareDelivery;
+    this.scriptlessDelivery = main.scriptlessDelivery;
+    this.relayRoute = null;
   }
 
   @Override
@@ -79,7 +94,12 @@ final class MainDeliveryRoute implements DeliveryRoute {
     if (adoptedStore == null) {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
-    AdoptedRow.fromPayload(payload).deliver(adoptedStore);
+    AdoptedRow row = AdoptedRow.fromPayload(payload);
+    if (relayRoute == null) {
+      row.deliverAgain(adoptedStore);
+    } else {
+      row.deliver(adoptedStore);
+    }
   }
 
   @Override
@@ -107,6 +127,8 @@ final class MainDeliveryRoute implements DeliveryRoute {
 
   @Override
   public DeliveryRoute forRelay() {
-    return spareDelivery != null && spareDelivery.activateIfNeeded() ? spareDelivery : this;
+    return spareDelivery != null && spareDelivery.activateIfNeeded()
+        ? spareDelivery
+        : requireNonNullElse(relayRoute, this);
   }
 }

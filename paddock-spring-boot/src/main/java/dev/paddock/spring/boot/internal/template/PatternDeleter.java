@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal.template;
 
 import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Deleter.ClearGuard;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
 import java.util.Iterator;
 import java.util.List;
@@ -43,7 +42,7 @@ record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
     try {
       keys = FactoryDeleter.listKeys(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
     } catch (DataAccessException e) {
-      if (FactoryRoute.isOutage(e)) {
+      if (!FactoryDeleter.isListingRefused(e)) {
         throw e;
       }
       // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.

@@ -90,9 +90,6 @@ class TemplateDeleter extends KeyDeleter {
   /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
-    return fallBackOnErrorReply(
-        FactoryDeleter.deleteInBatches(
-            route, pattern, FactoryDeleter.BATCH_SIZE, guard, count -> {}),
-        refusal -> FactoryDeleter.deleteInBatches(route, pattern, 0, guard, count -> {}));
+    return FactoryDeleter.listAndDelete(route, pattern, FactoryDeleter.BATCH_SIZE, guard);
   }
 }

@@ -73,6 +73,11 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         .<RuntimeException>run(newChange(range, null, newDeleter()), Supplier::get, null, false);
   }
 
+  /** Like {@link #evictAndConfirm}, for a clear that may have been sent before. */
+  public void repeatClear(KeyRange pattern) {
+    cache.writeSequencer().repeatClear(toEngineRange(pattern), newDeleter());
+  }
+
   /** Evicts without waiting, and revokes the calling thread's own leases too. */
   public void evictInBackground(byte[] key) {
     cache

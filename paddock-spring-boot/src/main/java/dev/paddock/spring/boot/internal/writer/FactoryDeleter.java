@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
@@ -17,9 +18,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
 import org.springframework.data.redis.connection.RedisConnection;
@@ -31,6 +37,8 @@ import reactor.core.publisher.Mono;
 /** Deletes the keys of one adopted cache through its connection factory. */
 public class FactoryDeleter extends KeyDeleter {
   public static final int BATCH_SIZE = 1_000;
+  private static final Pattern COMMAND_REFUSED_ERROR =
+      Pattern.compile("^NOPERM |^ERR (?!max )|(?i:unsupported|not supported|unknown command)");
   private static final byte[] CHANGE_LOG_KEY = ChangeLog.REDIS_KEY.getBytes(UTF_8);
 
   final WriterBinding writer;
@@ -69,38 +77,91 @@ public class FactoryDeleter extends KeyDeleter {
     this.deletedCountListener = deletedCountListener;
   }
 
+  /** Returns the batch size of a SCAN, or 0 for KEYS. */
+  int scanBatchSize() {
+    return writer.scanBatchSize();
+  }
+
+  @Override
+  public Deleter scanning() {
+    return scanBatchSize() > 0
+        ? this
+        : new FactoryDeleter(writer, route, cacheName, deletedCountListener) {
+          @Override
+          int scanBatchSize() {
+            return BATCH_SIZE;
+          }
+        };
+  }
+
   @Override
   public CompletionStage<?> deleteAll(byte[] pattern, ClearGuard guard) {
-    return deleteInBatches(
-        pattern,
-        writer.scanBatchSize() == 0 ? guard : new ClearWithReceipts(guard),
-        deletedCountListener);
+    int scan = scanBatchSize();
+    return listAndDelete(route, pattern, scan, scan == 0 ? guard : new ClearWithReceipts(guard))
+        .thenAccept(count -> deletedCountListener.accept(count.intValue()));
   }
 
   @Override
   protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
-    return deleteInBatches(pattern, guard, count -> {});
+    return listAndDelete(route, pattern, scanBatchSize(), guard);
   }
 
-  /** Deletes matching keys. If the writer's choice of SCAN or KEYS is refused, uses the other. */
-  private CompletionStage<?> deleteInBatches(
-      byte[] pattern, ClearGuard guard, IntConsumer onDeleted) {
-    int scan = writer.scanBatchSize();
-    return fallBackOnErrorReply(
-        deleteInBatches(route, pattern, scan, guard, onDeleted),
-        failure -> deleteInBatches(route, pattern, scan == 0 ? BATCH_SIZE : 0, guard, onDeleted));
+  /**
+   * Deletes matching keys, and returns their number. Lists them by SCAN, or by KEYS if {@code scan}
+   * is 0. Only if that command itself is refused does it use the other.
+   */
+  public static CompletionStage<Long> listAndDelete(
+      FactoryRoute route, byte[] pattern, int scan, ClearGuard guard) {
+    AtomicBoolean refused = new AtomicBoolean();
+    return listAndDelete(route, pattern, scan, guard, e -> refused.set(isListingRefused(e)))
+        .exceptionallyCompose(
+            failure ->
+                refused.get()
+                    ? listAndDelete(route, pattern, scan == 0 ? BATCH_SIZE : 0, guard, e -> {})
+                    : CompletableFuture.failedFuture(failure));
   }
 
-  public static CompletionStage<?> deleteInBatches(
-      FactoryRoute route, byte[] pattern, int scan, ClearGuard guard, IntConsumer onDeleted) {
-    return route
-        .sendScan(
-            connection -> deleteInBatches(listKeys(connection, pattern, scan), connection, guard),
-            () ->
-                connection ->
-                    ReactiveDeleter.deleteMatching(
-                        connection.keyCommands(), pattern, scanOptions(pattern, scan), guard))
-        .thenAccept(count -> onDeleted.accept(count.intValue()));
+  /** Deletes matching keys, and never sends KEYS. */
+  public static CompletionStage<Long> scanAndDelete(
+      FactoryRoute route, byte[] pattern, ClearGuard guard) {
+    return listAndDelete(route, pattern, BATCH_SIZE, guard, e -> {});
+  }
+
+  private static CompletionStage<Long> listAndDelete(
+      FactoryRoute route,
+      byte[] pattern,
+      int scan,
+      ClearGuard guard,
+      Consumer<Throwable> onListingFailure) {
+    return route.sendScan(
+        connection -> {
+          Iterator<byte[]> keys;
+          try {
+            keys = listKeys(connection, pattern, scan);
+          } catch (RuntimeException e) {
+            onListingFailure.accept(e);
+            throw e;
+          }
+          return deleteInBatches(keys, connection, guard);
+        },
+        () ->
+            connection ->
+                ReactiveDeleter.deleteMatching(
+                    connection.keyCommands(),
+                    pattern,
+                    scanOptions(pattern, scan),
+                    guard,
+                    onListingFailure));
+  }
+
+  /**
+   * Returns whether KEYS or SCAN failed because the server, a proxy or the client does not allow
+   * that command. A server that is loading, busy or unreachable would fail the other command too.
+   */
+  public static boolean isListingRefused(Throwable failure) {
+    String message = NestedExceptionUtils.getMostSpecificCause(failure).getMessage();
+    return !FactoryRoute.isOutage(failure)
+        && COMMAND_REFUSED_ERROR.matcher(String.valueOf(message)).find();
   }
 
   private static @Nullable ScanOptions scanOptions(byte[] pattern, int scan) {
@@ -178,13 +239,18 @@ public class FactoryDeleter extends KeyDeleter {
   /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
   private static final class ReactiveDeleter {
     static Mono<Long> deleteMatching(
-        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, ClearGuard guard) {
+        ReactiveKeyCommands redis,
+        byte[] pattern,
+        @Nullable ScanOptions scan,
+        ClearGuard guard,
+        Consumer<Throwable> onListingFailure) {
       Flux<ByteBuffer> keys =
           scan == null
               ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
               : redis.scan(scan);
       // If the scan fails, finish deleting the current batch before reporting the error.
-      return keys.map(ByteUtils::getBytes)
+      return keys.doOnError(onListingFailure)
+          .map(ByteUtils::getBytes)
           .buffer(BATCH_SIZE)
           .concatMapDelayError(
               found -> {

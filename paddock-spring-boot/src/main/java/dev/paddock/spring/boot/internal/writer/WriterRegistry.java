@@ -124,7 +124,7 @@ public final class WriterRegistry {
                 cache ->
                     cache
                         .writeSequencer()
-                        .resendUnconfirmed(newDeleter(spare.route(), cache.name())))
+                        .resendUnconfirmed(newDeleter(spare.route(), cache.name()).scanning()))
             .toArray(CompletableFuture[]::new));
   }
 }

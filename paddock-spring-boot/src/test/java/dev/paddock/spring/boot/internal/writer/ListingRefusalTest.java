@@ -1,0 +1,48 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import java.util.NoSuchElementException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.dao.InvalidDataAccessApiUsageException;
+import redis.clients.jedis.exceptions.JedisException;
+
+/** Which failures of KEYS or SCAN make a clear try the other command. */
+final class ListingRefusalTest {
+  @ParameterizedTest
+  @CsvSource({
+    "true, NOPERM User shop has no permissions to run the 'scan' command",
+    "true, ERR unknown command 'KEYS'",
+    "true, unsupported command 'scan'",
+    "true, Scan is not supported across multiple nodes within a cluster",
+    "false, LOADING Redis is loading the dataset in memory",
+    "false, BUSY Redis is busy running a script",
+    "false, CLUSTERDOWN The cluster is down",
+    "false, ERR max number of clients reached",
+    "false, Currently not connected. Commands are rejected."
+  })
+  void failure_isARefusal_onlyIfTheCommandIsNotAllowed(boolean refusal, String message) {
+    Exception failure =
+        new InvalidDataAccessApiUsageException("failed", new JedisException(message));
+
+    assertThat(FactoryDeleter.isListingRefused(failure)).isEqualTo(refusal);
+  }
+
+  @Test
+  void exhaustedPool_asSpringDataRedis41ReportsIt_isAnOutage() {
+    Exception failure =
+        new InvalidDataAccessApiUsageException(
+            "Could not get a resource from the pool",
+            new JedisException(new NoSuchElementException("Timeout waiting for idle object")));
+
+    assertThat(FactoryRoute.isOutage(failure)).isTrue();
+    assertThat(FactoryDeleter.isListingRefused(failure)).isFalse();
+  }
+}
