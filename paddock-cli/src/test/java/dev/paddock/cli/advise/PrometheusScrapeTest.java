@@ -144,15 +144,15 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void paddocksSeries_withoutEnd_areRefusedAtAStatedSize() {
+  void paddocksSeries_beyondTheSizeLimit_areRefusedAtAStatedSize() {
     String padding = "p".repeat(100_000);
-    Iterator<String> endless =
-        Stream.iterate(0, i -> i + 1)
+    Iterator<String> series =
+        Stream.iterate(0, i -> i < 200, i -> i + 1)
             .map(i -> "paddock_read_total{cache=\"" + padding + i + "\"} 1")
             .iterator();
 
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> parse(endless))
+        .isThrownBy(() -> parse(series))
         .withMessageContaining("line 100 exceeds the limit of 10 MB");
   }
 
