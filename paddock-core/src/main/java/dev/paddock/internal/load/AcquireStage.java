@@ -60,6 +60,7 @@ final class AcquireStage<K, V> {
             this::tryServeNotifiedEntry);
   }
 
+  /** Returns whether the last read found no value at all. Safe on any thread. */
   boolean lastReadMissed() {
     return lastReadMissed;
   }
