@@ -16,12 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks whether a history is linearizable, using the search of Wing and Gong (1993) with the
  * memoization of Lowe (2017). An unanswered operation may take effect at any time after its call,
- * or never. A history that is too large to search passes.
+ * or never.
  */
 final class Linearizability {
-  /** Longer histories are not checked, because the search would take too long. */
-  private static final int MAX_OPERATIONS = 40;
-
   private static final int MAX_STATES = 200_000;
 
   private Linearizability() {}
@@ -43,15 +40,15 @@ final class Linearizability {
     }
   }
 
-  /** Returns the history as text if it is provably not linearizable, and otherwise null. */
+  /**
+   * Returns the history as text if it is not linearizable, and otherwise null.
+   *
+   * @throws IllegalStateException if the history is too complex to search
+   */
   static <S> @Nullable String check(S initial, List<Operation<S>> history) {
     List<Operation<S>> operations = new ArrayList<>(history);
     operations.sort(Comparator.comparingLong(Operation::callNanos));
-    if (operations.size() > MAX_OPERATIONS) {
-      return null;
-    }
-    Search<S> search = new Search<>(operations);
-    if (search.canLinearize(initial, new BitSet()) || search.visited.size() >= MAX_STATES) {
+    if (new Search<>(operations).canLinearize(initial, new BitSet())) {
       return null;
     }
     StringBuilder shown = new StringBuilder();
@@ -90,9 +87,16 @@ final class Linearizability {
       if (all) {
         return true;
       }
-      if (visited.size() >= MAX_STATES
-          || !visited.add(new SearchState<>(state, (BitSet) done.clone()))) {
+      if (!visited.add(new SearchState<>(state, (BitSet) done.clone()))) {
         return false;
+      }
+      if (visited.size() >= MAX_STATES) {
+        throw new IllegalStateException(
+            "a history of "
+                + operations.size()
+                + " operations is too complex to check: the search reached "
+                + MAX_STATES
+                + " states");
       }
       for (int i = 0; i < operations.size(); i++) {
         Operation<S> operation = operations.get(i);

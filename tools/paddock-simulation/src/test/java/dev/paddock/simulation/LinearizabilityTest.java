@@ -5,8 +5,10 @@
 package dev.paddock.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.simulation.Linearizability.Operation;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,14 +24,14 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void check_oneAfterTheOther_isInOrder() {
+  void check_sequentialOperations_areLinearizable() {
     assertThat(
             Linearizability.check("", List.of(read("", 0, 1), write("a", 2, 3), read("a", 4, 5))))
         .isNull();
   }
 
   @Test
-  void check_aReadOfWhatWasReplacedBeforeItBegan_hasNoOrder() {
+  void check_readOfAnOverwrittenValue_isNotLinearizable() {
     assertThat(
             Linearizability.check("", List.of(write("a", 0, 1), write("b", 2, 3), read("a", 4, 5))))
         .contains("read a");
@@ -46,7 +48,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void check_readsThatSawThemInTwoOrders_haveNone() {
+  void check_readsThatDisagreeOnTheLastWrite_areNotLinearizable() {
     assertThat(
             Linearizability.check(
                 "",
@@ -68,5 +70,31 @@ final class LinearizabilityTest {
   void check_aWriteWithoutAnswer_hasNotHappenedBeforeItsCall() {
     assertThat(Linearizability.check("", List.of(read("a", 0, 1), write("a", 2, Long.MAX_VALUE))))
         .isNotNull();
+  }
+
+  @Test
+  void check_longHistory_isCheckedToItsEnd() {
+    List<Operation<String>> history = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      history.add(write("v" + i, 2L * i, 2L * i + 1));
+    }
+    assertThat(Linearizability.check("", history)).isNull();
+
+    history.add(read("v0", 400, 401));
+
+    assertThat(Linearizability.check("", history)).contains("read v0");
+  }
+
+  @Test
+  void check_tooManyPossibleOrders_failsInsteadOfPassing() {
+    List<Operation<String>> history = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      history.add(write("v" + i, 0, 10));
+    }
+    history.add(read("never written", 20, 21));
+
+    assertThatThrownBy(() -> Linearizability.check("", history))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("too complex to check");
   }
 }
