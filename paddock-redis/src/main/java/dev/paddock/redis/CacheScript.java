@@ -4,9 +4,7 @@
  */
 package dev.paddock.redis;
 
-import java.util.List;
-
-/** The Lua scripts for cached values. Each includes common.lua and rules.lua. */
+/** The Lua scripts for cached values. */
 enum CacheScript {
   GET_OR_ACQUIRE,
   FILL,
@@ -21,7 +19,7 @@ enum CacheScript {
 
   // ScriptText is effectively immutable.
   @SuppressWarnings("ImmutableEnumChecker")
-  private final ScriptText text = ScriptText.withRules(List.of("common"), List.of("rules"), name());
+  private final ScriptText text = ScriptText.of(name());
 
   /** Initializes this class, so that the script files are not read later on an I/O thread. */
   static void preloadScripts() {}

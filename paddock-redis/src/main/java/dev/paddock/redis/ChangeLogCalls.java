@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs {@code change_log.lua}, which tracks when keys and caches were last invalidated. */
 final class ChangeLogCalls {
 
-  static final ScriptText SCRIPT =
-      ScriptText.withRules(List.of("common"), List.of("rules", "process"), "CHANGE_LOG");
+  static final ScriptText SCRIPT = ScriptText.of("CHANGE_LOG");
 
   private static final int DIGITS_PER_FIELD = 16;
 

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable and thread-safe, as long as the arrays are not modified.
  */
 public final class FencedWrite {
-  private static final ScriptText SCRIPT = ScriptText.of(List.of(), "FENCED_WRITE");
+  private static final ScriptText SCRIPT = ScriptText.of("FENCED_WRITE");
   private static final byte[] EMPTY_BYTES = {};
   private static final String NO_LEASE_ID = "-";
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 record KeyScan(
     RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean scansLeases) {
-  private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
+  private static final ScriptText SCRIPT = ScriptText.of("SCAN");
 
   CompletionStage<KeyPage> readPage(@Nullable String cursor) {
     if (cursor != null) {

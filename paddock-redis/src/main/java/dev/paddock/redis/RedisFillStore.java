@@ -69,8 +69,7 @@ import org.jspecify.annotations.Nullable;
  * included the time. An idle store has no timer.
  */
 public final class RedisFillStore implements FillStore {
-  static final ScriptText PERMITS_SCRIPT =
-      ScriptText.withRules(List.of("common"), List.of("rules"), "PERMITS");
+  static final ScriptText PERMITS_SCRIPT = ScriptText.of("PERMITS");
 
   private static final byte[] EMPTY_BYTES = {};
   private static final byte[] CHANGE_CHANNEL_PREFIX = "pdk:changes:".getBytes(US_ASCII);

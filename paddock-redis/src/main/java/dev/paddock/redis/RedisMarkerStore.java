@@ -11,7 +11,6 @@ import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.StoreKey;
 import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,8 +18,8 @@ import java.util.function.BooleanSupplier;
 
 /** Reads and updates markers, which record the last invalidation of a tag or a whole cache. */
 final class RedisMarkerStore implements MarkerStore {
-  static final ScriptText CREATE_OR_EXTEND_SCRIPT = loadScript("KEEP_MARKER");
-  static final ScriptText READ_SCRIPT = loadScript("READ_MARKER");
+  static final ScriptText CREATE_OR_EXTEND_SCRIPT = ScriptText.of("KEEP_MARKER");
+  static final ScriptText READ_SCRIPT = ScriptText.of("READ_MARKER");
 
   private static final byte[] EMPTY_ARGUMENT = {};
   private static final int LOG_ENTRY_LENGTH = 8;
@@ -35,10 +34,6 @@ final class RedisMarkerStore implements MarkerStore {
 
   /** Initializes this class, so that the script files are not read later on an I/O thread. */
   static void preloadScripts() {}
-
-  private static ScriptText loadScript(String name) {
-    return ScriptText.withRules(List.of("common"), List.of("rules", "marker_rules"), name);
-  }
 
   @Override
   public CompletionStage<Marker> read(StoreKey key) {

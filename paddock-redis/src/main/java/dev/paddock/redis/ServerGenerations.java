@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * process is hashed instead.
  */
 final class ServerGenerations {
-  private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
+  private static final ScriptText SCRIPT = ScriptText.of("GENERATION");
   private static final Pattern SERVER_ID_FIELDS =
       Pattern.compile("(?m)^(?:run_id|master_replid|process):(?!0+$)\\w+");
   private static final Pattern CLUSTER_MODE = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");

@@ -1,208 +1,244 @@
--- ADOPTED_FILL: FILL for a value without a header, which other clients may write too.
+-- ADOPTED_FILL: Stores a loaded value in the application's own format, and releases its lease.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 the grant (owner, epoch, seq), 2 the value, 3 TTL ms without leading zeros (0 for no
---            expiry, - to delete V instead), 4 channels (P plain, S sharded), 5 optional: a letter
---            that says what to leave in L, and for how many ms without leading zeros
--- Reply      status (STORED, STORED_LATE, SUPERSEDED, INVALIDATED, REFUSED), now
--- Invariant  Stores only while L still has the epoch, and replaces only the value that L names.
---            Once the holder has written its own key, only its fill is stored.
---            No load restores a value that L names and that was deleted before its expiry, and an
---            early refresh does not replace one whose expiry has been changed.
---            No notification carries an unconfirmed value.
---            Within an epoch a lower seq never replaces a higher one.
---            A signal ends its epoch only if no other load may be running in it: that one may be
---            another tenant's, whose value has to stay.
+-- Unlike in fill.lua, the value has no header, and clients without Paddock may write or delete it
+-- at any time. The lease record therefore remembers the SHA-1 of the value that may be replaced.
+--
+-- KEYS[1]    The cached value.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    The owner, epoch and seq that GET_OR_ACQUIRE gave this load (see common.lua).
+-- ARGV[2]    The value.
+-- ARGV[3]    The value's TTL in ms, without leading zeros. 0 means no expiry, and "-" deletes the
+--            key.
+-- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- ARGV[5]    Optional. A letter that says what to leave in the lease key (see RECEIPT below),
+--            followed by its TTL in ms, without leading zeros.
+-- Reply      The status and the server time, as in fill.lua.
+-- Invariant  The value is stored only if the lease record still has this load's epoch, and it
+--            replaces only the value whose SHA-1 is in the record. It never replaces a value from a
+--            later load of the same epoch. Once the lease holder's load has evicted or written the
+--            key itself, no other load may store. If the record expects a value that has been
+--            deleted, nothing is stored. An early refresh does not replace a value whose expiry has
+--            been changed. An unconfirmed value is never published.
 --
 -- The life of a receipt
 --
--- 1. The holder's fill stores V and replaces L by a receipt: one digit that expires before V.
+-- 1. The lease holder stores the value and replaces the lease record with a receipt: a single digit
+--    that expires before the value.
 -- 2. An eviction through Paddock deletes both keys. Any other delete leaves the receipt behind, so
---    GET_OR_ACQUIRE finds it without V, and grants a load that follows an unseen delete.
--- 3. A second delete during that load would leave no trace, because V is missing. So its fill stores
---    the value as unconfirmed: L keeps naming it, and no waiter gets it.
--- 4. A caller that has missed asks again, and is granted a confirming load. V exists during that
---    load, so its fill notices a delete.
--- 5. If V is still there, that fill replaces it and leaves a receipt, as in step 1. Otherwise it is
---    refused and leaves a receipt without V, as in step 2.
+--    GET_OR_ACQUIRE finds it without the value, and notes that the next load follows a delete.
+-- 3. A second delete during that load would leave no trace, because the value is already missing.
+--    So the result is stored as unconfirmed: the record keeps its SHA-1, and no waiting client gets
+--    it.
+-- 4. A client that has missed asks again, and is granted a confirming load. The value exists during
+--    that load, so a delete would be noticed.
+-- 5. If the value is still there, the confirming load replaces it and leaves a receipt, as in step
+--    1. Otherwise its result is refused, and it leaves a receipt without a value, as in step 2.
 --
 -- The receipt's digit counts the confirming loads in a row. At MAX_CONFIRMS, step 3 stores an
 -- ordinary value, which ends the cycle.
 
--- What the client asks to leave in L. IF_AWAITED is a receipt only if a process waits or the key has
--- had one. UNCONFIRMED is a record with that same letter in its DOUBT field.
+--#include common.lua
+
+-- These letters say what the client wants left in the lease key. RECEIPT asks for a receipt.
+-- IF_AWAITED asks for one only if another client is waiting or the key has had one before.
+-- UNCONFIRMED asks for a record that marks the value as unconfirmed, with this same letter in its
+-- DOUBT field.
 local RECEIPT, IF_AWAITED, UNCONFIRMED = 'R', 'W', 'U'
 
-local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-local leaves, lasts = sub(ARGV[5] or '', 1, 1), sub(ARGV[5] or '', 2)
-local deletes, unconfirmed = ttl == '-', leaves == UNCONFIRMED
+local grant, bytes, ttl, publish_mode, leave = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5] or ''
+local leave_kind, leave_ttl_digits = sub(leave, 1, 1), sub(leave, 2)
+local deletes, unconfirmed = ttl == '-', leave_kind == UNCONFIRMED
 
-local text = redis.pcall('GET', L)
-local shared_signal = sub(V, 1, 19) == 'pdk:adopted:signal:' and type(text) == 'string'
-  and (sub(text, SEQ.first, SEQ.last) ~= '0000000001'
-    or sub(text, AWAITED.first, AWAITED.last) == '1')
+local record_text = redis.pcall('GET', lease_key)
 
--- The fast path: L still begins with this grant, nobody waits, and there is no value. The record
--- of an early refresh, or of a key that has had a receipt, is longer.
-if type(text) == 'string' and sub(text, GRANT.first, GRANT.last) == grant
-  and sub(text, AWAITED.first, AWAITED.last) == '0'
-  and #text < EXPIRY.last and not (deletes or shared_signal or unconfirmed) then
+-- If Paddock cannot write the application's key itself, it leases a stand-in, called a signal key.
+-- Several tenants can share one signal key while each loads its own value. This is true if another
+-- of their loads may be running, which must still be allowed to finish.
+local is_shared_signal = sub(value_key, 1, 19) == 'pdk:adopted:signal:'
+  and type(record_text) == 'string'
+  and (sub(record_text, SEQ.first, SEQ.last) ~= '0000000001'
+    or sub(record_text, AWAITED.first, AWAITED.last) == '1')
+
+-- Fast path: this load still holds the lease, nobody is waiting, and SET NX finds no value. The
+-- length check excludes early refreshes and keys that have had a receipt, whose records have more
+-- fields.
+if type(record_text) == 'string' and sub(record_text, GRANT.first, GRANT.last) == grant
+  and sub(record_text, AWAITED.first, AWAITED.last) == '0'
+  and #record_text < EXPIRY.last and not (deletes or is_shared_signal or unconfirmed) then
   local reply
   if ttl == '0' then
-    reply = redis.pcall('SET', V, bytes, 'NX')
+    reply = redis.pcall('SET', value_key, bytes, 'NX')
   else
-    reply = redis.pcall('SET', V, bytes, 'PX', ttl, 'NX')
+    reply = redis.pcall('SET', value_key, bytes, 'PX', ttl, 'NX')
   end
-  if reply and not failed(reply) then
-    if leaves ~= RECEIPT or failed(redis.pcall('SET', L, '0', 'PX', lasts)) then
-      redis.pcall('DEL', L)
+  if reply and not is_error(reply) then
+    if leave_kind ~= RECEIPT
+      or is_error(redis.pcall('SET', lease_key, '0', 'PX', leave_ttl_digits)) then
+      redis.pcall('DEL', lease_key)
     end
     return 'STORED ' .. clock[1] .. ' ' .. clock[2]
   end
 end
 
--- rules.lua
+--#include rules.lua
 
--- The other letters of the DOUBT field, which only a key that has had a receipt has.
+-- These are the other two values of the record's DOUBT field. doubt_of in rules.lua explains them.
 local AFTER_DELETE, NO_DOUBT = 'D', '-'
 
 local owner, epoch = sub(grant, OWNER.first, OWNER.last), sub(grant, EPOCH.first, EPOCH.last)
-local seq = number(sub(grant, SEQ.first))
+local seq = parse_number(sub(grant, SEQ.first))
 
-local record = lease(text)
-local mine = owns(record, owner)
+local record = parse_record(record_text)
+local is_holder = is_owned_by(record, owner)
 
--- These describe L as it was found. A fill that stores changes the record's text further down.
+-- Read these fields now, because storing the value changes record.text further down.
 local doubt = doubt_of(record)
 local had_receipt = doubt ~= ''
-local confirms = number(sub(record.text, CONFIRMS.first, CONFIRMS.last)) or 0
+local confirms = parse_number(sub(record.text, CONFIRMS.first, CONFIRMS.last)) or 0
 
--- 0 if the client wants nothing left. During a slot migration, the last argument may be L.
-local longest = number(lasts) or 0
+-- This is 0 if the client wants nothing left in the lease key. While a cluster slot is migrating,
+-- the fifth argument may be the lease key's name instead, which is not a number and so also gives
+-- 0.
+local leave_ttl = parse_number(leave_ttl_digits) or 0
 
--- The count of confirming loads that a confirmed value leaves behind.
-local function carried()
+-- Returns the count of consecutive confirming loads to record with a value that needs no
+-- confirming.
+local function confirms_to_keep()
   if doubt == NO_DOUBT then
-    -- The grant has reset the count, or an earlier fill of this epoch has settled it.
+    -- The count is already up to date: either GET_OR_ACQUIRE has reset it, or an earlier load has
+    -- stored its value and updated it.
     return confirms
   elseif doubt == AFTER_DELETE and confirms == MAX_CONFIRMS then
-    -- The limit holds for one more delete, which may come from a load that is still running.
+    -- The limit of confirming loads has been reached. Keep it in force for one more delete, because
+    -- a load that is still running may yet delete the key, which would start the cycle again.
     return MAX_CONFIRMS + 1
   end
   return 0
 end
 
--- Ends the epoch. What replaces the record, if anything, expires before the value: the one that the
--- record names, unless the time that is left is given.
-local function end_epoch(replacement, left)
-  -- First, for it is never refused under OOM, and then what follows is not either.
-  write('DEL', L)
-  left = left or replaced_expiry(record) - now
-  if replacement ~= '' and left > 0 and longest > 0 then
-    write('SET', L, replacement, 'PX', plain(left < longest and left or longest))
+-- Deletes the lease record, so that no running load can store its result, and notifies waiting
+-- clients. A non-empty replacement is written to the lease key, and must expire before the value
+-- does. If millis_left is not given, the value's remaining time is taken from the record.
+local function end_epoch(replacement, millis_left)
+  -- Delete first: a full Redis can refuse only a script's first write, and never refuses a DEL.
+  write('DEL', lease_key)
+  millis_left = millis_left or expected_expiry(record) - now
+  if replacement ~= '' and millis_left > 0 and leave_ttl > 0 then
+    write('SET', lease_key, replacement, 'PX',
+      to_digits(millis_left < leave_ttl and millis_left or leave_ttl))
   end
-  tell(record, channels)
+  notify_waiters(record, publish_mode)
 end
 
--- Replies, and frees the lease if the sender holds it.
+-- Releases the lease if this client holds it, and returns the script's reply.
 local function finish(status)
-  if not mine then
-    return answer(status)
+  if not is_holder then
+    return status_reply(status)
   end
-  if shared_signal and status ~= 'INVALIDATED' then
-    -- The epoch stays, for the loads of other tenants.
-    write('SETRANGE', L, REQUIRED.offset,
-      record_of(NOBODY .. ' ' .. epoch .. ' ' .. decimal(record.seq, 10),
-        NO_MILLIS, NO_MILLIS, decimal(record.hold_off, 16), '0'))
-    tell(record, channels)
+  if is_shared_signal and status ~= 'INVALIDATED' then
+    -- Release the lease but keep the record's epoch, so that other tenants' loads can still finish.
+    write('SETRANGE', lease_key, REQUIRED.offset,
+      format_record(NO_OWNER .. ' ' .. epoch .. ' ' .. zero_pad(record.seq, 10),
+        NO_MILLIS, NO_MILLIS, zero_pad(record.hold_off, 16), '0'))
+    notify_waiters(record, publish_mode)
   elseif status == 'INVALIDATED' or deletes then
     end_epoch('')
   elseif doubt_of(record) == UNCONFIRMED then
-    -- L goes on naming the value, whether this fill has stored it or an earlier one.
-    end_epoch(record_of(NOBODY .. ' ' .. NO_EPOCH .. ' ' .. NO_SEQ, NO_MILLIS, NO_MILLIS, NO_MILLIS,
-      record.awaited) .. sub(record.text, OPTIONAL.first))
-  elseif leaves ~= IF_AWAITED or record.awaited == '1' or had_receipt then
-    end_epoch(decimal(carried(), 1))
+    -- The stored value still has to be confirmed by another load. Keep the optional fields, which
+    -- hold its SHA-1, so that GET_OR_ACQUIRE recognizes it.
+    end_epoch(format_record(NO_OWNER .. ' ' .. NO_EPOCH .. ' ' .. NO_SEQ, NO_MILLIS, NO_MILLIS,
+      NO_MILLIS, record.awaited) .. sub(record.text, OPTIONAL.first))
+  elseif leave_kind ~= IF_AWAITED or record.awaited == '1' or had_receipt then
+    end_epoch(zero_pad(confirms_to_keep(), 1))
   else
     end_epoch('')
   end
-  return answer(status)
+  return status_reply(status)
 end
 
--- Another client has changed V, which ends the epoch for every load, whoever holds the lease.
-local function refuse(receipt, left)
-  end_epoch(receipt, left)
-  return answer('INVALIDATED')
+-- Refuses this load's result because another client has written or deleted the value. That makes
+-- all running loads outdated, so the lease record is removed no matter who holds the lease.
+local function refuse(receipt, millis_left)
+  end_epoch(receipt, millis_left)
+  return status_reply('INVALIDATED')
 end
 
--- Another client's write stays. So does the key's receipt, as it would have between two loads.
-local function keep_value()
-  local left = read('PTTL', V)
-  return refuse(had_receipt and decimal(confirms, 1) or '', left < 0 and longest or left - 100)
+-- Refuses this load's result and keeps the value that another client has written. If the key had a
+-- receipt, it gets one again, so that a later delete of that value is still noticed.
+local function keep_stored_value()
+  local ttl_left = read('PTTL', value_key)
+  return refuse(had_receipt and zero_pad(confirms, 1) or '',
+    ttl_left < 0 and leave_ttl or ttl_left - 100)
 end
 
--- May this fill store?
+-- First, check whether this load may still store its result.
 
-if epoch == NO_EPOCH or record.epoch ~= epoch or (exclusive(record) and not mine) then
+if epoch == NO_EPOCH or record.epoch ~= epoch or (is_exclusive(record) and not is_holder) then
   return finish('INVALIDATED')
 end
 
-local found = redis.pcall('GET', V)
-if failed(found) then
-  if not wrong_type(found) then
-    raise(found)
+local stored = redis.pcall('GET', value_key)
+if is_error(stored) then
+  if not is_wrong_type(stored) then
+    raise(stored)
   end
-  -- A key of another type is somebody else's data.
+  -- The key is not a string, so it holds someone else's data and must not be overwritten.
   return finish('INVALIDATED')
-elseif found then
-  local filled_by = adopted_seq(record, redis.sha1hex(found))
-  if not filled_by then
-    -- Written in mid-load by a client that does not know of L. It ends the epoch, as PUT does.
-    return keep_value()
+elseif stored then
+  local stored_seq = seq_that_stored(record, redis.sha1hex(stored))
+  if not stored_seq then
+    -- The lease record does not know this value, so a plain SET wrote it during the load. It may be
+    -- newer than the load's result.
+    return keep_stored_value()
   end
-  local expiry = replaced_expiry(record)
-  local moved = filled_by == 0 and expiry > 0 and now + read('PTTL', V) - expiry or 0
-  -- TIME and PTTL do not read the clock at the same moment. An unconfirmed value has to go even if
-  -- hits have extended its life.
-  if (moved > 250 or moved < -250) and doubt ~= UNCONFIRMED then
-    return keep_value()
+  local expiry = expected_expiry(record)
+  local expiry_shift = stored_seq == 0 and expiry > 0
+    and now + read('PTTL', value_key) - expiry or 0
+  -- If the value's expiry has moved, another client has rewritten it or changed its TTL. Allow 250
+  -- ms, because TIME and PTTL read the clock at different moments. An unconfirmed value is replaced
+  -- anyway, since a cache with a time to idle moves the expiry on every hit.
+  if (expiry_shift > 250 or expiry_shift < -250) and doubt ~= UNCONFIRMED then
+    return keep_stored_value()
   end
-  if filled_by > seq then
+  if stored_seq > seq then
     return finish('SUPERSEDED')
   end
-  if filled_by == seq then
-    -- A replay, or one of several loads that share a seq.
-    return finish(found == bytes and 'STORED' or 'SUPERSEDED')
+  if stored_seq == seq then
+    -- Either this request was sent twice, or another load with the same sequence number stored
+    -- first.
+    return finish(stored == bytes and 'STORED' or 'SUPERSEDED')
   end
-elseif deleted_early(record) then
-  return refuse(decimal(confirms, 1))
+elseif should_still_exist(record) then
+  return refuse(zero_pad(confirms, 1))
 end
 
--- It may. Store the value, and describe it in the record for the loads that are still running.
+-- The checks have passed, so store the value. If the lease record will remain, add the value's
+-- SHA-1 to it, so that other loads can tell this value from one that another client has written.
 
 if deletes then
-  write('DEL', V)
-  return finish(mine and 'STORED' or 'STORED_LATE')
+  write('DEL', value_key)
+  return finish(is_holder and 'STORED' or 'STORED_LATE')
 end
 if not set_value(bytes, ttl) then
-  return answer('REFUSED')
+  return status_reply('REFUSED')
 end
-hint = #bytes <= HINT_MAX and not unconfirmed and epoch .. bytes or ''
-local epoch_goes_on = shared_signal or not mine
-if epoch_goes_on or unconfirmed then
-  record.text = with_field(record.text, DIGEST.first, redis.sha1hex(bytes) .. ' ' .. decimal(seq, 10))
+notification = #bytes <= MAX_PUBLISHED_BYTES and not unconfirmed and epoch .. bytes or ''
+local epoch_continues = is_shared_signal or not is_holder
+if epoch_continues or unconfirmed then
+  record.text = with_field(record.text, DIGEST.first,
+    redis.sha1hex(bytes) .. ' ' .. zero_pad(seq, 10))
 end
-if longest > 0 then
-  record.text = with_field(record.text, EXPIRY.first, decimal(now + longest, 16))
+if leave_ttl > 0 then
+  record.text = with_field(record.text, EXPIRY.first, zero_pad(now + leave_ttl, 16))
   record.text = with_field(record.text, DOUBT.first,
-    unconfirmed and UNCONFIRMED .. ' ' .. decimal(confirms, 1)
-      or NO_DOUBT .. ' ' .. decimal(carried(), 1))
+    unconfirmed and UNCONFIRMED .. ' ' .. zero_pad(confirms, 1)
+      or NO_DOUBT .. ' ' .. zero_pad(confirms_to_keep(), 1))
 end
-if epoch_goes_on then
-  write('SETRANGE', L, OPTIONAL.offset, sub(record.text, OPTIONAL.first))
+if epoch_continues then
+  write('SETRANGE', lease_key, OPTIONAL.offset, sub(record.text, OPTIONAL.first))
 end
-if mine then
+if is_holder then
   return finish('STORED')
 end
-tell(record, channels)
-return answer('STORED_LATE')
+notify_waiters(record, publish_mode)
+return status_reply('STORED_LATE')

@@ -1,34 +1,46 @@
--- ADOPTED_REVOKE: fences every load of a key but the one that is changing the key itself.
+-- ADOPTED_REVOKE: Lets a load evict or write its own key, and stops all other loads from storing.
 --
--- KEYS       1 L
--- ARGV       1 that load's owner, 2 the SHA-1 of the value that it is putting, or empty, 3 its
---            epoch
--- Reply      KEPT or DELETED
--- Invariant  If L stays, it accepts no other fill, because a load may have borrowed the owner's
---            grant. Older versions ignore that, so it stays only if its epoch has had no other grant.
+-- An eviction normally deletes the lease record, so that no running load can store its result. This
+-- script runs instead when the load that made the eviction or put should still store its own
+-- result.
+--
+-- KEYS[1]    The lease record.
+-- ARGV[1]    The owner ID of that load.
+-- ARGV[2]    The SHA-1 of the value that the load is writing, or empty for an eviction.
+-- ARGV[3]    The epoch of that load (see common.lua).
+-- Reply      KEPT if the lease record still exists, and otherwise DELETED.
+-- Invariant  A record that is kept is marked as exclusive, so it accepts only this owner's result.
+--            That stops clients that load under this lease's epoch and seq without holding it.
+--            Older Paddock versions ignore the mark, so the record is kept only if this was its
+--            first lease.
 
--- From the named value to the tally.
+-- These are placeholders for the lease record's optional fields, from DIGEST to TALLY.
 local EMPTY_FIELDS = ' ---------------------------------------- 0000000000'
   .. ' ---------------- ---------------- 0000000000000000 0000000000000000'
 
-local L, sub = KEYS[1], string.sub
-local text = redis.pcall('GET', L)
-if type(text) == 'string' and sub(text, EPOCH.first, EPOCH.last) == ARGV[3]
-  and sub(text, SEQ.first, SEQ.last) == '0000000001' then
-  -- The load may have freed its lease while it waited for a commit. Only the owner's fill counts.
-  redis.call('SETRANGE', L, OWNER.offset, ARGV[1])
-  redis.call('SETRANGE', L, OPTIONAL.offset, sub(text, OPTIONAL.first, TALLY.last)
-    .. sub(EMPTY_FIELDS, #text - REQUIRED.last + 1) .. ' 1')
-  if ARGV[2] ~= '' then
-    redis.call('SETRANGE', L, OPTIONAL.offset, ' ' .. ARGV[2] .. ' 0000000000')
-    -- L now names the put, which needs no confirmation.
-    if sub(text, DOUBT.first, DOUBT.last) == 'U' then
-      redis.call('SETRANGE', L, DOUBT.offset, '-')
+local lease_key, sub = KEYS[1], string.sub
+local owner, put_digest, epoch = ARGV[1], ARGV[2], ARGV[3]
+
+local record_text = redis.pcall('GET', lease_key)
+if type(record_text) == 'string' and sub(record_text, EPOCH.first, EPOCH.last) == epoch
+  and sub(record_text, SEQ.first, SEQ.last) == '0000000001' then
+  -- Restore the owner, because the load may have released its lease while it waited for a database
+  -- commit. Then set the EXCLUSIVE field, so that only this owner can store a value.
+  redis.call('SETRANGE', lease_key, OWNER.offset, owner)
+  redis.call('SETRANGE', lease_key, OPTIONAL.offset, sub(record_text, OPTIONAL.first, TALLY.last)
+    .. sub(EMPTY_FIELDS, #record_text - REQUIRED.last + 1) .. ' 1')
+  if put_digest ~= '' then
+    redis.call('SETRANGE', lease_key, OPTIONAL.offset, ' ' .. put_digest .. ' 0000000000')
+    -- The record now describes a value that the application wrote explicitly. Such a value does not
+    -- have to be confirmed by another load, so clear the U (unconfirmed) mark.
+    if sub(record_text, DOUBT.first, DOUBT.last) == 'U' then
+      redis.call('SETRANGE', lease_key, DOUBT.offset, '-')
     end
   end
-  -- An early refresh that deletes its own key still stores, as any load does.
-  redis.call('SETRANGE', L, EXPIRY.offset, '0000000000000000')
+  -- Clear the value's expected expiry. Otherwise ADOPTED_FILL would mistake this load's own
+  -- eviction for another client's delete, and refuse the result.
+  redis.call('SETRANGE', lease_key, EXPIRY.offset, '0000000000000000')
   return 'KEPT'
 end
-redis.call('DEL', L)
+redis.call('DEL', lease_key)
 return 'DELETED'

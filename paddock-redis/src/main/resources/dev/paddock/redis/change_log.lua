@@ -1,92 +1,124 @@
--- CHANGE_LOG: records and reads when keys and caches were last invalidated.
+-- CHANGE_LOG: Records and looks up when keys and caches were last invalidated.
 --
--- KEYS       1 V, the log
--- ARGV       one for each request: R to record or Q to query, then a subject and a writer of 16
---            hexadecimal digits each. A writer of zeros is anonymous, and a subject of zeros
---            stands for all subjects.
--- Reply      the server's time, and for each request the time after which no other writer has
---            recorded its subject; in microseconds, 16 digits each
--- Invariant  What the log has lost or forgotten is no later than its field "since". It holds a
---            bounded number of subjects. Never refused under OOM.
+-- The transactional outbox uses this log to detect a value that was computed before an invalidation
+-- but stored after it. A subject is the ID of a key or a cache, and a writer is the ID of whoever
+-- changed it. Both have 16 hexadecimal digits, and all times are in microseconds.
+--
+-- KEYS[1]    The log, a hash with these fields:
+--            since       Changes up to this time may be missing from the log.
+--            generation  The server's run ID and replication ID, which reveal a restart or
+--                        failover.
+--            checked     When those IDs were last compared with INFO.
+--            process     The ID from process.lua if INFO is denied, and otherwise empty.
+--            SUBJECT     The time of the subject's last change, its writer, and the time of the
+--                        last change by a different writer.
+--            #N          Slot N of a ring buffer that lists the changes in order.
+--            position    The slot that was written last.
+-- ARGV[i]    One request each: R to record a change or Q to query, then the subject and the writer.
+--            A writer of all zeros is anonymous. Recording a subject of all zeros changes all
+--            subjects.
+-- Reply      The server time and then one time for each request, in 16 digits each. No other writer
+--            had recorded a change of the request's subject after that time.
+-- Invariant  Every change that the log has lost or dropped happened no later than "since". The log
+--            holds a bounded number of subjects. The script also works when Redis is out of memory.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
+--#include process.lua
 
-local CAPACITY, TTL_MILLIS, CHECK_MICROS = 16384, 3600000, 250000
+local log_key = value_key
+
+local CAPACITY, TTL_MILLIS, CHECK_INTERVAL_MICROS = 16384, 3600000, 250000
 local ZERO = '0000000000000000'
-local micros = clock[1] * 1000000 + clock[2]
+local now_micros = clock[1] * 1000000 + clock[2]
 
-local function field(name)
-  return number(read('HGET', V, sub(name, 1)))
+-- In this script, sub(x, 1) returns x unchanged. It shows ScriptLint that x is a string.
+local function read_number(field)
+  return parse_number(read('HGET', log_key, sub(field, 1)))
 end
 
-local function info_value(info, name)
-  local found, last, value = find(type(info) == 'string' and info or '', sub(name, 1))
+local function info_value(info, pattern)
+  local matched, match_end, value = find(type(info) == 'string' and info or '', sub(pattern, 1))
   return value or ''
 end
 
--- First, for it is never refused under OOM, and then what follows is not either.
-write('HDEL', V, 'none')
-local since, checked, position = field('since'), field('checked'), field('position') or 0
-local generation = read('HGET', V, 'generation')
+-- Begin by deleting a field that does not exist: a full Redis can refuse only a script's first
+-- write, and never refuses an HDEL.
+write('HDEL', log_key, 'none')
+local since, checked, position =
+  read_number('since'), read_number('checked'), read_number('position') or 0
+local generation = read('HGET', log_key, 'generation')
 
-local function forget_until(time)
+local function mark_incomplete_until(time)
   since = since and since > time and since or time
-  write('HSET', V, 'since', decimal(since, 16))
+  write('HSET', log_key, 'since', zero_pad(since, 16))
 end
 
--- INFO costs more than all the rest, and a failover takes longer than this interval.
-if not since or not checked or micros < checked or micros - checked >= CHECK_MICROS then
-  local server, replication = redis.pcall('INFO', 'server'), redis.pcall('INFO', 'replication')
-  local current = sub(info_value(server, '\nrun_id:(%x+)'), 1) .. ' '
-    .. sub(info_value(replication, '\nmaster_replid:(%x+)'), 1)
+-- Check for a restart or failover at most every 250 ms, because INFO costs more than the rest of
+-- this script. That is often enough, since a failover takes longer.
+if not since or not checked or now_micros < checked
+  or now_micros - checked >= CHECK_INTERVAL_MICROS then
+  local server_info, replication_info =
+    redis.pcall('INFO', 'server'), redis.pcall('INFO', 'replication')
+  local current_generation = sub(info_value(server_info, '\nrun_id:(%x+)'), 1) .. ' '
+    .. sub(info_value(replication_info, '\nmaster_replid:(%x+)'), 1)
   if not since then
-    -- Anything may have deleted the log, so its absence proves nothing.
-    forget_until(micros)
-  elseif current ~= generation then
-    -- A server that was never promoted has lost nothing since its start.
-    local uptime = number(info_value(server, '\nuptime_in_seconds:(%d+)')) or 0
-    local original = find(info_value(replication, '\nmaster_replid2:(%x+)'), '^0+$')
-    forget_until(original and uptime > 0 and (clock[1] - uptime + 1) * 1000000 or micros)
+    -- The log is missing. It may have been deleted a moment ago, so any earlier change may be lost.
+    mark_incomplete_until(now_micros)
+  elseif current_generation ~= generation then
+    -- After a plain restart, only changes from before the restart can be lost. If the server was
+    -- promoted from a replica, changes may be lost right up to now.
+    local uptime = parse_number(info_value(server_info, '\nuptime_in_seconds:(%d+)')) or 0
+    local never_promoted = find(info_value(replication_info, '\nmaster_replid2:(%x+)'), '^0+$')
+    mark_incomplete_until(
+      never_promoted and uptime > 0 and (clock[1] - uptime + 1) * 1000000 or now_micros)
   end
-  generation = current
-  write('HSET', V, 'checked', decimal(micros, 16), 'generation', sub(generation, 1))
-  write('PEXPIRE', V, plain(TTL_MILLIS))
+  generation = current_generation
+  write('HSET', log_key, 'checked', zero_pad(now_micros, 16), 'generation', sub(generation, 1))
+  write('PEXPIRE', log_key, to_digits(TTL_MILLIS))
 end
 
--- Earlier versions lack this field, and date a log that they create back to the server's start.
-local identity = generation == ' ' and sub(process(), 1) or ''
-if identity ~= read('HGET', V, 'process') then
-  forget_until(micros)
-  write('HSET', V, 'process', identity)
+-- If INFO is denied, detect a restart by the process ID instead. A log without the "process" field
+-- is not trusted either: an older Paddock version created it, and may have set "since" too early.
+local identity = generation == ' ' and sub(process_identity(), 1) or ''
+if identity ~= read('HGET', log_key, 'process') then
+  mark_incomplete_until(now_micros)
+  write('HSET', log_key, 'process', identity)
 end
 
--- A ring names the subjects in the order of their changes, so that the oldest can be forgotten.
-local function enqueue(change)
+-- Adds a change (a subject and a time) to the ring buffer, where it overwrites the oldest one. If
+-- the overwritten change was its subject's latest, that subject is dropped, which bounds the log's
+-- size.
+local function append_to_ring(change)
   position = (position + 1) % CAPACITY
-  local slot = '#' .. plain(position)
-  local oldest = read('HGET', V, slot)
-  write('HSET', V, slot, sub(change, 1), 'position', plain(position))
-  local entry = oldest and read('HGET', V, sub(oldest, 1, 16))
+  local slot = '#' .. to_digits(position)
+  local oldest = read('HGET', log_key, slot)
+  write('HSET', log_key, slot, sub(change, 1), 'position', to_digits(position))
+  local entry = oldest and read('HGET', log_key, sub(oldest, 1, 16))
   if entry and sub(entry, 1, 16) == sub(oldest, 17) then
-    forget_until(number(sub(entry, 1, 16)))
-    write('HDEL', V, sub(oldest, 1, 16))
+    mark_incomplete_until(parse_number(sub(entry, 1, 16)))
+    write('HDEL', log_key, sub(oldest, 1, 16))
   end
 end
 
--- An entry is the time of the last change, its writer, and the time of the last one by another.
-local reply = decimal(micros, 16)
+local reply = zero_pad(now_micros, 16)
 for i = 1, #ARGV do
-  local subject, writer = sub(ARGV[i], 2, 17), sub(ARGV[i], 18, 33)
-  local entry = read('HGET', V, subject) or ZERO .. ZERO .. ZERO
-  local own = writer ~= ZERO and sub(entry, 17, 32) == writer
-  local last, other = number(sub(entry, 1, 16)), own and sub(entry, 33) or sub(entry, 1, 16)
-  if sub(ARGV[i], 1, 17) == 'R' .. ZERO then
-    forget_until(micros)
-  elseif sub(ARGV[i], 1, 1) == 'R' then
-    local time = decimal(last > micros and last or micros, 16)
-    enqueue(subject .. time)
-    write('HSET', V, subject, time .. writer .. other)
+  local request = ARGV[i]
+  local subject, writer = sub(request, 2, 17), sub(request, 18, 33)
+  -- An entry has three parts of 16 digits: the time of the last change, its writer, and the time of
+  -- the last change by a different writer.
+  local entry = read('HGET', log_key, subject) or ZERO .. ZERO .. ZERO
+  local same_writer = writer ~= ZERO and sub(entry, 17, 32) == writer
+  local last_change, last_change_by_other =
+    parse_number(sub(entry, 1, 16)), same_writer and sub(entry, 33) or sub(entry, 1, 16)
+  if sub(request, 1, 17) == 'R' .. ZERO then
+    mark_incomplete_until(now_micros)
+  elseif sub(request, 1, 1) == 'R' then
+    local time = zero_pad(last_change > now_micros and last_change or now_micros, 16)
+    append_to_ring(subject .. time)
+    write('HSET', log_key, subject, time .. writer .. last_change_by_other)
   end
-  reply = reply .. (number(other) > since and other or decimal(since, 16))
+  reply = reply
+    .. (parse_number(last_change_by_other) > since and last_change_by_other or zero_pad(since, 16))
 end
 return reply

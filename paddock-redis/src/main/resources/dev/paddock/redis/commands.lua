@@ -1,26 +1,27 @@
--- Shared by the cache and lock scripts. ScriptFiles puts this file in place of the line that names
--- it. It needs find, sub, decimal and failed.
+-- These helpers parse numbers and run Redis commands for both the cache and the lock scripts. The
+-- file that includes them must first define find, sub, zero_pad and is_error.
 
--- Parses digits. Returns nil for anything else, including false.
-local function number(text)
+-- Parses up to 16 decimal digits. Returns nil for anything else, such as the false of a missing
+-- key.
+local function parse_number(text)
   if text and #text <= 16 and find(text, '^[0-9]+$') then
     return text + 0
   end
   return nil
 end
 
--- Formats a number for a command, without leading zeros.
-local function plain(n)
-  local text = decimal(n, 16)
+-- Formats a number without leading zeros, which Redis commands would reject.
+local function to_digits(n)
+  local text = zero_pad(n, 16)
   return sub(text, find(text, '[1-9]') or 16)
 end
 
--- Whether something has been written. Servers word their refusals in many ways, so an error is
--- passed on with a mark that tells the client whether anything has happened.
-local wrote = false
+local has_written = false
 
+-- Ends the script with the error of a failed command. The prefix tells the client whether the
+-- script had already written something (PARTIAL) or has changed nothing (UNDONE).
 local function raise(reply)
-  if wrote then
+  if has_written then
     error('PARTIAL ' .. reply.err, 0)
   end
   error('UNDONE ' .. reply.err, 0)
@@ -28,7 +29,7 @@ end
 
 local function read(...)
   local reply = redis.pcall(...)
-  if failed(reply) then
+  if is_error(reply) then
     raise(reply)
   end
   return reply
@@ -36,9 +37,9 @@ end
 
 local function write(...)
   local reply = redis.pcall(...)
-  if failed(reply) then
+  if is_error(reply) then
     raise(reply)
   end
-  wrote = true
+  has_written = true
   return reply
 end

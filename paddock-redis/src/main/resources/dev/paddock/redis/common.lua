@@ -1,42 +1,54 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- The prelude of each script; the client puts it in front of the script's own text, and rules.lua in
--- place of the line that names it. This part is all that the usual case needs, for a server spends
--- more time on making the rules' functions than that case takes: a script that knows such a case
--- tries it first, and does as if it had not wherever anything is unusual.
+-- The cache scripts begin with this file, which names their keys and reads the server's clock.
 --
--- KEYS       1 the value V, 2 its lease record L, which is also the channel of hints. Without the
---            second, L is the last of ARGV: while a slot is on its way to another node of a cluster,
---            the node refuses commands that name several keys of it unless all of them exist.
--- Fields     lease_record.lua names the fields of L, such as OWNER and SEQ.
--- Numbers    decimal digits, 16 of them for milliseconds and 10 for seqs; without leading zeros
---            where a command takes them as they come. Formatted in halves of eight digits: whole
---            numbers of that size look the same in every Lua.
--- Reply      one bulk string, a space between its parts, as many each time: status, server time in
---            seconds and microseconds of the second, then what the script adds
--- Invariant  L has a TTL whenever a script ends, also by an error.
+-- When a value is missing, one client gets a lease: a time-limited permission to load the value
+-- from its source. The lease is kept in a second key, the lease record. The scripts use these
+-- terms:
+--
+--   owner    A random ID that a client draws for each attempt to get a lease.
+--   fill     The write that stores a loaded value.
+--   epoch    An ID shared by all leases on a key until its value is stored or invalidated. A load
+--            may store its result only while the lease record still has that load's epoch.
+--   seq      The sequence number of a lease within its epoch, starting at 1.
+--   grant    The owner, epoch and seq of one lease, separated by spaces.
+--   adopted  Describes a value in the application's own format, without Paddock's header. Clients
+--            that know nothing about leases may write or delete such a value.
+--
+-- Defining the functions of rules.lua takes longer than the common case itself, so the busiest
+-- scripts try a fast path first and include rules.lua only after it. This file must stay small.
+--
+-- Unless a script says otherwise, the following holds. Times are milliseconds on the server's
+-- clock. Numbers are padded with zeros, to 16 digits for times and 10 for a seq. A reply is one
+-- string with spaces between its parts, and begins with a status and the two numbers from TIME.
+--
+-- Whenever a script ends, even with an error, the lease record has a TTL or does not exist.
 
-local V, L = KEYS[1], KEYS[2] or ARGV[#ARGV]
+-- While a cluster slot is migrating, Redis refuses a script with two keys unless both exist. The
+-- client then passes the lease key as the last argument instead. The lease key is also the name of
+-- the pub/sub channel on which waiting clients are notified.
+local value_key, lease_key = KEYS[1], KEYS[2] or ARGV[#ARGV]
 
 local format, sub = string.format, string.sub
 local floor = math.floor
 
--- What the hint says: nothing, or the whole value that was stored, if it is short.
-local HINT_MAX = 4096
+-- A stored value up to this size is published to waiting clients, which saves them a read.
+local MAX_PUBLISHED_BYTES = 4096
 
-local function failed(reply)
+local function is_error(reply)
   return type(reply) == 'table' and reply.err
 end
 
 local clock = redis.pcall('TIME')
-if failed(clock) then
+if is_error(clock) then
   error('UNDONE ' .. clock.err, 0)
 end
 local now = clock[1] * 1000 + floor(clock[2] / 1000)
 
--- A whole number that is not negative to so many digits, 16 at most.
-local function decimal(n, width)
+-- Formats a non-negative integer with leading zeros, to a width of at most 16 digits. It formats
+-- two halves of eight digits, because Lua interpreters differ in how they print larger numbers.
+local function zero_pad(n, width)
   local low = n % 100000000
   return sub(format('%08d%08d', (n - low) / 100000000, low), 17 - width)
 end

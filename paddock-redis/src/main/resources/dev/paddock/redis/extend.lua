@@ -1,30 +1,42 @@
--- EXTEND: lets a lease last its full length from now.
+-- EXTEND: Renews the lease of a running load, so that it lasts its full duration from now.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 owner, 2 epoch, 3 lease ms, 4 grace ms, 5 optional: N and a new note (16 digits),
---            with 6 channels (P plain, S sharded)
--- Reply      status (EXTENDED, LOST, INVALIDATED), now
--- Invariant  Only the owner's own lease; never shortened, never made anew. Never refused under OOM.
+-- KEYS[1]    The cached value, which is not used.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    The owner ID of the load.
+-- ARGV[2]    The epoch of the load (see common.lua).
+-- ARGV[3]    The duration of the lease in ms.
+-- ARGV[4]    The minimum TTL of the lease record in ms.
+-- ARGV[5]    Optional. N and a new note of 16 digits, which tells waiting clients how the load is
+--            going.
+-- ARGV[6]    Sent with a note. P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- Reply      The status and the server time. The status is EXTENDED, LOST if the lease was released
+--            or has a new owner, or INVALIDATED if the record is gone or has another epoch.
+-- Invariant  Only the owner can renew a lease. The script never shortens a lease or recreates a
+--            deleted one, and it also works when Redis is out of memory.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
-local owner, epoch, lease_millis, grace_millis = ARGV[1], ARGV[2], number(ARGV[3]), number(ARGV[4])
+local owner, epoch = ARGV[1], ARGV[2]
+local lease_millis, min_record_ttl = parse_number(ARGV[3]), parse_number(ARGV[4])
+local note_argument, publish_mode = ARGV[5], ARGV[6]
 
-local record = lease(redis.pcall('GET', L))
+local record = parse_record(redis.pcall('GET', lease_key))
 if epoch == NO_EPOCH or record.epoch ~= epoch then
-  return answer('INVALIDATED')
+  return status_reply('INVALIDATED')
 end
-if not owns(record, owner) then
-  return answer('LOST')
+if not is_owned_by(record, owner) then
+  return status_reply('LOST')
 end
--- First, for it is never refused under OOM, and then what follows is not either.
-write('PEXPIRE', L, plain(lasting(grace_millis)))
-if not (record.live and record.left > lease_millis) then
-  write('SETRANGE', L, DEADLINE.offset,
-    decimal(now + lease_millis, 16) .. ' ' .. decimal(lease_millis, 16))
+-- Set the TTL first: a full Redis can refuse only a script's first write, and never refuses a
+-- PEXPIRE.
+write('PEXPIRE', lease_key, to_digits(ttl_at_least(min_record_ttl)))
+if not (record.live and record.millis_left > lease_millis) then
+  write('SETRANGE', lease_key, DEADLINE.offset,
+    zero_pad(now + lease_millis, 16) .. ' ' .. zero_pad(lease_millis, 16))
 end
-if ARGV[5] and sub(ARGV[5], 1, 1) == 'N' and #record.text >= NOTE.last then
-  write('SETRANGE', L, NOTED_AT.offset, decimal(now, 16) .. ' ' .. sub(ARGV[5], 2))
-  tell(record, ARGV[6])
+if note_argument and sub(note_argument, 1, 1) == 'N' and #record.text >= NOTE.last then
+  write('SETRANGE', lease_key, NOTED_AT.offset, zero_pad(now, 16) .. ' ' .. sub(note_argument, 2))
+  notify_waiters(record, publish_mode)
 end
-return answer('EXTENDED')
+return status_reply('EXTENDED')

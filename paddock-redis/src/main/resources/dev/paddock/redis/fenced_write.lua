@@ -1,33 +1,39 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- FENCED_WRITE: sets or deletes a value, unless a later holder has written it.
+-- FENCED_WRITE: Sets or deletes a value, unless a later holder of the lock has already written it.
 --
--- KEYS       1 the value V, 2 its fence F
--- ARGV       1 token (19 digits), 2 unique id, 3 what (SET, DEL, FLOOR), 4 value, 5 ms it lives
---            (0 for ever)
--- F          a hash: t the last token accepted, o the unique id of its lease. Never with a TTL
--- Reply      status (ACCEPTED, REJECTED), the last token accepted, this one included
--- Invariant  t never gets smaller. HSET comes first: a server out of memory refuses it, and nothing
---            has happened then. Tokens are compared as text of a fixed width: Lua's numbers lose
---            digits.
+-- KEYS[1]    The value.
+-- KEYS[2]    Its fence, a hash without a TTL. Field t is the last accepted fencing token, and field
+--            o is the unique ID of the lease that sent it.
+-- ARGV[1]    The writer's fencing token, in 19 digits. Tokens are compared as fixed-width strings,
+--            because Lua numbers would lose digits.
+-- ARGV[2]    The unique ID of the writer's lease.
+-- ARGV[3]    The operation: SET, DEL, or FLOOR to update only the fence.
+-- ARGV[4]    The value to set.
+-- ARGV[5]    The value's TTL in ms, or 0 for no expiry.
+-- Reply      ACCEPTED or REJECTED, and the token that the fence now holds.
+-- Invariant  The token in the fence never decreases.
 
-local V, F = KEYS[1], KEYS[2]
-local token, id, what, value, millis = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
--- A floor belongs to no lease, and replaces the holder of an equal token.
-local raises_floor = what == 'FLOOR' and id == '-'
+local value_key, fence_key = KEYS[1], KEYS[2]
+local token, lease_id, operation, value, ttl = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+-- A FLOOR with the ID "-" comes from no lease. It is accepted even if the fence has the same token,
+-- and from then on the lease with that token is rejected too.
+local raises_floor = operation == 'FLOOR' and lease_id == '-'
 
-local fence = redis.call('HMGET', F, 't', 'o')
-local last = fence[1]
-if last and (token < last or (token == last and fence[2] ~= id and not raises_floor)) then
-  return {'REJECTED', last}
+local fence = redis.call('HMGET', fence_key, 't', 'o')
+local last_token = fence[1]
+if last_token and (token < last_token
+  or (token == last_token and fence[2] ~= lease_id and not raises_floor)) then
+  return {'REJECTED', last_token}
 end
-redis.call('HSET', F, 't', token, 'o', id)
-if what == 'SET' and millis == '0' then
-  redis.call('SET', V, value)
-elseif what == 'SET' then
-  redis.call('SET', V, value, 'PX', millis)
-elseif what == 'DEL' then
-  redis.call('DEL', V)
+-- Write the fence first: if Redis is out of memory, it refuses this HSET and nothing has changed.
+redis.call('HSET', fence_key, 't', token, 'o', lease_id)
+if operation == 'SET' and ttl == '0' then
+  redis.call('SET', value_key, value)
+elseif operation == 'SET' then
+  redis.call('SET', value_key, value, 'PX', ttl)
+elseif operation == 'DEL' then
+  redis.call('DEL', value_key)
 end
 return {'ACCEPTED', token}

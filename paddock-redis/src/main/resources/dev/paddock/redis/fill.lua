@@ -1,77 +1,89 @@
--- FILL: stores what was loaded under a lease, unless something newer has happened, and frees the
--- lease.
+-- FILL: Stores a loaded value and releases its lease, unless the value has become outdated.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 the grant (owner, epoch, seq), 2 header and payload, 3 TTL ms without leading zeros,
---            4 channels (P plain, S sharded)
--- Reply      status (STORED, STORED_LATE, SUPERSEDED, INVALIDATED, REFUSED), now
--- Invariant  Stores only while L still has the epoch, which ends with each invalidation, put and
---            fill by the lease's owner; within an epoch a lower seq never replaces a higher one. A
---            lease of another owner is left alone.
+-- KEYS[1]    The cached value.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    The owner, epoch and seq that GET_OR_ACQUIRE gave this load (see common.lua).
+-- ARGV[2]    The value's header and payload.
+-- ARGV[3]    The value's TTL in ms, without leading zeros.
+-- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- Reply      The status and the server time. The status is one of:
+--            STORED       The value is stored.
+--            STORED_LATE  The value is stored, although this client does not hold the lease.
+--            SUPERSEDED   A later load has already stored its value.
+--            INVALIDATED  The key was invalidated or written during the load, or its record is
+--                         gone.
+--            REFUSED      Redis is out of memory.
+-- Invariant  The value is stored only if the lease record still has this load's epoch. Every
+--            invalidation, put and fill by the lease holder ends the epoch. A value never replaces
+--            one from a later load of the same epoch, and another client's lease is never released.
 
-local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+--#include common.lua
 
-local text = redis.pcall('GET', L)
+local grant, bytes, ttl, publish_mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
--- The usual case: L still begins with this grant. So it is the owner's, the epoch goes on, and no
--- later seq was given in it: whatever V holds is not newer, and need not be read.
-if type(text) == 'string' and sub(text, GRANT.first, GRANT.last) == grant then
-  if not failed(redis.pcall('SET', V, bytes, 'PX', ttl)) and not failed(redis.pcall('DEL', L)) then
-    if sub(text, AWAITED.first, AWAITED.last) == '1' then
-      local news = #bytes <= HINT_MAX and bytes or ''
-      if channels == 'S' then
-        redis.pcall('SPUBLISH', L, news)
+local record_text = redis.pcall('GET', lease_key)
+
+-- Fast path: the lease record still begins with this load's owner, epoch and seq. So nothing has
+-- invalidated the key and no later load has begun, and the old value can be overwritten unread.
+if type(record_text) == 'string' and sub(record_text, GRANT.first, GRANT.last) == grant then
+  if not is_error(redis.pcall('SET', value_key, bytes, 'PX', ttl))
+    and not is_error(redis.pcall('DEL', lease_key)) then
+    if sub(record_text, AWAITED.first, AWAITED.last) == '1' then
+      local message = #bytes <= MAX_PUBLISHED_BYTES and bytes or ''
+      if publish_mode == 'S' then
+        redis.pcall('SPUBLISH', lease_key, message)
       else
-        redis.pcall('PUBLISH', L, news)
+        redis.pcall('PUBLISH', lease_key, message)
       end
     end
     return 'STORED ' .. clock[1] .. ' ' .. clock[2]
   end
 end
 
--- rules.lua
+--#include rules.lua
 
 local owner, epoch = sub(grant, OWNER.first, OWNER.last), sub(grant, EPOCH.first, EPOCH.last)
-local seq = number(sub(grant, SEQ.first))
+local seq = parse_number(sub(grant, SEQ.first))
 
-local v = stored()
-local record = lease(text)
-local mine = owns(record, owner)
+local header = read_header()
+local record = parse_record(record_text)
+local is_holder = is_owned_by(record, owner)
 
-local function free()
-  if mine then
-    write('DEL', L)
-    tell(record, channels)
+local function release_if_holder()
+  if is_holder then
+    write('DEL', lease_key)
+    notify_waiters(record, publish_mode)
   end
 end
 
-if v and v.epoch == epoch then
-  if v.seq == seq and not mine then
-    return answer('STORED')
+if header and header.epoch == epoch then
+  if header.seq == seq and not is_holder then
+    return status_reply('STORED')
   end
-  if v.seq > seq then
-    free()
-    return answer('SUPERSEDED')
+  if header.seq > seq then
+    release_if_holder()
+    return status_reply('SUPERSEDED')
   end
 end
 
 if epoch == NO_EPOCH or record.epoch ~= epoch then
-  free()
-  return answer('INVALIDATED')
+  release_if_holder()
+  return status_reply('INVALIDATED')
 end
 
 if not set_value(bytes, ttl) then
-  return answer('REFUSED')
+  return status_reply('REFUSED')
 end
-hint = #bytes <= HINT_MAX and bytes or ''
-if mine then
-  free()
-  return answer('STORED')
+notification = #bytes <= MAX_PUBLISHED_BYTES and bytes or ''
+if is_holder then
+  release_if_holder()
+  return status_reply('STORED')
 end
 if seq > record.seq then
-  -- L is older than this grant: the server went back in time. Its holder's fill must find V newer,
-  -- which it does not look for while L begins with its own grant.
-  redis.pcall('SETRANGE', L, SEQ.offset, decimal(seq, 10))
+  -- The lease record is older than this load, so Redis has lost writes, for example in a failover.
+  -- Raise the record's sequence number. Otherwise the older load that it names would take the fast
+  -- path and overwrite this newer value.
+  redis.pcall('SETRANGE', lease_key, SEQ.offset, zero_pad(seq, 10))
 end
-tell(record, channels)
-return answer('STORED_LATE')
+notify_waiters(record, publish_mode)
+return status_reply('STORED_LATE')

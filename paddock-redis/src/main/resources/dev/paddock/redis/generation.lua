@@ -1,21 +1,27 @@
--- GENERATION: identifies the server process and its replication history.
+-- GENERATION: Returns the IDs that tell a client whether the server has restarted or failed over.
 --
--- KEYS       1 V, which only selects the server
--- ARGV       1 anything, or nothing: whether to list the nodes of a cluster
--- Reply      the sections "server" and "replication" of INFO, or if that is denied a line
---            "process:" with the identity from process.lua; then CLUSTER NODES, if it is permitted
--- Invariant  Writes nothing.
+-- KEYS[1]    Any key. It only routes the script to the right server.
+-- ARGV[1]    Optional. If it is present, the nodes of a cluster are listed too.
+-- Reply      The "server" and "replication" sections of INFO. If INFO is denied, the reply has
+--            "process:" and the ID from process.lua instead. The output of CLUSTER NODES follows if
+--            it was requested and is permitted.
+-- Invariant  The script writes nothing.
 
-local function text(reply)
+--#include process.lua
+
+local wants_nodes = ARGV[1]
+
+local function text_or_empty(reply)
   return type(reply) == 'string' and reply or ''
 end
 
-local info = text(redis.pcall('INFO', 'server')) .. '\n' .. text(redis.pcall('INFO', 'replication'))
-local denied = info == '\n'
-if denied then
-  info = 'process:' .. process()
+local info = text_or_empty(redis.pcall('INFO', 'server')) .. '\n'
+  .. text_or_empty(redis.pcall('INFO', 'replication'))
+local info_denied = info == '\n'
+if info_denied then
+  info = 'process:' .. process_identity()
 end
-if ARGV[1] and (denied or string.find(info, '_mode:cluster', 1, true)) then
-  return info .. '\n' .. text(redis.pcall('CLUSTER', 'NODES'))
+if wants_nodes and (info_denied or string.find(info, '_mode:cluster', 1, true)) then
+  return info .. '\n' .. text_or_empty(redis.pcall('CLUSTER', 'NODES'))
 end
 return info

@@ -1,222 +1,263 @@
--- GET_OR_ACQUIRE: the value if it is fresh, else the right to load it, else who has that right.
+-- GET_OR_ACQUIRE: Returns a fresh value, or grants a lease to load it, or tells the client to wait.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 what a first grant would be (owner, 64 random bits, seq 1), 2 lease ms, 3 grace ms
---            without leading zeros, 4 not after (server ms), 5 mode (NORMAL, REPLACE_STALE,
---            REPLACE_BROKEN, FORCED), 6 degraded (1 or 0), 7 the header seen, from soft expiry to
---            schema version, or empty, 8 channels (P plain, S sharded), 9 optional: A for an
---            adopted value; 7 is then its SHA-1, and the reply has = in front of the value. For an
---            early refresh, 7 is <, a minimum and a maximum in ms: a value with such a TTL counts
---            as seen, the reply has only the =, and a HIT has the TTL that is left (0 for none),
---            10 optional: N, the note to keep with the lease (16 digits) and, to take over a live
---            lease, its epoch and seq
--- Reply      status, now, epoch, seq, ms left, U if something unreadable is stored else -, value or
---            empty. If both the request and the holder have a note, WAIT and STALE append the
---            holder's and its age in ms to U or -. A tally that is not 0 follows as T and 16 digits.
---            For an adopted value, a letter may end this part: D after an unseen delete, X if
---            that has followed too many confirming loads, or C if the value is to be confirmed.
--- Invariant  One live lease for each key, which only a request that names it takes over. One
---            degraded load for each lease. The same owner gets the
---            same answer. Each grant has a seq of its own within the epoch. No request makes the
---            same epoch twice, however often it arrives: what ended an epoch has ended it for good.
---            Only an early refresh is answered with an unconfirmed value.
+-- KEYS[1]    The cached value.
+-- KEYS[2]    Its lease record. common.lua explains the terms owner, epoch, seq, grant and adopted.
+-- ARGV[1]    The proposed grant: the owner, 64 random bits for a new epoch, and seq 1.
+-- ARGV[2]    The duration of the lease in ms.
+-- ARGV[3]    The minimum TTL of the lease record in ms, without leading zeros.
+-- ARGV[4]    The client's deadline in server time. A request that arrives later does nothing.
+-- ARGV[5]    The mode. NORMAL accepts any fresh value, and FORCED accepts none. REPLACE_STALE
+--            treats the value in ARGV[7] as stale, and REPLACE_BROKEN treats it as missing.
+-- ARGV[6]    1 if the client has waited too long and asks to load beside the lease holder, which is
+--            called a degraded load. Otherwise 0.
+-- ARGV[7]    Identifies the value that the client has seen, or is empty. It is bytes 15 to 97 of
+--            the header, or the SHA-1 of an adopted value. To refresh an adopted value before it
+--            expires, the client sends "<", a minimum and a maximum TTL instead, which match any
+--            value whose remaining TTL is in that range.
+-- ARGV[8]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- ARGV[9]    Optional. A if the value is adopted.
+-- ARGV[10]   Optional. N and a note of 16 digits, which tells waiting clients how the load is
+--            going. To take over a lease that has not expired, the client appends its epoch and
+--            seq.
+-- Reply      The status, the server time, the epoch, the seq, the ms left, the flags, and the value
+--            if there is one. docs/internals/protocol.md lists the statuses. An adopted value is
+--            prefixed with "=", because it may be empty. An early refresh gets only the "=", and if
+--            the status is HIT, the ms left are the value's TTL (0 if it has none).
+--            The flags are written without spaces, in this order:
+--            1. U if the stored value is unreadable, and otherwise "-".
+--            2. For WAIT and STALE, the holder's note and its age in ms, if both clients sent a
+--               note.
+--            3. T and the count of loads that stored nothing (see tally_of), unless it is 0.
+--            4. For an adopted value, the reason for the load, if there is a special one: D after a
+--               delete by another client, X if such deletes have reached the limit of confirming
+--               loads, or C if this load confirms the stored value (see adopted_fill.lua).
+-- Invariant  A key has at most one unexpired lease, and each lease allows one degraded load. Only a
+--            request that names that lease can take it over. Each grant has its own seq within the
+--            epoch. A repeated request finds the lease that it was granted, and cannot bring back
+--            an epoch that has ended. A value that still needs confirming is never returned,
+--            although an early refresh treats it as present.
 
-local grant, lease_digits, grace, not_after = ARGV[1], ARGV[2], ARGV[3], ARGV[4] + 0
+--#include common.lua
 
-local found, text = redis.pcall('GET', V), redis.pcall('GET', L)
+-- Only the arguments of the fast path are read here. The others are read after it.
+local grant, lease_digits, record_ttl_digits, not_after = ARGV[1], ARGV[2], ARGV[3], ARGV[4] + 0
+local note_argument = ARGV[10]
 
--- A new epoch: half of it is the client's random bits, half the moment, to 100 seconds.
+local stored, record_text = redis.pcall('GET', value_key), redis.pcall('GET', lease_key)
+
+-- A new epoch consists of eight random digits from the client and eight from the server's clock.
+-- The clock's digits keep a request that arrives twice from recreating an epoch that was
+-- invalidated.
 local new_epoch = sub(grant, EPOCH.first + 8, EPOCH.last)
   .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)
 
--- The note and its time follow the two fields that name an adopted value.
-local bid = ARGV[10] and sub(ARGV[10], 1, 1) == 'N' and ARGV[10]
-local note, no_value = '', ''
-if bid then
-  note = ' ' .. decimal(now, 16) .. ' ' .. sub(bid, 2, 17)
-  no_value = ' ---------------------------------------- 0000000000'
+-- In the lease record, the note comes after the DIGEST and FILLED_BY fields. A record with a note
+-- therefore needs placeholders for those two.
+local client_note = note_argument and sub(note_argument, 1, 1) == 'N' and note_argument
+local note_fields, digest_placeholders = '', ''
+if client_note then
+  note_fields = ' ' .. zero_pad(now, 16) .. ' ' .. sub(client_note, 2, 17)
+  digest_placeholders = ' ---------------------------------------- 0000000000'
 end
 
--- The usual case: there is nothing, so whatever was asked the lease is granted.
-if not found and not text and now <= not_after then
-  local first = ' ' .. new_epoch .. ' 0000000001'
-  local reply = redis.pcall('SET', L, sub(grant, OWNER.first, OWNER.last) .. first .. ' '
-    .. decimal(now + lease_digits, 16) .. ' ' .. lease_digits
-    .. ' 0000000000000000 0 --------------------------------' .. no_value .. note, 'PX', grace)
-  if not failed(reply) then
-    return 'GRANTED ' .. clock[1] .. ' ' .. clock[2] .. first .. ' 0000000000000000 - '
+-- Fast path: neither the value nor a lease record exists, so the lease is granted in every mode. If
+-- the SET fails, the general path below tries again and handles the error.
+if not stored and not record_text and now <= not_after then
+  local epoch_and_seq = ' ' .. new_epoch .. ' 0000000001'
+  local reply = redis.pcall('SET', lease_key, sub(grant, OWNER.first, OWNER.last) .. epoch_and_seq
+    .. ' ' .. zero_pad(now + lease_digits, 16) .. ' ' .. lease_digits
+    .. ' 0000000000000000 0 --------------------------------' .. digest_placeholders .. note_fields,
+    'PX', record_ttl_digits)
+  if not is_error(reply) then
+    return 'GRANTED ' .. clock[1] .. ' ' .. clock[2] .. epoch_and_seq .. ' 0000000000000000 - '
   end
 end
 
--- rules.lua
+--#include rules.lua
 
-local mode, wants_degraded, seen, channels = ARGV[5], ARGV[6] == '1', ARGV[7], ARGV[8]
+local mode, wants_degraded, seen, publish_mode = ARGV[5], ARGV[6] == '1', ARGV[7], ARGV[8]
 local owner, adopted = sub(grant, OWNER.first, OWNER.last), ARGV[9] == 'A'
 
 local NO_EXPIRY = 1000000000000000
 
-local unreadable, value, tally, reason = '-', '', 0, ''
+local flags, reply_value, tally, reason = '-', '', 0, ''
 
-local function reply_with(status, epoch, seq, left)
-  return answer(status) .. ' ' .. epoch .. ' ' .. decimal(seq, 10) .. ' ' .. decimal(left, 16)
-    .. ' ' .. unreadable .. (tally > 0 and 'T' .. decimal(tally, 16) or '') .. reason
-    .. ' ' .. value
+local function full_reply(status, epoch, seq, millis_left)
+  return status_reply(status) .. ' ' .. epoch .. ' ' .. zero_pad(seq, 10) .. ' '
+    .. zero_pad(millis_left, 16) .. ' ' .. flags .. (tally > 0 and 'T' .. zero_pad(tally, 16) or '')
+    .. reason .. ' ' .. reply_value
 end
 
 if now > not_after then
-  return reply_with('TOO_LATE', NO_EPOCH, 0, 0)
+  return full_reply('TOO_LATE', NO_EPOCH, 0, 0)
 end
 
-local window = adopted and sub(seen, 1, 1) == '<' and number(sub(seen, 18))
-local v, digest, ttl_left = nil, '', 0
-if failed(found) then
-  if not wrong_type(found) then
-    raise(found)
+-- Examine the stored value. Afterwards, usable is nil if the value is missing or cannot be used.
+local refresh_max_ttl = adopted and sub(seen, 1, 1) == '<' and parse_number(sub(seen, 18))
+local usable, digest, ttl_left = nil, '', 0
+if is_error(stored) then
+  if not is_wrong_type(stored) then
+    raise(stored)
   end
-  unreadable = 'U'
-elseif found then
-  if window then
-    ttl_left = read('PTTL', V)
-    if ttl_left < number(sub(seen, 2, 17)) or ttl_left > window then
+  flags = 'U'
+elseif stored then
+  if refresh_max_ttl then
+    ttl_left = read('PTTL', value_key)
+    if ttl_left < parse_number(sub(seen, 2, 17)) or ttl_left > refresh_max_ttl then
       ttl_left = ttl_left < 0 and 0 or ttl_left
     else
-      digest = redis.sha1hex(found)
+      digest = redis.sha1hex(stored)
     end
-    v, found = {soft = now + 1, identity = digest ~= '' and seen}, ''
+    usable, stored = {soft_expiry = now + 1, identity = digest ~= '' and seen}, ''
   elseif adopted then
-    -- Fresh while it exists, so only the other modes can replace it and need its identity.
-    digest = mode == 'NORMAL' and '' or redis.sha1hex(found)
-    v = {soft = now + 1, identity = digest}
+    -- A value without a header is fresh for as long as it exists. NORMAL mode never replaces a
+    -- fresh value, so it can skip computing the SHA-1.
+    digest = mode == 'NORMAL' and '' or redis.sha1hex(stored)
+    usable = {soft_expiry = now + 1, identity = digest}
   else
-    v = parse(sub(found, 1, FIXED), #found)
+    usable = parse_header(sub(stored, 1, HEADER_LENGTH), #stored)
   end
-  if not v then
-    unreadable = 'U'
-  elseif mode == 'REPLACE_BROKEN' and v.identity == seen then
-    v = nil
+  if not usable then
+    flags = 'U'
+  elseif mode == 'REPLACE_BROKEN' and usable.identity == seen then
+    usable = nil
   else
-    value = adopted and '=' .. found or found
+    reply_value = adopted and '=' .. stored or stored
   end
 end
-local record = lease(text)
--- A value that the caller merely rejects is still there for the loads that are running.
-if not v and deleted_early(record) and not adopted_seq(record, digest) then
-  -- The load that this record belongs to will be refused, so nobody should wait for it.
-  record.epoch, record.owner, record.live = NO_EPOCH, NOBODY, false
+local record = parse_record(record_text)
+-- If the value was deleted before its expiry, the running load will not be allowed to store its
+-- result, so ignore its lease instead of waiting for it. The last condition excludes a value that
+-- is still in Redis and that only this client has rejected.
+if not usable and should_still_exist(record) and not seq_that_stored(record, digest) then
+  record.epoch, record.owner, record.live = NO_EPOCH, NO_OWNER, false
 end
 
--- A receipt is one digit in place of the record. It expires before V, and evictions delete both.
-local receipt = adopted and type(text) == 'string' and #text == 1 and number(text)
+-- A receipt is a single digit that a finished load leaves in the lease key. It expires before the
+-- value, and Paddock's evictions delete both keys. So a receipt without a value shows that
+-- something else has deleted the value. adopted_fill.lua describes what happens next.
+local receipt = adopted and type(record_text) == 'string' and #record_text == 1
+  and parse_number(record_text)
 local doubt = receipt and '-' or doubt_of(record)
-local confirms = receipt or number(sub(record.text, CONFIRMS.first, CONFIRMS.last)) or 0
-if not found and (receipt or doubt == 'D' or deleted_early(record)) then
+local confirms = receipt or parse_number(sub(record.text, CONFIRMS.first, CONFIRMS.last)) or 0
+if not stored and (receipt or doubt == 'D' or should_still_exist(record)) then
   doubt, reason = 'D', confirms < MAX_CONFIRMS and 'D' or 'X'
-elseif doubt == 'U' and v and not window and adopted_seq(record, redis.sha1hex(found)) then
-  -- Only a caller that has missed asks, and it may have come after a further delete.
-  digest, v, value, reason = redis.sha1hex(found), nil, '', 'C'
-  ttl_left = read('PTTL', V)
+elseif doubt == 'U' and usable and not refresh_max_ttl
+  and seq_that_stored(record, redis.sha1hex(stored)) then
+  -- The stored value may be outdated: a second delete during its load would have left no trace.
+  -- This client may have missed after such a delete, so treat the value as missing and load it
+  -- again.
+  digest, usable, reply_value, reason = redis.sha1hex(stored), nil, '', 'C'
+  ttl_left = read('PTTL', value_key)
   confirms = confirms < MAX_CONFIRMS and confirms + 1 or confirms
 elseif doubt ~= '' then
   doubt, confirms = '-', 0
 end
-local fresh = v and now < v.soft
-local mine = owns(record, owner)
+local is_fresh = usable and now < usable.soft_expiry
+local is_holder = is_owned_by(record, owner)
 
-if fresh and mode ~= 'FORCED' and not (mode == 'REPLACE_STALE' and v.identity == seen) then
-  if mine then
-    write('DEL', L)
-    tell(record, channels)
+if is_fresh and mode ~= 'FORCED' and not (mode == 'REPLACE_STALE' and usable.identity == seen) then
+  if is_holder then
+    write('DEL', lease_key)
+    notify_waiters(record, publish_mode)
   end
-  return reply_with('HIT', NO_EPOCH, 0, ttl_left)
+  return full_reply('HIT', NO_EPOCH, 0, ttl_left)
 end
 
 if record.hold_off > now then
-  return reply_with('HOLDOFF', NO_EPOCH, 0, record.hold_off - now)
+  return full_reply('HOLDOFF', NO_EPOCH, 0, record.hold_off - now)
 end
 
 tally = tally_of(record)
 
--- The degraded load beside the holder took the next seq.
-local holder_seq = record.degraded ~= NOBODY and record.seq > 0 and record.seq - 1 or record.seq
-local takes_over = bid and not mine and record.owner ~= NOBODY
-  and sub(bid, 18) == record.epoch .. decimal(holder_seq, 10)
+-- The record holds the latest sequence number. If an extra (degraded) load was allowed beside the
+-- lease holder's, that load got the latest number, and the holder has the one before it.
+local holder_seq =
+  record.degraded_owner ~= NO_OWNER and record.seq > 0 and record.seq - 1 or record.seq
+local takes_over = client_note and not is_holder and record.owner ~= NO_OWNER
+  and sub(client_note, 18) == record.epoch .. zero_pad(holder_seq, 10)
 
 if record.live and not takes_over then
-  if mine then
-    return reply_with('MINE', record.epoch, holder_seq, record.left)
+  if is_holder then
+    return full_reply('MINE', record.epoch, holder_seq, record.millis_left)
   end
-  if wants_degraded and record.owner ~= NOBODY then
-    local granted = record.degraded == owner
+  if wants_degraded and record.owner ~= NO_OWNER then
+    local granted = record.degraded_owner == owner
     local seq = record.seq
-    if record.degraded == NOBODY and seq < SEQ_MAX then
+    if record.degraded_owner == NO_OWNER and seq < MAX_SEQ then
       seq = seq + 1
-      -- From the seq to the end, in one write.
-      local reply = redis.pcall('SETRANGE', L, SEQ.offset,
-        decimal(seq, 10) .. sub(record.text, SEQ.last + 1, DEGRADED.first - 1) .. owner)
-      if not failed(reply) then
+      -- Update the SEQ and DEGRADED fields with one command, by rewriting the bytes between them
+      -- too.
+      local reply = redis.pcall('SETRANGE', lease_key, SEQ.offset,
+        zero_pad(seq, 10) .. sub(record.text, SEQ.last + 1, DEGRADED.first - 1) .. owner)
+      if not is_error(reply) then
         granted = true
-      elseif not out_of_memory(reply) then
+      elseif not is_out_of_memory(reply) then
         raise(reply)
       end
     end
     if granted then
-      value = ''
-      return reply_with('DEGRADED', record.epoch, seq, 0)
+      reply_value = ''
+      return full_reply('DEGRADED', record.epoch, seq, 0)
     end
   end
-  if fresh then
-    return reply_with('FRESH', NO_EPOCH, 0, record.left)
+  if is_fresh then
+    return full_reply('FRESH', NO_EPOCH, 0, record.millis_left)
   end
-  if record.owner == NOBODY then
-    return reply_with('COOLDOWN', record.epoch, 0, record.left)
+  if record.owner == NO_OWNER then
+    return full_reply('COOLDOWN', record.epoch, 0, record.millis_left)
   end
   if record.awaited ~= '1' then
-    -- With a stale value too: it may be too old for who asked. Refused under OOM: then they poll.
-    redis.pcall('SETRANGE', L, AWAITED.offset, '1')
+    -- Ask the lease holder to publish when it is done. Do so even if there is a stale value, which
+    -- may be too old for this client. If Redis is out of memory and refuses this write, the client
+    -- polls.
+    redis.pcall('SETRANGE', lease_key, AWAITED.offset, '1')
   end
-  local noted = sub(record.text, NOTE.first, NOTE.last)
-  local noted_at = number(sub(record.text, NOTED_AT.first, NOTED_AT.last))
-  if bid and noted_at and #noted == 16 and number(noted) then
-    unreadable = unreadable .. noted .. decimal(now > noted_at and now - noted_at or 0, 16)
+  local holder_note = sub(record.text, NOTE.first, NOTE.last)
+  local noted_at = parse_number(sub(record.text, NOTED_AT.first, NOTED_AT.last))
+  if client_note and noted_at and #holder_note == 16 and parse_number(holder_note) then
+    flags = flags .. holder_note .. zero_pad(now > noted_at and now - noted_at or 0, 16)
   end
-  if v then
-    return reply_with('STALE', record.epoch, holder_seq, record.left)
+  if usable then
+    return full_reply('STALE', record.epoch, holder_seq, record.millis_left)
   end
-  return reply_with('WAIT', record.epoch, holder_seq, record.left)
+  return full_reply('WAIT', record.epoch, holder_seq, record.millis_left)
 end
 
+-- Grant the lease. It normally keeps the record's epoch, so that an earlier, slow load can still
+-- store its result. But if the stored value's SHA-1 is not in the record, another client has
+-- written that value, and a new epoch keeps earlier loads from overwriting it.
 local epoch, seq = record.epoch, record.seq + 1
--- An adopted value that L does not name was written by another client, which ends the epoch.
-if epoch == NO_EPOCH or seq > SEQ_MAX or exclusive(record)
-  or (digest ~= '' and not adopted_seq(record, digest)) then
+if epoch == NO_EPOCH or seq > MAX_SEQ or is_exclusive(record)
+  or (digest ~= '' and not seq_that_stored(record, digest)) then
   epoch, seq, tally = new_epoch, 1, 0
 end
-local grace_millis = number(grace)
-local ttl_millis = record.absent and grace_millis or lasting(grace_millis)
-local replaces = digest == '' and no_value
-  or ' ' .. digest .. ' ' .. decimal(epoch == record.epoch and adopted_seq(record, digest) or 0, 10)
--- Who waited for the last holder waits for this one.
-local next_record = record_of(owner .. ' ' .. epoch .. ' ' .. decimal(seq, 10),
-  decimal(now + lease_digits, 16), lease_digits, decimal(record.hold_off, 16), record.awaited)
-  .. replaces .. note
-if (window and v) or reason == 'C' then
-  next_record = with_field(next_record, EXPIRY.first,
-    decimal(ttl_left < 0 and NO_EXPIRY or now + ttl_left, 16))
-elseif digest ~= '' and epoch == record.epoch and deleted_early(record) then
-  -- The earlier loads of this epoch must still notice a delete of the value.
-  next_record = with_field(next_record, EXPIRY.first, decimal(replaced_expiry(record), 16))
+local min_record_ttl = parse_number(record_ttl_digits)
+local record_ttl = record.absent and min_record_ttl or ttl_at_least(min_record_ttl)
+local digest_fields = digest == '' and digest_placeholders or ' ' .. digest .. ' '
+  .. zero_pad(epoch == record.epoch and seq_that_stored(record, digest) or 0, 10)
+-- Keep the AWAITED flag, because clients that waited for the previous holder now wait for this one.
+local new_record = format_record(owner .. ' ' .. epoch .. ' ' .. zero_pad(seq, 10),
+  zero_pad(now + lease_digits, 16), lease_digits, zero_pad(record.hold_off, 16), record.awaited)
+  .. digest_fields .. note_fields
+if (refresh_max_ttl and usable) or reason == 'C' then
+  new_record = with_field(new_record, EXPIRY.first,
+    zero_pad(ttl_left < 0 and NO_EXPIRY or now + ttl_left, 16))
+elseif digest ~= '' and epoch == record.epoch and should_still_exist(record) then
+  -- Keep the value's expected expiry, which loads that are still running need to detect a delete.
+  new_record = with_field(new_record, EXPIRY.first, zero_pad(expected_expiry(record), 16))
 end
 if tally > 0 then
-  next_record = with_field(next_record, TALLY.first, decimal(tally, 16))
+  new_record = with_field(new_record, TALLY.first, zero_pad(tally, 16))
 end
 if doubt ~= '' then
-  next_record = with_field(next_record, DOUBT.first, doubt .. ' ' .. decimal(confirms, 1))
+  new_record = with_field(new_record, DOUBT.first, doubt .. ' ' .. zero_pad(confirms, 1))
 end
-local reply = redis.pcall('SET', L, next_record, 'PX', plain(ttl_millis))
-if failed(reply) then
-  if out_of_memory(reply) then
-    return reply_with('NO_LEASE', NO_EPOCH, 0, 0)
+local reply = redis.pcall('SET', lease_key, new_record, 'PX', to_digits(record_ttl))
+if is_error(reply) then
+  if is_out_of_memory(reply) then
+    return full_reply('NO_LEASE', NO_EPOCH, 0, 0)
   end
   raise(reply)
 end
-return reply_with(v and 'STALE_GRANTED' or 'GRANTED', epoch, seq, 0)
+return full_reply(usable and 'STALE_GRANTED' or 'GRANTED', epoch, seq, 0)

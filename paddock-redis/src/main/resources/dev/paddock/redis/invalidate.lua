@@ -1,38 +1,44 @@
--- INVALIDATE: removes the value, or makes it stale; loads in flight will not store theirs.
+-- INVALIDATE: Deletes a value or marks it as stale, and stops running loads from storing theirs.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 mode (HARD removes, SOFT makes stale), 2 hold-off ms (0 for none), 3 channels (P
---            plain, S sharded), 4 channel of changes, or empty
--- Reply      status (DONE), now
--- Invariant  After it no fill of an earlier grant is stored. Of two hold-offs the later stays. Never
---            refused under OOM.
+-- KEYS[1]    The cached value.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    HARD to delete the value, or SOFT to mark it as stale.
+-- ARGV[2]    The hold-off: for how many ms no new lease is granted. It may be 0.
+-- ARGV[3]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- ARGV[4]    The channel that notifies the clients' in-memory (near) caches, or empty.
+-- Reply      DONE and the server time.
+-- Invariant  No load that got its lease before this script can store its result afterwards. An
+--            existing hold-off is never shortened. The script also works when Redis is out of
+--            memory.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
-local mode, hold_off_millis, channels, changes = ARGV[1], number(ARGV[2]), ARGV[3], ARGV[4]
+local mode, hold_off_millis = ARGV[1], parse_number(ARGV[2])
+local publish_mode, change_channel = ARGV[3], ARGV[4]
 
-local record = lease(redis.pcall('GET', L))
-local v = nil
+local record = parse_record(redis.pcall('GET', lease_key))
+local header = nil
 if mode == 'SOFT' then
-  v = stored()
+  header = read_header()
 end
 local hold_off = record.hold_off
 if hold_off_millis > 0 and hold_off < now + hold_off_millis then
   hold_off = now + hold_off_millis
 end
 
--- The first write is one that is never refused under OOM; then none is.
-write('DEL', L)
-if v then
-  local soft = v.soft < now and v.soft or now
-  -- In place: the TTL, the flags, the extension and the payload stay.
-  write('SETRANGE', V, '15', decimal(soft, 16) .. sub(v.identity, 17, 45) .. NO_EPOCH .. ' '
-    .. NO_SEQ .. sub(v.identity, 73))
+-- Delete first: a full Redis can refuse only a script's first write, and never refuses a DEL.
+write('DEL', lease_key)
+if header then
+  local soft_expiry = header.soft_expiry < now and header.soft_expiry or now
+  -- Mark the value as stale by editing its header in place, which keeps its payload and its TTL.
+  write('SETRANGE', value_key, '15', zero_pad(soft_expiry, 16) .. sub(header.identity, 17, 45)
+    .. NO_EPOCH .. ' ' .. NO_SEQ .. sub(header.identity, 73))
 else
-  write('DEL', V)
+  write('DEL', value_key)
 end
 if hold_off > now then
-  hold(hold_off)
+  write_hold_off(hold_off)
 end
-tell(record, channels)
-return notified(answer('DONE'), changes, 'K' .. V)
+notify_waiters(record, publish_mode)
+return notify_near_caches(status_reply('DONE'), change_channel, 'K' .. value_key)

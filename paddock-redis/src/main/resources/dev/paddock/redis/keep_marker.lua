@@ -1,36 +1,44 @@
--- KEEP_MARKER: creates a missing marker, extends its TTL, and optionally logs a tag invalidation.
+-- KEEP_MARKER: Creates a marker if it is missing, extends its TTL, and can log a tag invalidation.
 --
--- KEYS       1 V, the marker, 2 L, its log
--- ARGV       1 how far ahead of now (ms), 2 minimum TTL ms, 3 log entry, or empty
--- Reply      status (DONE), now, version, timestamp, log length, TTL ms
--- Invariant  A created marker has a new version. An existing one keeps its version and timestamp.
+-- KEYS[1]    The marker: the key that records when a tag or a cache was last invalidated.
+-- KEYS[2]    The log of tag invalidations (see marker_rules.lua).
+-- ARGV[1]    How many ms to add to the current time, if an invalidation time has to be set.
+-- ARGV[2]    The minimum TTL in ms.
+-- ARGV[3]    The entry to add to the log, or empty.
+-- Reply      DONE, the server time, the marker's version and invalidation time, the number of
+--            entries logged so far, and the marker's TTL in ms.
+-- Invariant  A newly created marker gets a new version. An existing marker keeps its version and
+--            its invalidation time.
 
--- rules.lua
+--#include common.lua
+--#include marker_rules.lua
 
-local ahead, minimum, entry = number(ARGV[1]), number(ARGV[2]), ARGV[3]
+local ahead_millis, min_ttl, log_entry = parse_number(ARGV[1]), parse_number(ARGV[2]), ARGV[3]
 
--- Twice the minimum, so that most calls write nothing.
+-- The TTL is set to twice the minimum, so that most calls find it long enough and need not extend
+-- it.
 if not marker then
   if ttl_left ~= -2 then
-    -- Foreign data may have replaced an invalidation.
-    barrier = decimal(now + ahead, 16)
+    -- The key exists but is not a marker. Whatever overwrote it may have erased an invalidation, so
+    -- assume that one has just happened.
+    invalidated_at = zero_pad(now + ahead_millis, 16)
   end
-  version = decimal(now, 13) .. decimal(clock[2] % 1000, 3)
-  ttl_left = 2 * minimum
-  write('SET', V, 'PDK1 0099 N--- ' .. barrier .. ' ' .. barrier .. ' 0000000000 ' .. version .. ' '
-    .. NO_SEQ .. ' 0000000000\n', 'PX', plain(ttl_left))
-elseif ttl_left < minimum then
-  ttl_left = 2 * minimum
-  write('PEXPIRE', V, plain(ttl_left))
+  version = zero_pad(now, 13) .. zero_pad(clock[2] % 1000, 3)
+  ttl_left = 2 * min_ttl
+  write('SET', marker_key, 'PDK1 0099 N--- ' .. invalidated_at .. ' ' .. invalidated_at
+    .. ' 0000000000 ' .. version .. ' ' .. NO_SEQ .. ' 0000000000\n', 'PX', to_digits(ttl_left))
+elseif ttl_left < min_ttl then
+  ttl_left = 2 * min_ttl
+  write('PEXPIRE', marker_key, to_digits(ttl_left))
 end
 
-if entry ~= '' then
-  if failed(redis.pcall('STRLEN', L)) then
-    write('DEL', L)
+if log_entry ~= '' then
+  if is_error(redis.pcall('STRLEN', log_key)) then
+    write('DEL', log_key)
   end
-  write('SETRANGE', L, plain(logged % LOG_ENTRIES * LOG_ENTRY), entry)
-  write('PEXPIRE', L, plain(lasting(minimum)))
-  logged = logged + 1
-  write('SETRANGE', V, '77', decimal(logged, 10))
+  write('SETRANGE', log_key, to_digits(log_count % LOG_CAPACITY * LOG_ENTRY_BYTES), log_entry)
+  write('PEXPIRE', log_key, to_digits(ttl_at_least(min_ttl)))
+  log_count = log_count + 1
+  write('SETRANGE', marker_key, '77', zero_pad(log_count, 10))
 end
 return marker_reply()

@@ -1,112 +1,134 @@
--- LEASE_ACQUIRE: grants a lease that nobody holds, with a new fencing token.
+-- LEASE_ACQUIRE: Grants a lock with a new fencing token, unless another owner holds it.
 --
--- KEYS       1 L, 2 C
--- ARGV       1 owner, 2 lease ms without leading zeros, 3 not after (server ms), 4 who waits
---            (NOBODY, REQUESTER if refused, OTHERS in any case), 5 the requester's place, 6 the line
---            from its place on if its turn has come, else empty, 7 holder label, 8 predecessor: an
---            owner that is done with the lease, or empty, 9 the lowest acceptable token, 19 digits
--- Reply      status (GRANTED, HELD, TOO_LATE), now, token (the holder's if held, zeros if too late),
---            ms left (zeros unless held), and HANDED_OVER if the predecessor's lease was replaced
--- Invariant  The token is greater than each granted before in the bucket, and no less than the
---            server's time in microseconds and the requester's lowest acceptable token. So a lost
---            counter restarts above every token that the requester has seen, and above all others if
---            the clocks differ by less than the loss takes. The counter comes first: a server out of
---            memory refuses it, and nothing has happened then. A replay gets the same token.
+-- KEYS[1]    The lock's lease (see lease_common.lua).
+-- KEYS[2]    The counter from which its fencing tokens are drawn.
+-- ARGV[1]    The owner ID of this attempt.
+-- ARGV[2]    The duration of the lease in ms, without leading zeros.
+-- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
+-- ARGV[4]    Who in the requesting process will wait for the lock: NOBODY, the REQUESTER if it is
+--            refused, or OTHERS, who will wait even if the requester gets the lock.
+-- ARGV[5]    The requesting process's entry for the queue of waiting processes.
+-- ARGV[6]    If a release has told the process that it is next, the published queue from its own
+--            entry onward. Otherwise empty.
+-- ARGV[7]    A label that describes the holder.
+-- ARGV[8]    The owner ID of a holder that is done and hands the lock to this attempt, or empty.
+-- ARGV[9]    The lowest token that the client accepts, in 19 digits.
+-- Reply      GRANTED, HELD or TOO_LATE, the server time, a token and the ms left. HELD comes with
+--            the current holder's token and remaining time. Parts that do not apply are zeros. A
+--            fifth part, HANDED_OVER, says that the lease of the holder in ARGV[8] was replaced.
+-- Invariant  A new token is greater than all earlier tokens from the same counter. It is also at
+--            least ARGV[9] and the server's time in microseconds. So if the counter is lost, tokens
+--            resume above all that this client has seen, and above all others unless the server's
+--            clock is behind the last of them. A repeated request gets the same token. The counter
+--            is written first, so if Redis is out of memory, the script fails without granting
+--            anything.
 
-local owner, lease_digits, waiting, place, turn = ARGV[1], ARGV[2], ARGV[4], ARGV[5], ARGV[6]
-local label, predecessor, lowest = ARGV[7] or '', ARGV[8] or '', ARGV[9] or ''
+--#include lease_start.lua
 
--- Whose turn it was takes those behind it along.
-local line = sub(turn, 10)
+local owner, lease_digits, not_after_digits, who_waits = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local own_entry, notified_queue = ARGV[5], ARGV[6]
+local label, predecessor, lowest_token = ARGV[7] or '', ARGV[8] or '', ARGV[9] or ''
 
--- A handover keeps the line, without this process.
-local holder = predecessor ~= '' and redis.pcall('HMGET', L, 'o', 'q')
-local handover = holder and holder[1] == predecessor
-if handover then
-  line = holder[2] or ''
-  local from, to = string.find(line, place, 1, true)
+-- The requester is the first entry of the queue that it was sent. Its new lease inherits the rest.
+local queue = sub(notified_queue, 10)
+
+-- If the previous holder hands the lock over directly, keep that lease's queue, but remove the
+-- requesting process from it.
+local holder = predecessor ~= '' and redis.pcall('HMGET', lease_key, 'o', 'q')
+local is_handover = holder and holder[1] == predecessor
+if is_handover then
+  queue = holder[2] or ''
+  local from, to = string.find(queue, own_entry, 1, true)
   if from then
-    line = sub(line, 1, from - 1) .. sub(line, to + 1)
+    queue = sub(queue, 1, from - 1) .. sub(queue, to + 1)
   end
 end
-if waiting == 'OTHERS' then
-  line = line .. place
+if who_waits == 'OTHERS' then
+  queue = queue .. own_entry
 end
 
--- The usual case: nobody holds it, and the clock is ahead of the counter and the requester's tokens.
-local counted = false
-if time_millis ~= '' and time_millis <= ARGV[3] and lowest <= '000' .. time_micros
-  and (handover or redis.pcall('PTTL', L) == -2) then
-  local last = redis.pcall('GET', C)
-  if not last or (type(last) == 'string' and #last == #time_micros and last < time_micros) then
-    counted = not redis.pcall('SET', C, time_micros).err
-    local granted = '000' .. time_micros
-    if counted and type(redis.pcall('HSET', L, 'o', owner, 'g', granted, 'q', line, 'h', label)) == 'number'
-      and redis.pcall('PEXPIRE', L, lease_digits) == 1 then
-      if handover then
-        return {'GRANTED', time_millis, granted, '0000000000000000', 'HANDED_OVER'}
+-- Fast path: the lock is free or is being handed over, and the current time in microseconds can be
+-- the token, because it is above the counter and acceptable to the client.
+local wrote_counter = false
+if time_millis ~= '' and time_millis <= not_after_digits and lowest_token <= '000' .. time_micros
+  and (is_handover or redis.pcall('PTTL', lease_key) == -2) then
+  local counter = redis.pcall('GET', counter_key)
+  if not counter
+    or (type(counter) == 'string' and #counter == #time_micros and counter < time_micros) then
+    wrote_counter = not redis.pcall('SET', counter_key, time_micros).err
+    local token = '000' .. time_micros
+    if wrote_counter
+      and type(redis.pcall('HSET', lease_key, 'o', owner, 'g', token,
+        'q', queue, 'h', label)) == 'number'
+      and redis.pcall('PEXPIRE', lease_key, lease_digits) == 1 then
+      if is_handover then
+        return {'GRANTED', time_millis, token, '0000000000000000', 'HANDED_OVER'}
       end
-      return {'GRANTED', time_millis, granted, '0000000000000000'}
+      return {'GRANTED', time_millis, token, '0000000000000000'}
     end
   end
 end
 
--- rules.lua
+--#include lease_common.lua
 
-wrote = counted
-local lease_millis, not_after = number(lease_digits), number(ARGV[3])
+has_written = wrote_counter
+local lease_millis, not_after = parse_number(lease_digits), parse_number(not_after_digits)
 
-local function answer(status, granted, millis)
-  return {status, now_digits(), granted, decimal(millis, 16)}
+local function status_reply(status, token, millis_left)
+  return {status, now_digits(), token, zero_pad(millis_left, 16)}
 end
 
 if now > not_after then
-  return answer('TOO_LATE', ZEROS, 0)
+  return status_reply('TOO_LATE', NO_TOKEN, 0)
 end
 
-local PLACE = 9
--- About a hundred processes; those beyond find out by themselves.
-local LINE_MAX = 900
+local QUEUE_ENTRY_BYTES = 9
+-- The queue holds up to 100 processes. Any others can still get the lock, but they try last.
+local MAX_QUEUE_BYTES = 900
 
--- A line with those of another behind it who are not in it yet.
-local function joined(front, behind)
-  for i = 1, #behind, PLACE do
-    local one = sub(behind, i, i + PLACE - 1)
-    if #front < LINE_MAX and not find(front, one, 1, true) then
-      front = front .. one
+-- Appends the entries of the second queue to the first, skipping duplicates and any that do not
+-- fit.
+local function merge_queues(front, back)
+  for i = 1, #back, QUEUE_ENTRY_BYTES do
+    local entry = sub(back, i, i + QUEUE_ENTRY_BYTES - 1)
+    if #front < MAX_QUEUE_BYTES and not find(front, entry, 1, true) then
+      front = front .. entry
     end
   end
   return front
 end
 
-local held = lease()
-if held.owner == owner then
-  keep(lease_millis)
-  return answer('GRANTED', held.token, 0)
+local lease = read_lease()
+if lease.owner == owner then
+  extend_to(lease_millis)
+  return status_reply('GRANTED', lease.token, 0)
 end
-if read('PTTL', L) ~= -2 then
-  if waiting ~= 'NOBODY' then
-    -- Those whose turn had come before somebody overtook them stay in front.
-    -- A requester that is already in the line was not overtaken, and keeps its position.
-    local now_waiting = find(held.line, place, 1, true) and joined(held.line, turn)
-      or joined(joined(turn, held.line), place)
-    if now_waiting ~= held.line then
-      write('HSET', L, 'q', now_waiting)
+if read('PTTL', lease_key) ~= -2 then
+  if who_waits ~= 'NOBODY' then
+    -- If the requester was next but another process took the lock first, put the queue that it
+    -- brought back in front. If the requester is already in the lease's queue, it keeps its
+    -- position there.
+    local new_queue = find(lease.queue, own_entry, 1, true)
+      and merge_queues(lease.queue, notified_queue)
+      or merge_queues(merge_queues(notified_queue, lease.queue), own_entry)
+    if new_queue ~= lease.queue then
+      write('HSET', lease_key, 'q', new_queue)
     end
   end
-  return answer('HELD', held.token, left(lease_millis))
+  return status_reply('HELD', lease.token, remaining_millis(lease_millis))
 end
 
-write('INCR', C)
-local granted = token(read('GET', C))
-local least = token(micros())
-if least < lowest then
-  least = lowest
+-- Read the counter back with GET, because INCR returns a Lua number, which could lose digits.
+write('INCR', counter_key)
+local token = pad_token(read('GET', counter_key))
+local min_token = pad_token(now_micros_digits())
+if min_token < lowest_token then
+  min_token = lowest_token
 end
-if not granted or granted < least then
-  granted = least
-  write('SET', C, sub(least, find(least, '[1-9]') or TOKEN_DIGITS))
+if not token or token < min_token then
+  token = min_token
+  write('SET', counter_key, sub(min_token, find(min_token, '[1-9]') or TOKEN_DIGITS))
 end
-write('HSET', L, 'o', owner, 'g', granted, 'q', line, 'h', label)
-write('PEXPIRE', L, lease_digits)
-return answer('GRANTED', granted, 0)
+write('HSET', lease_key, 'o', owner, 'g', token, 'q', queue, 'h', label)
+write('PEXPIRE', lease_key, lease_digits)
+return status_reply('GRANTED', token, 0)

@@ -1,85 +1,92 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- The prelude of each script of leases; the client puts it in front of the script's own text.
+-- This file defines the keys and helpers that the lock scripts share. A lock is held as a lease,
+-- which expires unless its holder renews it. Each new lease gets a fencing token: an increasing
+-- number by which other systems can reject writes from an earlier holder.
 --
--- KEYS       1 the lease L, which is also the channel of hints; 2 the counter C of its bucket
---            (the last argument instead, during slot migration)
--- L          a hash: o owner, g fencing token, q who waits: the line, h holder label (optional).
---            Always with a TTL
--- Line       the places of processes, one behind the other: 8 hexadecimal digits and a comma each;
---            empty if nobody waits. It is sent with the hint, and whoever is first in it takes it
---            along into the next lease. Only who is told first depends on it, so it may be lost
--- C          the last token granted in the bucket, decimal. Never with a TTL
--- Numbers    decimal digits. A token may pass 2^53, above which Lua loses digits: it is never a
---            number here, and compared as text of a fixed width
--- Reply      bulk strings, none nil: status, server time in ms, then what the script adds
+-- The lease key is a hash with a TTL. Its name is also the channel that notifies waiting processes.
+--   o  The owner: a random ID that a client draws for each attempt to get the lock.
+--   g  The fencing token.
+--   q  The queue of waiting processes, each as 8 hexadecimal digits and a comma. It is published
+--      when the lock is released, and the first process in it copies the rest into its own lease.
+--      The queue only decides who tries first, so losing it does no harm.
+--   h  An optional label that describes the holder.
+--
+-- Lock names are hashed into buckets. The counter key holds the last token that was granted in the
+-- lock's bucket, and has no TTL. Tokens are always handled as fixed-width strings, because they can
+-- exceed 2^53, above which Lua numbers lose digits.
+--
+-- A reply is an array of strings. It begins with a status and the server time in ms.
 
-local L, C = KEYS[1], KEYS[2] or ARGV[#ARGV]
+-- While a cluster slot is migrating, Redis refuses a script with two keys unless both exist. The
+-- client then passes the counter key as the last argument instead.
+local lease_key, counter_key = KEYS[1], KEYS[2] or ARGV[#ARGV]
 
 local find, format, sub = string.find, string.format, string.sub
 local floor = math.floor
 
 local TOKEN_DIGITS = 19
-local ZEROS = '0000000000000000000'
+local NO_TOKEN = '0000000000000000000'
 
--- A whole number that is not negative to so many digits, 16 at most.
-local function decimal(n, width)
+-- Formats a non-negative integer with leading zeros, to a width of at most 16 digits.
+local function zero_pad(n, width)
   local low = n % 100000000
   return sub(format('%08d%08d', (n - low) / 100000000, low), 17 - width)
 end
 
--- Digits to a token of fixed width; nil for anything else.
-local function token(text)
+-- Pads a token to 19 digits, so that tokens can be compared as strings. Returns nil if the text is
+-- not a number of at most 19 digits.
+local function pad_token(text)
   if text and #text <= TOKEN_DIGITS and find(text, '^[0-9]+$') then
-    return sub(ZEROS, 1 + #text) .. text
+    return sub(NO_TOKEN, 1 + #text) .. text
   end
   return nil
 end
 
-local function failed(reply)
+local function is_error(reply)
   return type(reply) == 'table' and reply.err
 end
 
--- commands.lua
+--#include commands.lua
 
 local clock = read('TIME')
 local now = clock[1] * 1000 + floor(clock[2] / 1000)
 
--- The server's time in microseconds, as digits: the least that a token may be.
-local function micros()
+-- Returns the server's time in microseconds, as a string. Token counters start from this number.
+local function now_micros_digits()
   return clock[1] .. sub('000000' .. clock[2], -6)
 end
 
--- The server's time in milliseconds, as replies have it.
+-- Returns the server's time in milliseconds, as the 16 digits that replies use.
 local function now_digits()
-  return sub(ZEROS, 1, 13 - #(clock[1] .. '')) .. clock[1] .. sub('000000' .. clock[2], -6, -4)
+  return sub(NO_TOKEN, 1, 13 - #(clock[1] .. '')) .. clock[1] .. sub('000000' .. clock[2], -6, -4)
 end
 
-local function lease()
-  local f = read('HMGET', L, 'o', 'g', 'q', 'h')
-  local line = f[3] or ''
+local function read_lease()
+  local fields = read('HMGET', lease_key, 'o', 'g', 'q', 'h')
+  local queue = fields[3] or ''
   return {
-    owner = f[1] or '', token = token(f[2]) or ZEROS, line = line, awaited = line ~= '',
-    label = f[4] or ''
+    owner = fields[1] or '', token = pad_token(fields[2]) or NO_TOKEN, queue = queue,
+    awaited = queue ~= '', label = fields[4] or ''
   }
 end
 
--- How long L lasts yet. A lease without a TTL would be held for ever: nobody of ours makes one, and
--- one that is found lasts as long as the requester's would. A lease in its last millisecond has 1 left,
--- because 0 means unknown to the client.
-local function left(millis)
-  local ttl = read('PTTL', L)
+-- Returns the lease's remaining time in ms. In its last millisecond that is 1, because the client
+-- reads 0 as unknown. Paddock never writes a lease without a TTL, but one would block the lock
+-- forever, so such a lease is given the default TTL here.
+local function remaining_millis(default_ttl)
+  local ttl = read('PTTL', lease_key)
   if ttl == -1 then
-    write('PEXPIRE', L, plain(millis))
-    return millis
+    write('PEXPIRE', lease_key, to_digits(default_ttl))
+    return default_ttl
   end
   return (ttl < 0 and 0) or (ttl == 0 and 1) or ttl
 end
 
--- Makes L last at least so long; never shortens it.
-local function keep(millis)
-  if read('PTTL', L) < millis then
-    write('PEXPIRE', L, plain(millis))
+-- Raises the lease's TTL to the given number of milliseconds, unless it is already longer.
+local function extend_to(millis)
+  if read('PTTL', lease_key) < millis then
+    write('PEXPIRE', lease_key, to_digits(millis))
   end
 end

@@ -1,22 +1,33 @@
--- LEASE_EXPIRE: sets when a lease ends, after its holder has finished.
+-- LEASE_EXPIRE: Sets a lock's remaining time.
 --
--- KEYS       1 L
--- ARGV       1 owner, 2 ms without leading zeros, 3 channels (P plain, S sharded)
--- Reply      status (RELEASED, NOT_OWNER), now, token (zeros unless released)
--- Invariant  Changes only the TTL of the owner's own lease. Never refused under OOM. If the TTL gets
---            shorter, waiters are notified so that they read the new one: expiry notifies nobody.
+-- A holder calls this instead of releasing the lock if it has finished its work, but has asked to
+-- keep the lock for a minimum time.
+--
+-- KEYS[1]    The lock's lease (see lease_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    The new TTL in ms, without leading zeros.
+-- ARGV[3]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
+-- Reply      RELEASED, the server time and the fencing token, or NOT_OWNER, the server time and
+--            zeros.
+-- Invariant  Only the owner can change the TTL, and nothing else changes. The script also works
+--            when Redis is out of memory.
 
-local held = lease()
-if held.owner ~= ARGV[1] then
-  return {'NOT_OWNER', now_digits(), ZEROS}
+--#include lease_common.lua
+
+local owner, ttl_digits, publish_mode = ARGV[1], ARGV[2], ARGV[3]
+
+local lease = read_lease()
+if lease.owner ~= owner then
+  return {'NOT_OWNER', now_digits(), NO_TOKEN}
 end
-local shortens = read('PTTL', L) > number(ARGV[2])
-write('PEXPIRE', L, ARGV[2])
-if shortens and held.awaited then
-  if ARGV[3] == 'S' then
-    redis.pcall('SPUBLISH', L, held.line)
+local shortens = read('PTTL', lease_key) > parse_number(ttl_digits)
+write('PEXPIRE', lease_key, ttl_digits)
+-- Nobody is notified when a lease expires, so waiting processes must learn now that it ends sooner.
+if shortens and lease.awaited then
+  if publish_mode == 'S' then
+    redis.pcall('SPUBLISH', lease_key, lease.queue)
   else
-    redis.pcall('PUBLISH', L, held.line)
+    redis.pcall('PUBLISH', lease_key, lease.queue)
   end
 end
-return {'RELEASED', now_digits(), held.token}
+return {'RELEASED', now_digits(), lease.token}

@@ -1,15 +1,18 @@
--- LEASE_EXTEND: makes a lease last its full length from now.
+-- LEASE_EXTEND: Renews a lock's lease, so that it lasts its full duration from now.
 --
--- KEYS       1 L
--- ARGV       1 owner, 2 lease ms
--- Reply      status (EXTENDED, LOST), now
--- Invariant  Only the owner's own lease; never shorter, never a new one, the same token. Never
---            refused under OOM.
+-- KEYS[1]    The lock's lease (see lease_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    The duration of the lease in ms.
+-- Reply      EXTENDED, or LOST if this owner no longer holds the lock, and the server time.
+-- Invariant  Only the owner can renew a lease. The script never shortens a lease, recreates a
+--            deleted one or changes its fencing token. It also works when Redis is out of memory.
 
-local owner, lease_millis = ARGV[1], number(ARGV[2])
+--#include lease_common.lua
 
-if lease().owner ~= owner then
-  return {'LOST', decimal(now, 16)}
+local owner, lease_millis = ARGV[1], parse_number(ARGV[2])
+
+if read_lease().owner ~= owner then
+  return {'LOST', zero_pad(now, 16)}
 end
-keep(lease_millis)
-return {'EXTENDED', decimal(now, 16)}
+extend_to(lease_millis)
+return {'EXTENDED', zero_pad(now, 16)}

@@ -1,14 +1,16 @@
--- LEASE_INSPECT: tells who holds a lease.
+-- LEASE_INSPECT: Returns who holds a lock.
 --
--- KEYS       1 L
--- Reply      FREE or HELD, now, owner (empty if free), token, ms left (1 at least; zeros
---            without a TTL), holder label
--- Invariant  Writes nothing.
+-- KEYS[1]    The lock's lease (see lease_common.lua).
+-- Reply      FREE or HELD, the server time, the owner ID, the fencing token, the ms left and the
+--            holder's label. The ms left are at least 1, unless the lock is free or has no TTL.
+-- Invariant  The script writes nothing.
 
-local held = lease()
-local ttl = read('PTTL', L)
+--#include lease_common.lua
+
+local lease = read_lease()
+local ttl = read('PTTL', lease_key)
 if ttl == -2 then
-  return {'FREE', decimal(now, 16), '', ZEROS, decimal(0, 16), ''}
+  return {'FREE', zero_pad(now, 16), '', NO_TOKEN, zero_pad(0, 16), ''}
 end
-local left = (ttl < 0 and 0) or (ttl == 0 and 1) or ttl
-return {'HELD', decimal(now, 16), held.owner, held.token, decimal(left, 16), held.label}
+local millis_left = (ttl < 0 and 0) or (ttl == 0 and 1) or ttl
+return {'HELD', zero_pad(now, 16), lease.owner, lease.token, zero_pad(millis_left, 16), lease.label}

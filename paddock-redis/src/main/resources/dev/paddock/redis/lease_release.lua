@@ -1,25 +1,29 @@
--- LEASE_RELEASE: frees a lease. It has no prelude, because it does not need the server's time.
+-- LEASE_RELEASE: Releases a lock and notifies the processes that are waiting for it.
 --
--- KEYS       1 L
--- ARGV       1 owner, 2 channels (P plain, S sharded)
--- Reply      status (RELEASED, NOT_OWNER)
--- Invariant  Only the owner's own lease. The counter stays. Never refused under OOM. The hint, with
---            the line, comes last and without consequence: a user without the right to the channel
---            works by polls.
+-- KEYS[1]    The lock's lease (see lease_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
+-- Reply      RELEASED or NOT_OWNER. The server time is left out, which saves a call to TIME.
+-- Invariant  Only the owner can release a lock, and the counter of fencing tokens is kept. The
+--            script also works when Redis is out of memory.
 
-local L = KEYS[1]
+local lease_key = KEYS[1]
+local owner = ARGV[1]
 
-local holder = redis.call('HMGET', L, 'o', 'q')
-if holder[1] ~= ARGV[1] then
+local holder = redis.call('HMGET', lease_key, 'o', 'q')
+if holder[1] ~= owner then
   return {'NOT_OWNER'}
 end
-redis.call('DEL', L)
-local line = holder[2]
-if line and line ~= '' then
-  if ARGV[2] == 'S' then
-    redis.pcall('SPUBLISH', L, line)
+redis.call('DEL', lease_key)
+local queue = holder[2]
+if queue and queue ~= '' then
+  -- Publish the queue, so that each waiting process learns its position. Errors are ignored,
+  -- because those processes also poll, so locks work for a Redis user without pub/sub permissions.
+  local publish_mode = ARGV[2]
+  if publish_mode == 'S' then
+    redis.pcall('SPUBLISH', lease_key, queue)
   else
-    redis.pcall('PUBLISH', L, line)
+    redis.pcall('PUBLISH', lease_key, queue)
   end
 end
 return {'RELEASED'}

@@ -1,15 +1,17 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- What the scripts of leases begin with that try the usual case first; the prelude, which takes as
--- long as that case, comes after it (lease_common.lua, where they say rules.lua).
+-- This file defines the little that the fast paths of the lock scripts need. Those scripts include
+-- lease_common.lua only after their fast path, because running it takes as long as that path
+-- itself. That file also describes the keys.
 
-local L, C = KEYS[1], KEYS[2] or ARGV[#ARGV]
+local lease_key, counter_key = KEYS[1], KEYS[2] or ARGV[#ARGV]
 
 local sub = string.sub
 
--- The server's time: in microseconds, and in milliseconds as replies have it. Empty after 2286, when
--- it has more digits, and where TIME is refused.
+-- Format the server's time as 16 digits, in both microseconds and milliseconds. Both stay empty,
+-- which disables the fast paths, if TIME is refused or its seconds do not have ten digits (after
+-- 2286).
 local clock = redis.pcall('TIME')
 local time_micros, time_millis = '', ''
 if clock[1] and #(clock[1] .. '') == 10 then

@@ -1,23 +1,43 @@
--- PERMITS: records one process's use of a load limit, and tells it how many loads it may run.
+-- PERMITS: Records a process's demand for permits, and returns how many loads it may run.
 --
--- KEYS       1 V, the limit's record and channel
--- ARGV       1 the report: "id seq lease size holding foreground wanted waits", 2 the number of
---            processes it last saw (0 if it is joining), 3 membership ms (0 to leave), 4 channels
--- Record     "PDL1 created expected returned roster", then one line per process with permits or
---            demand, holders first: "report renewed since held told". The roster is "id:expiry,"
---            for each process, oldest first.
--- Reply      status (PERMITS), now, allowed, size, processes, ms until it should report again,
---            contention (F foreground, R other, N none), the waits of the other processes
--- Invariant  A process gains only permits that nobody holds, and loses them only by its own report
---            or with its lease. Never refused under OOM.
+-- A load limit is a fixed number of permits that several application processes share. A process
+-- needs one permit for each load that it runs. Foreground loads, for which a caller is waiting, get
+-- permits before background refreshes.
+--
+-- KEYS[1]    The limit's record. Its name is also the channel on which processes are notified.
+-- ARGV[1]    The process's report, with spaces between these parts: its ID, the report's sequence
+--            number, for how many ms the report is valid, the size of the limit, the permits that
+--            it holds, those it needs for foreground loads, those it needs in total, and a list of
+--            what its callers are waiting for (see BlockedCalls.java).
+-- ARGV[2]    The number of processes that it last saw, or 0 if it is joining.
+-- ARGV[3]    For how many ms it should count as a member, or 0 if it is leaving.
+-- ARGV[4]    P to notify other processes with PUBLISH, or S for SPUBLISH.
+-- Record     The first line is "PDL1 created expected rejoined roster". The three numbers track the
+--            recovery from a lost record, and the roster has "id:expiry," for each member, oldest
+--            first. Then comes one line for each process that holds or needs permits, holders
+--            first. It has the process's report, when that arrived, when its turn began, the
+--            permits that it holds, and a code for the answer that it was last given.
+-- Reply      PERMITS, the server time, the number of permits that the process may use, the size of
+--            the limit, the number of processes, the ms until it should report again, whether
+--            others lack permits (F for foreground loads, R for other reasons, N if not), and what
+--            their callers are waiting for.
+-- Invariant  A process gets only permits that no other process holds. It loses them only by
+--            reporting so, or when its report expires. The script also works when Redis is out of
+--            memory.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
-local REPORT = '^(([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([^ ]*))'
-local STATE = '^ ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+)\n'
-local MEMBER, TYPICAL_LINE, NONE = 34, 70, 1000000000
-local SUSPECT_MILLIS, RECOVERY_MILLIS, REMEMBER_MILLIS = 250, 1500, 60000
-local TURN_MILLIS, ROUND_MILLIS = 250, 1000
+local limit_key = value_key
+local report, known_processes, membership_millis = ARGV[1], ARGV[2] + 0, ARGV[3] + 0
+local publish_mode = ARGV[4]
+
+local REPORT_PATTERN =
+  '^(([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([^ ]*))'
+local STATE_PATTERN = '^ ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+)\n'
+local ROSTER_ENTRY_BYTES, TYPICAL_LINE_BYTES, INFINITY = 34, 70, 1000000000
+local SUSPECTED_LOSS_MILLIS, CONFIRMED_LOSS_MILLIS, REMEMBER_COUNT_MILLIS = 250, 1500, 60000
+local MAX_TURN_MILLIS, ROUND_MILLIS = 250, 1000
 
 local function min(a, b)
   return a < b and a or b
@@ -27,237 +47,286 @@ local function max(a, b)
   return a > b and a or b
 end
 
+-- Publishes a message and returns the number of subscribers that got it, or 0 if publishing failed.
 local function publish(message)
   local receivers
-  if ARGV[4] == 'S' then
-    receivers = redis.pcall('SPUBLISH', V, message)
+  if publish_mode == 'S' then
+    receivers = redis.pcall('SPUBLISH', limit_key, message)
   else
-    receivers = redis.pcall('PUBLISH', V, message)
+    receivers = redis.pcall('PUBLISH', limit_key, message)
   end
   return type(receivers) == 'number' and receivers or 0
 end
 
-local function report(text, from)
-  local found, last, line, owner, seq, length, size, held, foreground, wanted, waits =
-    find(text, REPORT, from)
-  return found and {
-    line = line, owner = owner, seq = seq + 0, lease = length + 0, size = size + 0, held = held + 0,
-    foreground = foreground + 0, wanted = wanted + 0, awaited = waits, renewed = now, since = now,
-    text = '', told = 0, gets = 0, fair = 0, allowed = 0, contention = 1,
-  }, last
+-- Parses the report that starts at the given position. Returns a table that describes the process,
+-- and the position where the report ends.
+local function parse_report(text, from)
+  local matched, match_end, line, id, seq, valid_millis, size, held, foreground, wanted, waits =
+    find(text, REPORT_PATTERN, from)
+  return matched and {
+    report = line, id = id, seq = seq + 0, valid_millis = valid_millis + 0, size = size + 0,
+    held = held + 0, foreground = foreground + 0, wanted = wanted + 0, waits = waits,
+    reported_at = now, turn_start = now, text = '', last_answer = 0, obtainable = 0, fair_share = 0,
+    allowed = 0, contention = 1,
+  }, match_end
 end
 
-local me, known, membership = report(ARGV[1], 1), ARGV[2] + 0, ARGV[3] + 0
-local record = read('GET', V) or ''
-local exists, at, created, expected, returned, listed =
+local requester = parse_report(report, 1)
+local record = read('GET', limit_key) or ''
+local exists, parsed_to, created, expected, rejoined, old_roster =
   find(record, '^PDL1 ([0-9]+) ([0-9]+) ([0-9]+) ([^\n]*)\n')
 if exists then
-  created, expected, returned = created + 0, expected + 0, returned + 0
+  created, expected, rejoined = created + 0, expected + 0, rejoined + 0
 else
-  -- Subscriptions survive a flush or an eviction, so subscribers may still hold permits.
-  record, at, created, expected, returned, listed = '', 0, now, publish('0 *'), 0, ''
+  -- The record may have been flushed or evicted while processes still hold permits. Their
+  -- subscriptions survive that, so ask all subscribers to report, and expect as many reports as
+  -- there are of them.
+  record, parsed_to, created, expected, rejoined, old_roster = '', 0, now, publish('0 *'), 0, ''
 end
 
-local first = 1
-while first < #listed and sub(listed, first + 17, first + 32) + 0 <= now do
-  first = first + MEMBER
+-- Drop expired members from the front of the roster, and move the requester to its end.
+local first_unexpired = 1
+while first_unexpired < #old_roster
+  and sub(old_roster, first_unexpired + 17, first_unexpired + 32) + 0 <= now do
+  first_unexpired = first_unexpired + ROSTER_ENTRY_BYTES
 end
-local roster = sub(listed, first)
-local entry = find(roster, me.owner .. ':', 1, true)
-if entry then
-  roster = sub(roster, 1, entry - 1) .. sub(roster, entry + MEMBER)
-elseif known > 0 then
-  expected, returned = max(expected, known), returned + 1
+local roster = sub(old_roster, first_unexpired)
+local own_entry = find(roster, requester.id .. ':', 1, true)
+if own_entry then
+  roster = sub(roster, 1, own_entry - 1) .. sub(roster, own_entry + ROSTER_ENTRY_BYTES)
+elseif known_processes > 0 then
+  expected, rejoined = max(expected, known_processes), rejoined + 1
 end
-if membership > 0 then
-  roster = sub(roster, 1) .. me.owner .. ':' .. decimal(now + membership, 16) .. ','
+if membership_millis > 0 then
+  -- In this script, sub(x, 1) returns x unchanged. It shows ScriptLint that x is a string.
+  roster = sub(roster, 1) .. requester.id .. ':' .. zero_pad(now + membership_millis, 16) .. ','
 end
-local age = returned < expected and now >= created and now - created or NONE
-local recovery = (returned > 0 and RECOVERY_MILLIS or SUSPECT_MILLIS) - age
-local processes = max(#roster / MEMBER, returned > 0 and age < REMEMBER_MILLIS and expected or 1)
 
-local function line_at(from)
-  local p, last = report(record, from)
-  if not p then
+-- After the record was lost, grant no new permits until all expected processes have reported again
+-- or a short time has passed. The pause is longer once a former member has returned and confirmed
+-- the loss.
+local millis_since_loss = rejoined < expected and now >= created and now - created or INFINITY
+local pause_left =
+  (rejoined > 0 and CONFIRMED_LOSS_MILLIS or SUSPECTED_LOSS_MILLIS) - millis_since_loss
+local process_count = max(#roster / ROSTER_ENTRY_BYTES,
+  rejoined > 0 and millis_since_loss < REMEMBER_COUNT_MILLIS and expected or 1)
+
+-- Parses the record's line that starts at the given position. Returns nil if there is no valid
+-- line.
+local function parse_line(from)
+  local process, report_end = parse_report(record, from)
+  if not process then
     return nil
   end
-  local found, stop, renewed, since, held, told = find(record, STATE, last + 1)
-  if not found then
+  local matched, line_end, reported_at, turn_start, held, last_answer =
+    find(record, STATE_PATTERN, report_end + 1)
+  if not matched then
     return nil
   end
-  p.renewed, p.since, p.held, p.told = min(renewed + 0, now), min(since + 0, now), held + 0, told + 0
-  p.text = sub(record, from, stop)
-  return p
+  process.reported_at, process.turn_start, process.held, process.last_answer =
+    min(reported_at + 0, now), min(turn_start + 0, now), held + 0, last_answer + 0
+  process.text = sub(record, from, line_end)
+  return process
 end
 
--- The lines are a queue: a process that returns a permit goes to the back.
-local own = find(record, '\n' .. me.owner, 1, true)
-local before = own and line_at(own + 1)
-local live = before and before.renewed + before.lease > now
-if live and before.seq >= me.seq then
-  -- A repeated or overtaken report must not return permits that were granted since.
-  me = before
+local own_line_at = find(record, '\n' .. requester.id, 1, true)
+local previous = own_line_at and parse_line(own_line_at + 1)
+local previous_is_valid = previous and previous.reported_at + previous.valid_millis > now
+if previous_is_valid and previous.seq >= requester.seq then
+  -- This report is a duplicate or arrived out of order. Use the stored one instead, because the old
+  -- report would give back permits that have been granted since.
+  requester = previous
 end
-local stays = live and me.held >= before.held
-me.since = stays and before.since or now
-local new_waits = me.awaited ~= '' and not (live and before.awaited == me.awaited)
-local blocked = new_waits and find(me.awaited, '[NB]')
+-- The record's lines form a queue. A process that gives back a permit moves to the end of it.
+local keeps_position = previous_is_valid and requester.held >= previous.held
+requester.turn_start = keeps_position and previous.turn_start or now
+local has_new_waits = requester.waits ~= ''
+  and not (previous_is_valid and previous.waits == requester.waits)
+-- A wait that starts with N or B means that a load is blocked while it holds a permit.
+local holder_is_blocked = has_new_waits and find(requester.waits, '[NB]')
 
--- Waiters too far back to affect any answer are not parsed, which keeps large fleets cheap.
-local all, placed, ahead = {}, false, 0
-while blocked or ahead <= me.size do
-  local p = line_at(at + 1)
-  if not p then
-    at = #record
+-- Parse the queue only until more processes are waiting than there are permits. Those further back
+-- cannot get one, so skipping them keeps the script fast with many processes. If a permit holder is
+-- blocked, parse everything, because any process may be the one that it is waiting for.
+local processes, requester_is_placed, waiting_count = {}, false, 0
+while holder_is_blocked or waiting_count <= requester.size do
+  local process = parse_line(parsed_to + 1)
+  if not process then
+    parsed_to = #record
     break
   end
-  at = at + #p.text
-  if p.owner == me.owner then
-    if stays then
-      all[#all + 1], placed = me, true
+  parsed_to = parsed_to + #process.text
+  if process.id == requester.id then
+    if keeps_position then
+      processes[#processes + 1], requester_is_placed = requester, true
     end
-  elseif p.renewed + p.lease > now then
-    all[#all + 1] = p
-    ahead = ahead + (p.held == 0 and p.foreground > 0 and 1 or 0)
+  elseif process.reported_at + process.valid_millis > now then
+    processes[#processes + 1] = process
+    waiting_count = waiting_count + (process.held == 0 and process.foreground > 0 and 1 or 0)
   end
 end
-local front, back = sub(record, at + 1), ''
-if before and own >= at then
-  front, back = sub(record, at + 1, own), sub(record, own + #before.text + 1)
+-- The unparsed lines are written back unchanged. If the requester's old line is among them, split
+-- them there, so that its new line can take the same position.
+local unparsed_before, unparsed_after = sub(record, parsed_to + 1), ''
+if previous and own_line_at >= parsed_to then
+  unparsed_before, unparsed_after =
+    sub(record, parsed_to + 1, own_line_at), sub(record, own_line_at + #previous.text + 1)
 end
-if not placed then
-  all[#all + 1] = me
+if not requester_is_placed then
+  processes[#processes + 1] = requester
 end
 
-local size = me.size
-for i = 1, #all do
-  size = min(size, all[i].size)
+-- If the processes are configured with different sizes for the limit, the smallest one applies.
+local size = requester.size
+for i = 1, #processes do
+  size = min(size, processes[i].size)
 end
 local free = size
-for i = 1, #all do
-  local p = all[i]
-  p.gets = p.held
-  free = free - p.held
+for i = 1, #processes do
+  local process = processes[i]
+  process.obtainable = process.held
+  free = free - process.held
 end
 
--- How many permits it takes to raise every process's field to a level, within its demand.
-local function cost(field, demand, level)
+-- Returns how many permits it would take to raise every process's share to the given level, without
+-- giving any process more than it asks for. The arguments share and demand are field names.
+local function permits_to_reach(share, demand, level)
   local sum = 0
-  for i = 1, #all do
-    local p = all[i]
-    local missing = (p[demand] < level and p[demand] or level) - p[field]
+  for i = 1, #processes do
+    local process = processes[i]
+    local missing = (process[demand] < level and process[demand] or level) - process[share]
     sum = missing > 0 and sum + missing or sum
   end
   return sum
 end
 
--- Divides permits by max-min fairness and returns the rest. Those that do not divide evenly go to
--- the front of the queue, or, when rounding up, count for everybody.
-local function divide(permits, field, demand, round_up)
+-- Distributes permits by raising the smallest shares first (max-min fairness), and returns how many
+-- are left. Permits that do not divide evenly go to the processes at the front of the queue. With
+-- round_up, every process that could have received one of those gets one, so the result can be
+-- negative.
+local function distribute(permits, share, demand, round_up)
   if permits <= 0 then
     return 0
   end
   local low, high = 0, size
   while low < high do
     local middle = floor((low + high + 1) / 2)
-    if cost(field, demand, middle) <= permits then
+    if permits_to_reach(share, demand, middle) <= permits then
       low = middle
     else
       high = middle - 1
     end
   end
-  local rest = permits - cost(field, demand, low)
-  local uneven = round_up and rest > 0
-  for i = 1, #all do
-    local p = all[i]
-    p[field] = max(p[field], min(p[demand], low))
-    if (rest > 0 or uneven) and p[field] == low and p[demand] > low then
-      p[field], rest = low + 1, rest - 1
+  local remainder = permits - permits_to_reach(share, demand, low)
+  local rounds_up = round_up and remainder > 0
+  for i = 1, #processes do
+    local process = processes[i]
+    process[share] = max(process[share], min(process[demand], low))
+    if (remainder > 0 or rounds_up) and process[share] == low and process[demand] > low then
+      process[share], remainder = low + 1, remainder - 1
     end
   end
-  return rest
+  return remainder
 end
 
-divide(divide(recovery > 0 and 0 or free, 'gets', 'foreground'), 'gets', 'wanted')
-divide(divide(size, 'fair', 'foreground', true), 'fair', 'wanted', true)
+-- Compute two numbers for each process, serving foreground loads first. "obtainable" is what it
+-- holds plus its part of the free permits. "fair_share" is its part of the whole limit, ignoring
+-- who holds what.
+distribute(distribute(pause_left > 0 and 0 or free, 'obtainable', 'foreground'),
+  'obtainable', 'wanted')
+distribute(distribute(size, 'fair_share', 'foreground', true), 'fair_share', 'wanted', true)
 
--- How many processes get less than they ask for, and the least that one of them gets.
+-- Returns how many processes get fewer permits than they ask for, and the fewest that any of them
+-- gets.
 local function shortage(demand)
-  local count, least = 0, NONE
-  for i = 1, #all do
-    local p = all[i]
-    if p.gets < p[demand] then
-      count, least = count + 1, min(least, p.gets)
+  local count, fewest = 0, INFINITY
+  for i = 1, #processes do
+    local process = processes[i]
+    if process.obtainable < process[demand] then
+      count, fewest = count + 1, min(fewest, process.obtainable)
     end
   end
-  return count, least
+  return count, fewest
 end
 
-local short_foreground, least_foreground = shortage('foreground')
-local short, least = shortage('wanted')
-local queue = #all + (#front + #back) / TYPICAL_LINE
-local turn = min(TURN_MILLIS, floor(ROUND_MILLIS * size / queue) + 1)
-if min(me.gets, me.fair) > me.held then
-  me.held, me.since = min(me.gets, me.fair), now
+local foreground_short_count, foreground_fewest = shortage('foreground')
+local short_count, fewest = shortage('wanted')
+-- A turn is how long a process may keep all its permits while others lack some. It gets shorter as
+-- the queue grows, with the aim of serving the whole queue about once a second.
+local queue_length = #processes + (#unparsed_before + #unparsed_after) / TYPICAL_LINE_BYTES
+local turn_millis = min(MAX_TURN_MILLIS, floor(ROUND_MILLIS * size / queue_length) + 1)
+if min(requester.obtainable, requester.fair_share) > requester.held then
+  requester.held, requester.turn_start = min(requester.obtainable, requester.fair_share), now
 end
 
-local again = recovery > 0 and recovery or me.lease
+local next_report_millis = pause_left > 0 and pause_left or requester.valid_millis
 local ttl = #roster > 0 and sub(roster, -17, -2) - now or 0
-if at < #record then
-  ttl = max(ttl, read('PTTL', V))
+if parsed_to < #record then
+  ttl = max(ttl, read('PTTL', limit_key))
 end
-local holders, waiters, last = {text = ''}, {text = ''}, {text = ''}
-local out = {awaited = '', owner = ''}
-for i = 1, #all do
-  local p = all[i]
-  p.allowed = min(p.gets, p.fair)
-  -- After its turn, a process passes one permit on to a process that has fewer.
-  local owes = recovery <= 0 and (p.held > p.foreground and least or least_foreground) < p.held
-  if free < 0 or (owes and now - p.since >= turn) then
-    p.allowed = max(0, min(p.allowed, p.held - 1))
-  elseif owes and p == me then
-    again = min(again, p.since + turn - now)
+local holder_lines, waiter_lines, requeued_line = {text = ''}, {text = ''}, {text = ''}
+local others = {waits = '', ids_to_notify = ''}
+for i = 1, #processes do
+  local process = processes[i]
+  process.allowed = min(process.obtainable, process.fair_share)
+  -- When its turn is over, a process must give up one permit if a process with fewer needs more. It
+  -- must also give one up if more permits are held than the limit allows.
+  local owes_permit = pause_left <= 0
+    and (process.held > process.foreground and fewest or foreground_fewest) < process.held
+  if free < 0 or (owes_permit and now - process.turn_start >= turn_millis) then
+    process.allowed = max(0, min(process.allowed, process.held - 1))
+  elseif owes_permit and process == requester then
+    next_report_millis = min(next_report_millis, process.turn_start + turn_millis - now)
   end
-  p.contention = 1
-  if short_foreground > (p.gets < p.foreground and 1 or 0) then
-    p.contention = 3
-  elseif short > (p.gets < p.wanted and 1 or 0) or p.allowed < p.held then
-    p.contention = 2
+  -- The contention levels 1, 2 and 3 stand for the letters N, R and F in the reply.
+  process.contention = 1
+  if foreground_short_count > (process.obtainable < process.foreground and 1 or 0) then
+    process.contention = 3
+  elseif short_count > (process.obtainable < process.wanted and 1 or 0)
+    or process.allowed < process.held then
+    process.contention = 2
   end
-  -- A process is notified when the answer that it would get has changed.
-  local told = p.allowed * 8 + (p.held > 0 and p.contention or 0) + (owes and 4 or 0)
-  if p ~= me then
-    if told ~= p.told or (new_waits and p.wanted > (blocked and 0 or p.foreground)) then
-      out.owner = out.owner .. ' ' .. p.owner
+  -- Encode the answer that this process would get as one number. If that differs from the stored
+  -- number, the process is notified, so that it reports again and receives the new answer.
+  local answer = process.allowed * 8 + (process.held > 0 and process.contention or 0)
+    + (owes_permit and 4 or 0)
+  if process ~= requester then
+    if answer ~= process.last_answer
+      or (has_new_waits and process.wanted > (holder_is_blocked and 0 or process.foreground)) then
+      others.ids_to_notify = others.ids_to_notify .. ' ' .. process.id
     end
-    out.awaited = out.awaited .. p.awaited
-    if me.gets < me.wanted then
-      again = min(again, p.renewed + p.lease - now)
+    others.waits = others.waits .. process.waits
+    if requester.obtainable < requester.wanted then
+      next_report_millis = min(next_report_millis, process.reported_at + process.valid_millis - now)
     end
   end
-  if p.held > 0 or p.wanted > 0 or p.awaited ~= '' then
-    ttl = max(ttl, p.renewed + p.lease - now)
-    if p.renewed == now or p == me or told ~= p.told then
-      p.text = p.line .. ' ' .. plain(p.renewed) .. ' ' .. plain(p.since) .. ' ' .. plain(p.held)
-        .. ' ' .. plain(told) .. '\n'
+  if process.held > 0 or process.wanted > 0 or process.waits ~= '' then
+    ttl = max(ttl, process.reported_at + process.valid_millis - now)
+    if process.reported_at == now or process == requester or answer ~= process.last_answer then
+      process.text = process.report .. ' ' .. to_digits(process.reported_at) .. ' '
+        .. to_digits(process.turn_start) .. ' ' .. to_digits(process.held) .. ' '
+        .. to_digits(answer) .. '\n'
     end
-    local part = p.held > 0 and holders or (p == me and not placed and last or waiters)
-    part.text = part.text .. p.text
+    local section = process.held > 0 and holder_lines
+      or (process == requester and not requester_is_placed and requeued_line or waiter_lines)
+    section.text = section.text .. process.text
   end
 end
 
 if ttl > 0 then
-  -- First, because it is never refused under OOM, and then the SET is not either.
-  write('PEXPIRE', V, plain(ttl))
-  write('SET', V, 'PDL1 ' .. plain(created) .. ' ' .. plain(expected) .. ' ' .. plain(returned)
-    .. ' ' .. sub(roster, 1) .. '\n' .. holders.text .. waiters.text .. sub(front, 1)
-    .. last.text .. sub(back, 1), 'PX', plain(ttl))
+  -- Run PEXPIRE before SET: a full Redis can refuse only a script's first write, and never refuses
+  -- a PEXPIRE.
+  write('PEXPIRE', limit_key, to_digits(ttl))
+  write('SET', limit_key, 'PDL1 ' .. to_digits(created) .. ' ' .. to_digits(expected) .. ' '
+    .. to_digits(rejoined) .. ' ' .. sub(roster, 1) .. '\n' .. holder_lines.text
+    .. waiter_lines.text .. sub(unparsed_before, 1) .. requeued_line.text .. sub(unparsed_after, 1),
+    'PX', to_digits(ttl))
 else
-  write('DEL', V)
+  write('DEL', limit_key)
 end
-if out.owner ~= '' or #roster ~= #listed then
-  publish(plain(processes) .. out.owner)
+if others.ids_to_notify ~= '' or #roster ~= #old_roster then
+  publish(to_digits(process_count) .. others.ids_to_notify)
 end
-return answer('PERMITS') .. ' ' .. plain(me.allowed) .. ' ' .. plain(size) .. ' '
-  .. plain(processes) .. ' ' .. plain(again) .. ' ' .. sub('NRF', me.contention, me.contention)
-  .. ' ' .. out.awaited
+return status_reply('PERMITS') .. ' ' .. to_digits(requester.allowed) .. ' ' .. to_digits(size)
+  .. ' ' .. to_digits(process_count) .. ' ' .. to_digits(next_report_millis) .. ' '
+  .. sub('NRF', requester.contention, requester.contention) .. ' ' .. others.waits

@@ -1,18 +1,22 @@
--- PROBE: runs each data command of the cache scripts once, so that a refusal shows early.
+-- PROBE: Tries each data command of the cache scripts, so that a missing permission shows early.
 --
--- KEYS       1 V, which no caller uses, 2 L
--- Reply      status (DONE), now
--- Invariant  V is never written. L is gone afterwards, or expires within a second.
+-- KEYS[1]    A value key that the application does not use.
+-- KEYS[2]    Its lease key, on which the commands are tried.
+-- Reply      DONE and the server time.
+-- Invariant  The value key is never written. The lease key is deleted afterwards, or expires within
+--            a second if a command fails.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
--- First, so that a full server refuses it.
-write('SET', L, '-', 'PX', '1000')
-write('SETRANGE', L, '0', '-')
-write('PEXPIRE', L, '1000')
-read('PTTL', L)
-read('GETRANGE', L, '0', '0')
-read('STRLEN', L)
-read('GET', L)
-write('DEL', L)
-return answer('DONE')
+-- Run SET first, so that the probe fails if Redis is out of memory. Redis checks only the first
+-- write.
+write('SET', lease_key, '-', 'PX', '1000')
+write('SETRANGE', lease_key, '0', '-')
+write('PEXPIRE', lease_key, '1000')
+read('PTTL', lease_key)
+read('GETRANGE', lease_key, '0', '0')
+read('STRLEN', lease_key)
+read('GET', lease_key)
+write('DEL', lease_key)
+return status_reply('DONE')

@@ -1,28 +1,34 @@
--- PUT: stores a value that was not loaded under a lease; loads in flight will not overwrite it.
+-- PUT: Stores a value without a lease, and stops running loads from overwriting it.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 header (epoch 0) and payload, or an adopted value, 2 TTL ms without leading zeros (0
---            for no expiry), 3 not after (server ms), 4 channels (P plain, S sharded), 5 channel of
---            changes, or empty
--- Reply      status (STORED, TOO_LATE, REFUSED), now
--- Invariant  After it no fill of an earlier grant is stored. A hold-off stays.
+-- KEYS[1]    The cached value.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    The bytes to store. If they begin with Paddock's header, its epoch is all zeros.
+-- ARGV[2]    The value's TTL in ms, without leading zeros, or 0 for no expiry.
+-- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
+-- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- ARGV[5]    The channel that notifies the clients' in-memory (near) caches, or empty.
+-- Reply      The status and the server time. The status is STORED, TOO_LATE if the deadline has
+--            passed, or REFUSED if Redis is out of memory.
+-- Invariant  Once the value is stored, no load that got its lease earlier can store its result. If
+--            an invalidation has paused new leases (a hold-off), that pause continues.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
-local bytes, ttl, not_after, channels = ARGV[1], ARGV[2], number(ARGV[3]), ARGV[4]
-local changes = ARGV[5]
+local bytes, ttl, not_after = ARGV[1], ARGV[2], parse_number(ARGV[3])
+local publish_mode, change_channel = ARGV[4], ARGV[5]
 
 if now > not_after then
-  return answer('TOO_LATE')
+  return status_reply('TOO_LATE')
 end
 
-local record = lease(redis.pcall('GET', L))
+local record = parse_record(redis.pcall('GET', lease_key))
 if not set_value(bytes, ttl) then
-  return answer('REFUSED')
+  return status_reply('REFUSED')
 end
-write('DEL', L)
+write('DEL', lease_key)
 if record.hold_off > now then
-  hold(record.hold_off)
+  write_hold_off(record.hold_off)
 end
-tell(record, channels)
-return notified(answer('STORED'), changes, 'K' .. V)
+notify_waiters(record, publish_mode)
+return notify_near_caches(status_reply('STORED'), change_channel, 'K' .. value_key)

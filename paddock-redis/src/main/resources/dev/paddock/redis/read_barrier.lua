@@ -1,10 +1,15 @@
--- READ_BARRIER: reads a barrier on the primary, where a GET might go to a replica that lags.
+-- READ_BARRIER: Returns when a tag or a whole cache was last invalidated.
 --
--- KEYS       1 V, where the barrier is stored, 2 L, not used
--- Reply      status (RAISED), now, the barrier (server ms; 0 if there is none)
--- Invariant  Writes nothing.
+-- This is a script so that it runs on the primary. A plain GET might go to a replica that lags
+-- behind.
+--
+-- KEYS[1]    The marker: the key that holds the invalidation time (see marker_rules.lua).
+-- KEYS[2]    Not used.
+-- Reply      RAISED, the server time, and the invalidation time in ms, or zeros if there is none.
+-- Invariant  The script writes nothing.
 
--- rules.lua
+--#include common.lua
+--#include rules.lua
 
-local v = stored()
-return answer('RAISED') .. ' ' .. (v and sub(v.identity, 18, 33) or NO_MILLIS)
+local marker = read_header()
+return status_reply('RAISED') .. ' ' .. (marker and sub(marker.identity, 18, 33) or NO_MILLIS)

@@ -1,25 +1,30 @@
--- READ_MARKER: reads a marker on the primary, and optionally the end of its log.
+-- READ_MARKER: Reads a marker on the primary, and optionally the latest logged tag invalidations.
 --
--- KEYS       1 V, the marker, 2 L, its log
--- ARGV       1 number of log entries to skip, or empty to read none
--- Reply      status (DONE), now, version, timestamp, log length, TTL ms, the entries still stored
--- Invariant  Writes nothing.
+-- KEYS[1]    The marker: the key that records when a tag or a cache was last invalidated.
+-- KEYS[2]    The log of tag invalidations (see marker_rules.lua).
+-- ARGV[1]    How many log entries to skip, or empty to read none.
+-- Reply      The same as in keep_marker.lua, followed by the requested log entries. No entries are
+--            returned if the log has already overwritten some of them.
+-- Invariant  The script writes nothing.
 
--- rules.lua
+--#include common.lua
+--#include marker_rules.lua
 
-local function log_range(first, count)
-  local range = redis.pcall('GETRANGE', L, plain(first * LOG_ENTRY),
-    plain((first + count) * LOG_ENTRY - 1))
-  return failed(range) and '' or range
+local skipped = parse_number(ARGV[1]) or log_count
+
+local function read_log(first_slot, count)
+  local entries = redis.pcall('GETRANGE', log_key, to_digits(first_slot * LOG_ENTRY_BYTES),
+    to_digits((first_slot + count) * LOG_ENTRY_BYTES - 1))
+  return is_error(entries) and '' or entries
 end
 
-local from = number(ARGV[1]) or logged
-local first, count = from % LOG_ENTRIES, logged - from
+local first_slot, count = skipped % LOG_CAPACITY, log_count - skipped
 local older, newer = '', ''
-if count > 0 and count <= LOG_ENTRIES then
-  older = log_range(first, count)
-  if first + count > LOG_ENTRIES then
-    newer = log_range(0, first + count - LOG_ENTRIES)
+if count > 0 and count <= LOG_CAPACITY then
+  older = read_log(first_slot, count)
+  -- The log is a ring buffer, so entries that run past its end continue at its start.
+  if first_slot + count > LOG_CAPACITY then
+    newer = read_log(0, first_slot + count - LOG_CAPACITY)
   end
 end
 return marker_reply() .. ' ' .. older .. newer

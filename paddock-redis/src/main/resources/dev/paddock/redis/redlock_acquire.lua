@@ -1,74 +1,85 @@
--- REDLOCK_ACQUIRE: this server's vote for an owner, if nobody holds the lease here.
+-- REDLOCK_ACQUIRE: Grants a lock on this server, unless another owner holds it here.
 --
--- KEYS       1 L, 2 C, 3 E
--- ARGV       1 owner, 2 lease ms without leading zeros, 3 not after (server ms), 4 who waits
---            (NOBODY, REQUESTER if refused, OTHERS in any case), 5 bucket, 6 fingerprint,
---            7 holder label
--- Reply      status (GRANTED, HELD, TOO_LATE, AMNESIA, FOREIGN), now, token (zeros unless granted),
---            ms left and owner (zeros and empty unless held)
--- Invariant  The token is greater than each granted or committed here before in the bucket, while
---            the server keeps its memory. A bucket without a counter starts at the server's time.
---            The counter comes first: a server out of memory refuses it, and nothing has happened
---            then. A replay gets the same token, counts once and never shortens the lease.
+-- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
+-- ARGV[1]    The owner ID of this attempt.
+-- ARGV[2]    The duration of the lease in ms, without leading zeros.
+-- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
+-- ARGV[4]    Who in the requesting process will wait for the lock: NOBODY, the REQUESTER if it is
+--            refused, or OTHERS, who will wait even if the requester gets the lock.
+-- ARGV[5]    The bucket of the lock's name, which selects its token counter.
+-- ARGV[6]    The fingerprint of the client's server group.
+-- ARGV[7]    A label that describes the holder.
+-- Reply      The status, the server time, a token, the ms left and an owner ID. GRANTED comes with
+--            the token that this server proposes, and HELD with the holder's remaining time and ID.
+--            The other statuses are TOO_LATE, and AMNESIA or FOREIGN if this server may not vote.
+-- Invariant  As long as this server keeps its data, a new token is greater than all that it has
+--            granted or committed in the same bucket. A missing counter starts at the server's time
+--            in microseconds. A repeated request gets the same token and never shortens the lease.
+--            The counter is written first, so if Redis is out of memory, nothing is granted.
 
-local owner, lease_digits, waiting, bucket, fingerprint =
-  ARGV[1], ARGV[2], ARGV[4], ARGV[5], ARGV[6]
-local label = ARGV[7] or ''
+--#include redlock_start.lua
 
--- The usual case: this server votes, nobody holds the lease, and its bucket has a counter of 16
--- digits, as the clock makes them until 2255; then it has as many after one more.
-local counted = false
-if votes_for == fingerprint and time_millis <= ARGV[3] and redis.pcall('PTTL', L) == -2 then
-  local last = redis.pcall('HGET', C, bucket)
-  if type(last) == 'string' and #last == 16 and last < '9' then
-    local count = redis.pcall('HINCRBY', C, bucket, '1')
-    counted = type(count) == 'number'
-    local vote = counted and redis.pcall('HGET', C, bucket)
-    if type(vote) == 'string' and #vote == 16 and count > 0 then
-      vote = '000' .. vote
-      if redis.pcall('HSET', L, 'o', owner, 'g', vote, 'q', waiting == 'OTHERS' and '1' or '', 'h', label) == 4
-        and redis.pcall('PEXPIRE', L, lease_digits) == 1 then
-        return {'GRANTED', time_millis, vote, '0000000000000000', ''}
+local owner, lease_digits, not_after_digits, who_waits = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local bucket, fingerprint, label = ARGV[5], ARGV[6], ARGV[7] or ''
+
+-- Fast path: this server may vote, the lock is free, and the counter has 16 digits and will still
+-- have 16 after the increment. Counters start at the time in microseconds, so that holds until
+-- about 2255.
+local wrote_counter = false
+if voting_group == fingerprint and time_millis <= not_after_digits
+  and redis.pcall('PTTL', lease_key) == -2 then
+  local counter = redis.pcall('HGET', counter_key, bucket)
+  if type(counter) == 'string' and #counter == 16 and counter < '9' then
+    local incremented = redis.pcall('HINCRBY', counter_key, bucket, '1')
+    wrote_counter = type(incremented) == 'number'
+    local token = wrote_counter and redis.pcall('HGET', counter_key, bucket)
+    if type(token) == 'string' and #token == 16 and incremented > 0 then
+      token = '000' .. token
+      if redis.pcall('HSET', lease_key, 'o', owner, 'g', token,
+          'q', who_waits == 'OTHERS' and '1' or '', 'h', label) == 4
+        and redis.pcall('PEXPIRE', lease_key, lease_digits) == 1 then
+        return {'GRANTED', time_millis, token, '0000000000000000', ''}
       end
     end
   end
 end
 
--- rules.lua
+--#include redlock_common.lua
 
-wrote = counted
-local lease_millis, not_after = number(lease_digits), number(ARGV[3])
+has_written = wrote_counter
+local lease_millis, not_after = parse_number(lease_digits), parse_number(not_after_digits)
 
-local function answer(status, granted, millis, holder)
-  return {status, decimal(now, 16), granted, decimal(millis, 16), holder}
+local function status_reply(status, token, millis_left, holder)
+  return {status, zero_pad(now, 16), token, zero_pad(millis_left, 16), holder}
 end
 
-local may = standing(fingerprint)
-if may ~= 'VOTING' then
-  return answer(may, ZEROS, 0, '')
+local server_status = voting_status(fingerprint)
+if server_status ~= 'VOTING' then
+  return status_reply(server_status, NO_TOKEN, 0, '')
 end
 if now > not_after then
-  return answer('TOO_LATE', ZEROS, 0, '')
+  return status_reply('TOO_LATE', NO_TOKEN, 0, '')
 end
 
-local held = lease()
-if held.owner == owner then
-  keep(lease_millis)
-  return answer('GRANTED', held.token, 0, '')
+local lease = read_lease()
+if lease.owner == owner then
+  extend_to(lease_millis)
+  return status_reply('GRANTED', lease.token, 0, '')
 end
-if read('PTTL', L) ~= -2 then
-  if waiting ~= 'NOBODY' and not held.awaited then
-    write('HSET', L, 'q', '1')
+if read('PTTL', lease_key) ~= -2 then
+  if who_waits ~= 'NOBODY' and not lease.awaited then
+    write('HSET', lease_key, 'q', '1')
   end
-  return answer('HELD', ZEROS, left(lease_millis), held.owner)
+  return status_reply('HELD', NO_TOKEN, remaining_millis(lease_millis), lease.owner)
 end
 
-if token(read('HGET', C, bucket)) then
-  write('HINCRBY', C, bucket, '1')
+if pad_token(read('HGET', counter_key, bucket)) then
+  write('HINCRBY', counter_key, bucket, '1')
 else
-  write('HSET', C, bucket, micros())
+  write('HSET', counter_key, bucket, now_micros_digits())
 end
-local granted = token(read('HGET', C, bucket))
-write('HSET', L, 'o', owner, 'g', granted, 'q', waiting == 'OTHERS' and '1' or '', 'h', label)
-write('PEXPIRE', L, plain(lease_millis))
-return answer('GRANTED', granted, 0, '')
+local token = pad_token(read('HGET', counter_key, bucket))
+write('HSET', lease_key, 'o', owner, 'g', token,
+  'q', who_waits == 'OTHERS' and '1' or '', 'h', label)
+write('PEXPIRE', lease_key, to_digits(lease_millis))
+return status_reply('GRANTED', token, 0, '')

@@ -1,57 +1,67 @@
--- REDLOCK_COMMIT: makes this server remember the token that a majority's votes came to.
+-- REDLOCK_COMMIT: Stores a lock's final fencing token on this server.
 --
--- KEYS       1 L, 2 C, 3 E
--- ARGV       1 owner, 2 token, 3 bucket, 4 fingerprint
--- Reply      status (OK, LOST, BEHIND, AMNESIA, FOREIGN), now, token of the lease here (zeros unless
---            OK or BEHIND)
--- Invariant  Only while the owner still holds the lease here, and never below the vote that it got
---            here: of two leases that committed here one was granted after the other was committed,
---            and so has the greater token. The counter is never lowered.
+-- Each server proposes a token when it grants the lock, and the client picks the greatest one.
+--
+-- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    The final token.
+-- ARGV[3]    The bucket of the lock's name, which selects its token counter.
+-- ARGV[4]    The fingerprint of the client's server group.
+-- Reply      The status, the server time and the lease's token on this server. The status is OK, or
+--            BEHIND if this server proposed a greater token. Otherwise the token is zeros, and the
+--            status is LOST if the owner has no lease here, or AMNESIA or FOREIGN if it may not
+--            vote.
+-- Invariant  A token is stored only while its owner holds the lease here, and neither the lease's
+--            token nor the counter ever decreases. So any lease that this server grants afterwards
+--            has a greater token.
 
-local owner, wanted, bucket, fingerprint = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+--#include redlock_start.lua
 
--- The usual case: this server votes, the owner holds the lease by no greater vote, and the counter
--- is no further either; tokens of 16 digits, as the clock makes them.
-local counted = false
-if votes_for == fingerprint and #wanted == 16 and find(wanted, '^[1-9][0-9]+$') then
-  local holder = redis.pcall('HMGET', L, 'o', 'g')
-  local last = redis.pcall('HGET', C, bucket)
-  local padded = '000' .. wanted
-  if holder[1] == owner and holder[2] and #holder[2] == 19 and holder[2] <= padded
-    and type(last) == 'string' and #last == 16 and last <= wanted
-    and not find(holder[2] .. last, '[^0-9]') then
-    counted = redis.pcall('HSET', C, bucket, wanted) == 0
-    if counted and redis.pcall('HSET', L, 'g', padded) == 0 then
-      return {'OK', time_millis, padded}
+local owner, token, bucket, fingerprint = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+
+-- Fast path: this server may vote, the owner holds the lease, and neither the lease's token nor the
+-- counter is above the final token. The length checks make it safe to compare these numbers as
+-- strings.
+local wrote_counter = false
+if voting_group == fingerprint and #token == 16 and find(token, '^[1-9][0-9]+$') then
+  local holder = redis.pcall('HMGET', lease_key, 'o', 'g')
+  local counter = redis.pcall('HGET', counter_key, bucket)
+  local padded_token = '000' .. token
+  if holder[1] == owner and holder[2] and #holder[2] == 19 and holder[2] <= padded_token
+    and type(counter) == 'string' and #counter == 16 and counter <= token
+    and not find(holder[2] .. counter, '[^0-9]') then
+    wrote_counter = redis.pcall('HSET', counter_key, bucket, token) == 0
+    if wrote_counter and redis.pcall('HSET', lease_key, 'g', padded_token) == 0 then
+      return {'OK', time_millis, padded_token}
     end
   end
 end
 
--- rules.lua
+--#include redlock_common.lua
 
-wrote = counted
-wanted = token(wanted) or ZEROS
+has_written = wrote_counter
+token = pad_token(token) or NO_TOKEN
 
-local function answer(status, held_token)
-  return {status, decimal(now, 16), held_token}
-end
-
-local may = standing(fingerprint)
-if may ~= 'VOTING' then
-  return answer(may, ZEROS)
+local function status_reply(status, lease_token)
+  return {status, zero_pad(now, 16), lease_token}
 end
 
-local held = lease()
-if held.owner ~= owner then
-  return answer('LOST', ZEROS)
+local server_status = voting_status(fingerprint)
+if server_status ~= 'VOTING' then
+  return status_reply(server_status, NO_TOKEN)
 end
-if wanted < held.token then
-  return answer('BEHIND', held.token)
+
+local lease = read_lease()
+if lease.owner ~= owner then
+  return status_reply('LOST', NO_TOKEN)
 end
-if (token(read('HGET', C, bucket)) or ZEROS) < wanted then
-  write('HSET', C, bucket, bare(wanted))
+if token < lease.token then
+  return status_reply('BEHIND', lease.token)
 end
-if held.token ~= wanted then
-  write('HSET', L, 'g', wanted)
+if (pad_token(read('HGET', counter_key, bucket)) or NO_TOKEN) < token then
+  write('HSET', counter_key, bucket, unpad_token(token))
 end
-return answer('OK', wanted)
+if lease.token ~= token then
+  write('HSET', lease_key, 'g', token)
+end
+return status_reply('OK', token)

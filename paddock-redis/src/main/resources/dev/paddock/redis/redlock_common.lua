@@ -1,42 +1,53 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- The second prelude of the scripts of Redlock, after that of leases: whether this server may vote.
--- What it looks at has been read by redlock_start.lua.
+-- This file defines the helpers that the Redlock scripts share. It must follow redlock_start.lua.
 --
--- KEYS       3 the epoch E
--- C          here a hash: the last token of each bucket, decimal, no leading zeros. Never with a TTL
--- E          a hash, never with a TTL: r run id of the server, f fingerprint of the group, w since
---            when (server ms) a run without memory waits to be readmitted. r and f together mean
---            that this run of this server may vote in this group
--- Invariant  What a server said in another run it can't be bound to: it does not vote until it has
---            been readmitted, whatever data it came up with
+-- With Redlock, a client holds a lock once a majority of independent servers have each granted it a
+-- lease. One server's grant is called a vote. A server that has restarted or been flushed may have
+-- forgotten its votes, so it must not vote again until redlock_readmit.lua has readmitted it. That
+-- holds even if it has restored its data from disk, which may lack the latest writes.
+--
+-- The lease key is as in lease_common.lua, except that its field q is just 1 if a process is
+-- waiting, and that its field r marks a copy made by redlock_restore.lua.
+--
+-- The counter key is a hash without a TTL. It maps each bucket of lock names to its last fencing
+-- token, without leading zeros.
+--
+-- The voter key is a hash without a TTL. The server may vote if r is current and f matches the
+-- client's.
+--   r  The server's run ID from INFO, which changes at every restart.
+--   f  The group's fingerprint: a hash of the server names and the longest allowed lease.
+--   w  When the server began to wait for readmission, in ms.
 
-if failed(server) then
-  raise(server)
+--#include lease_common.lua
+
+if is_error(server_info) then
+  raise(server_info)
 end
-if failed(epoch) then
-  raise(epoch)
+if is_error(voter) then
+  raise(voter)
 end
 
-local run = votes_for and epoch[1]
-if not run then
-  local run_from, run_to = find(server, 'run_id:[0-9a-f]+')
-  run = run_from and sub(server, run_from + 7, run_to) or ''
+local run_id = voting_group and voter[1]
+if not run_id then
+  local from, to = find(server_info, 'run_id:[0-9a-f]+')
+  run_id = from and sub(server_info, from + 7, to) or ''
 end
 
--- Whether this server votes: VOTING, AMNESIA (it does not remember), FOREIGN (of another group).
-local function standing(fingerprint)
-  if epoch[2] and epoch[2] ~= fingerprint then
+-- Returns VOTING if this server may vote in the given group, FOREIGN if it belongs to another
+-- group, or AMNESIA if it may have lost data and has not been readmitted yet.
+local function voting_status(fingerprint)
+  if voter[2] and voter[2] ~= fingerprint then
     return 'FOREIGN'
   end
-  if run == '' or epoch[1] ~= run or not epoch[2] then
+  if run_id == '' or voter[1] ~= run_id or not voter[2] then
     return 'AMNESIA'
   end
   return 'VOTING'
 end
 
--- A token without leading zeros, which HINCRBY would refuse.
-local function bare(text)
-  return sub(text, find(text, '[1-9]') or TOKEN_DIGITS)
+-- Removes a token's leading zeros, because HINCRBY rejects a counter that has any.
+local function unpad_token(token)
+  return sub(token, find(token, '[1-9]') or TOKEN_DIGITS)
 end

@@ -1,25 +1,36 @@
--- REDLOCK_EXPIRE: sets when a lease ends on this server, after its holder has finished.
+-- REDLOCK_EXPIRE: Sets a lock's remaining time on this server (see lease_expire.lua).
 --
--- KEYS       1 L, 2 C, 3 E
--- ARGV       1 owner, 2 ms without leading zeros, 3 channels (P plain, S sharded), 4 fingerprint
--- Reply      status (RELEASED, NOT_OWNER), now, token (zeros unless released)
--- Invariant  As in lease_expire.lua. A restored copy gets the TTL, but counts only while the server
---            votes, as in redlock_extend.lua.
+-- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    The new TTL in ms, without leading zeros.
+-- ARGV[3]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
+-- ARGV[4]    The fingerprint of the client's server group.
+-- Reply      RELEASED, the server time and the fencing token, or NOT_OWNER, the server time and
+--            zeros.
+-- Invariant  Only the owner can change the TTL, and nothing else changes. The script also works
+--            when Redis is out of memory.
 
-local held = lease()
-if held.owner ~= ARGV[1] then
-  return {'NOT_OWNER', now_digits(), ZEROS}
+--#include redlock_start.lua
+--#include redlock_common.lua
+
+local owner, ttl_digits, publish_mode, fingerprint = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+
+local lease = read_lease()
+if lease.owner ~= owner then
+  return {'NOT_OWNER', now_digits(), NO_TOKEN}
 end
-local shortens = read('PTTL', L) > number(ARGV[2])
-write('PEXPIRE', L, ARGV[2])
-if shortens and held.awaited then
-  if ARGV[3] == 'S' then
-    redis.pcall('SPUBLISH', L, held.line)
+local shortens = read('PTTL', lease_key) > parse_number(ttl_digits)
+write('PEXPIRE', lease_key, ttl_digits)
+if shortens and lease.awaited then
+  if publish_mode == 'S' then
+    redis.pcall('SPUBLISH', lease_key, lease.queue)
   else
-    redis.pcall('PUBLISH', L, held.line)
+    redis.pcall('PUBLISH', lease_key, lease.queue)
   end
 end
-if standing(ARGV[4]) ~= 'VOTING' and read('HGET', L, 'r') then
-  return {'NOT_OWNER', now_digits(), ZEROS}
+-- A lease that was copied to this server does not count toward the majority until the server may
+-- vote again. redlock_extend.lua explains why.
+if voting_status(fingerprint) ~= 'VOTING' and read('HGET', lease_key, 'r') then
+  return {'NOT_OWNER', now_digits(), NO_TOKEN}
 end
-return {'RELEASED', now_digits(), held.token}
+return {'RELEASED', now_digits(), lease.token}

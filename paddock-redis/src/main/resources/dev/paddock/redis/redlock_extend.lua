@@ -1,17 +1,26 @@
--- REDLOCK_EXTEND: makes a lease last its full length from now on this server.
+-- REDLOCK_EXTEND: Renews a lock's lease on this server for its full duration.
 --
--- KEYS       1 L, 2 C, 3 E
--- ARGV       1 owner, 2 lease ms, 3 fingerprint
--- Reply      status (EXTENDED, LOST), now
--- Invariant  Only the owner's own lease; never shorter, never a new one. A restored copy is kept
---            alive, but counts only while the server votes: before that, it may have replaced a
---            forgotten vote that a contender still relies on. Never refused under OOM.
+-- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
+-- ARGV[1]    The holder's owner ID.
+-- ARGV[2]    The duration of the lease in ms.
+-- ARGV[3]    The fingerprint of the client's server group.
+-- Reply      EXTENDED or LOST, and the server time.
+-- Invariant  Only the owner can renew a lease. The script never shortens a lease or recreates a
+--            deleted one, and it also works when Redis is out of memory.
 
-if lease().owner ~= ARGV[1] then
+--#include redlock_start.lua
+--#include redlock_common.lua
+
+local owner, lease_millis, fingerprint = ARGV[1], parse_number(ARGV[2]), ARGV[3]
+
+if read_lease().owner ~= owner then
   return {'LOST', now_digits()}
 end
-keep(number(ARGV[2]))
-if standing(ARGV[3]) ~= 'VOTING' and read('HGET', L, 'r') then
+extend_to(lease_millis)
+-- A lease that REDLOCK_RESTORE copied here is renewed, but does not count toward the majority until
+-- the server may vote again. Before it lost its data, the server may have granted the lock to
+-- another client that still relies on that grant.
+if voting_status(fingerprint) ~= 'VOTING' and read('HGET', lease_key, 'r') then
   return {'LOST', now_digits()}
 end
 return {'EXTENDED', now_digits()}

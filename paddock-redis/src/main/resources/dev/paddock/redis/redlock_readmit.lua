@@ -1,69 +1,85 @@
--- REDLOCK_READMIT: lets a run of this server vote again, once that is safe.
+-- REDLOCK_READMIT: Lets a new, restarted or flushed server vote on locks, once that is safe.
 --
--- KEYS       1 and 3 E, 2 C
--- ARGV       1 fingerprint, 2 ms for which it must have been away from votes, 3 what: ASK, REPAIR,
---            FOUND_ASK, FOUND (a bootstrap, which also takes a server over from another group), NEW
---            (a bootstrap of servers that never had a lease: without waiting), 4 run id for which
---            the counters were collected (empty to ask), then bucket and token by turns
--- Reply      status (VOTING, WAITING, READY, OTHER_RUN, FOREIGN), now, run id, ms to wait (zeros
---            unless waiting)
--- Invariant  E comes last: when it is there, all leases that another run had granted are over, and
---            all counters are what the collection says, or more. A restart shows in the uptime; a
---            server whose E is gone without a restart (FLUSHALL) has lost its leases at a time that
---            nobody knows, so it waits from when that was noticed.
+-- The client first asks whether the server has waited long enough for any forgotten leases to
+-- expire. It then collects the token counters of the other servers, and sends them in a second
+-- call.
+--
+-- KEYS[1..3] The voter key, the token counters and the voter key again (see redlock_common.lua).
+-- ARGV[1]    The fingerprint of the client's server group.
+-- ARGV[2]    For how many ms the server must have granted no locks.
+-- ARGV[3]    The step. ASK only checks the wait, and REPAIR also stores the counters and readmits
+--            the server. FOUND_ASK and FOUND do the same when a group is set up, and accept a
+--            server from another group. NEW skips the wait, for servers that have never granted a
+--            lock.
+-- ARGV[4]    The run ID that this server had before the counters were collected, or empty when
+--            asking.
+-- ARGV[5..]  Pairs of a bucket and the lowest value that its counter must have.
+-- Reply      The status, the server time, the run ID, and the ms still to wait. The status is
+--            VOTING, WAITING, READY for the counters, OTHER_RUN if the run ID is unknown or has
+--            changed, or FOREIGN if the server belongs to another group.
+-- Invariant  The voter key is completed last. So once the server may vote, every lease that it has
+--            forgotten has expired, and every counter is at least as high as the client asked.
 
-local fingerprint, away, what, collected = ARGV[1], number(ARGV[2]), ARGV[3], ARGV[4]
-local asks = what == 'ASK' or what == 'FOUND_ASK'
-local founds = what == 'FOUND' or what == 'FOUND_ASK'
+--#include redlock_start.lua
+--#include redlock_common.lua
 
-local function answer(status, millis)
-  return {status, decimal(now, 16), run, decimal(millis, 16)}
+local fingerprint, required_wait = ARGV[1], parse_number(ARGV[2])
+local step, expected_run_id = ARGV[3], ARGV[4]
+local only_asks = step == 'ASK' or step == 'FOUND_ASK'
+local sets_up_group = step == 'FOUND' or step == 'FOUND_ASK'
+
+local function status_reply(status, millis_to_wait)
+  return {status, zero_pad(now, 16), run_id, zero_pad(millis_to_wait, 16)}
 end
 
-local may = standing(fingerprint)
-if may == 'FOREIGN' and not founds then
-  return answer(may, 0)
+local server_status = voting_status(fingerprint)
+if server_status == 'FOREIGN' and not sets_up_group then
+  return status_reply(server_status, 0)
 end
-if run == '' or (not asks and collected ~= run) then
-  return answer('OTHER_RUN', 0)
+if run_id == '' or (not only_asks and expected_run_id ~= run_id) then
+  return status_reply('OTHER_RUN', 0)
 end
 
-local function waited()
-  local from, to = find(server, 'uptime_in_seconds:[0-9]+')
-  -- The difference of two readings in whole seconds may be nearly one too much.
-  local up = ((from and number(sub(server, from + 18, to)) or 0) - 1) * 1000
-  if may == 'FOREIGN' or not epoch[1] or (epoch[1] == run and not epoch[3]) then
-    write('HSET', E, 'r', run, 'w', decimal(now, 16))
-    write('HDEL', E, 'f')
+-- Returns for how many ms this server has certainly granted no locks. After a restart, that is its
+-- uptime. If the voter key is missing, as after FLUSHALL, or belongs to another group, the server
+-- may have granted one a moment ago, so this function records that the wait starts now.
+local function millis_waited()
+  local from, to = find(server_info, 'uptime_in_seconds:[0-9]+')
+  -- Subtract a second, because Redis computes its uptime from whole seconds and may round it up.
+  local uptime = ((from and parse_number(sub(server_info, from + 18, to)) or 0) - 1) * 1000
+  if server_status == 'FOREIGN' or not voter[1] or (voter[1] == run_id and not voter[3]) then
+    write('HSET', voter_key, 'r', run_id, 'w', zero_pad(now, 16))
+    write('HDEL', voter_key, 'f')
     return 0
   end
-  local since = epoch[1] == run and now - (number(epoch[3]) or now) or up
-  return since < up and since or up
+  local waited = voter[1] == run_id and now - (parse_number(voter[3]) or now) or uptime
+  return waited < uptime and waited or uptime
 end
 
-if may ~= 'VOTING' and what ~= 'NEW' then
-  local millis = waited()
-  millis = away - (millis < 0 and 0 or millis)
+if server_status ~= 'VOTING' and step ~= 'NEW' then
+  local millis = millis_waited()
+  millis = required_wait - (millis < 0 and 0 or millis)
   if millis > 0 then
-    return answer('WAITING', millis)
+    return status_reply('WAITING', millis)
   end
 end
-if asks then
-  return answer(may == 'VOTING' and may or 'READY', 0)
+if only_asks then
+  return status_reply(server_status == 'VOTING' and server_status or 'READY', 0)
 end
 
 for i = 5, #ARGV, 2 do
-  local counter = read('HGET', C, ARGV[i])
-  -- Few counters are behind, and there are a thousand.
-  if counter ~= ARGV[i + 1] then
-    local least = token(ARGV[i + 1]) or ZEROS
-    if (token(counter) or ZEROS) < least then
-      write('HSET', C, ARGV[i], bare(least))
+  local bucket, collected = ARGV[i], ARGV[i + 1]
+  local counter = read('HGET', counter_key, bucket)
+  -- There can be 1,024 counters, so skip the slower comparison for those that are already equal.
+  if counter ~= collected then
+    local min_token = pad_token(collected) or NO_TOKEN
+    if (pad_token(counter) or NO_TOKEN) < min_token then
+      write('HSET', counter_key, bucket, unpad_token(min_token))
     end
   end
 end
-if may ~= 'VOTING' then
-  write('HSET', E, 'r', run, 'f', fingerprint)
-  write('HDEL', E, 'w')
+if server_status ~= 'VOTING' then
+  write('HSET', voter_key, 'r', run_id, 'f', fingerprint)
+  write('HDEL', voter_key, 'w')
 end
-return answer('VOTING', 0)
+return status_reply('VOTING', 0)

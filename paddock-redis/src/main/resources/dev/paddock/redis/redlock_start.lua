@@ -1,19 +1,20 @@
 -- Copyright The Paddock Authors
 -- SPDX-License-Identifier: Apache-2.0
 --
--- What the scripts of Redlock begin with, after the beginning of those of leases: what tells whether
--- this server may vote. The preludes come after it, at once or where a script says rules.lua.
---
--- KEYS       3 the epoch E, see redlock_common.lua
+-- Most Redlock scripts begin with this file. It reads what is needed to decide whether this server
+-- may vote on who gets a lock. redlock_common.lua explains that decision and describes the keys.
 
-local E = KEYS[3]
+--#include lease_start.lua
+
+local voter_key = KEYS[3]
 
 local find = string.find
 
-local server = redis.pcall('INFO', 'server')
-local epoch = redis.pcall('HMGET', E, 'r', 'f', 'w')
+local server_info = redis.pcall('INFO', 'server')
+local voter = redis.pcall('HMGET', voter_key, 'r', 'f', 'w')
 
--- The fingerprint of the group for which this run votes; false if it votes for none, and where only
--- the rules can tell. All servers have a run id of 40 digits: as many must be the same.
-local votes_for = time_millis ~= '' and type(server) == 'string' and epoch[1] and #epoch[1] == 40
-  and find(server, '\nrun_id:' .. epoch[1], 1, true) and epoch[2]
+-- This is the fingerprint of the server group in which this server may vote. It is false or nil if
+-- the server may not vote, or if this quick check cannot tell. The stored run ID must have all 40
+-- digits, because find would also match a prefix.
+local voting_group = time_millis ~= '' and type(server_info) == 'string' and voter[1]
+  and #voter[1] == 40 and find(server_info, '\nrun_id:' .. voter[1], 1, true) and voter[2]

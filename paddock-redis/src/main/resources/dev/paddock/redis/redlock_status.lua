@@ -1,25 +1,32 @@
--- REDLOCK_STATUS: tells what a client has to know of this server before it counts its votes.
+-- REDLOCK_STATUS: Returns what a client checks before it relies on this server for locks.
 --
--- KEYS       1 and 3 E, 2 C
--- ARGV       1 fingerprint
--- Reply      standing (VOTING, AMNESIA, FOREIGN), now, run id, mode, maxmemory policy; the last two
---            empty where the server does not say
--- Invariant  Writes nothing.
+-- KEYS[1..3] The voter key, the token counters and the voter key again (see redlock_common.lua).
+-- ARGV[1]    The fingerprint of the client's server group.
+-- Reply      Whether this server may vote (VOTING, AMNESIA or FOREIGN), the server time, the run
+--            ID, the server's mode and its maxmemory policy. The last two are empty if INFO omits
+--            them.
+-- Invariant  The script writes nothing.
 
-local memory = read('INFO', 'memory')
+--#include redlock_start.lua
+--#include redlock_common.lua
 
--- What stands behind a name, up to the end of the line; empty if the name is not there.
-local function told(text, name)
-  local from, to = find(text, name, 1, true)
-  local line_end = from and find(text, '\r', to, true)
-  return line_end and sub(text, to + 1, line_end - 1) or ''
+local fingerprint = ARGV[1]
+
+local memory_info = read('INFO', 'memory')
+
+-- Returns the rest of the line that follows the name in the output of INFO, or '' if the name is
+-- absent.
+local function info_value(info, name)
+  local from, to = find(info, name, 1, true)
+  local line_end = from and find(info, '\r', to, true)
+  return line_end and sub(info, to + 1, line_end - 1) or ''
 end
 
 return {
-  standing(ARGV[1]),
-  decimal(now, 16),
-  run,
-  -- redis_mode, or server_mode as Valkey has it.
-  told(server, '_mode:'),
-  told(memory, 'maxmemory_policy:')
+  voting_status(fingerprint),
+  zero_pad(now, 16),
+  run_id,
+  -- This suffix matches both Redis's redis_mode and Valkey's server_mode.
+  info_value(server_info, '_mode:'),
+  info_value(memory_info, 'maxmemory_policy:')
 }

@@ -1,65 +1,83 @@
--- RELEASE: frees a lease without storing a value.
+-- RELEASE: Releases the lease of a load without storing a value.
 --
--- KEYS       1 V, 2 L
--- ARGV       1 owner, 2 cool-down ms (0 for none), 3 grace ms, 4 channels (P plain, S sharded),
---            5 optional: 1 if the owner's load goes on, or T and a number to add to the tally
--- Reply      status (RELEASED, NOT_OWNER), now
--- Invariant  Only the owner's own lease. Epoch and seq stay for the grace, so that a fill under an
---            earlier lease of the epoch still counts; a record that no other load can need is
---            deleted instead. A load that has lost its lease still adds to the tally. Never refused
---            under OOM.
+-- KEYS[1]    The cached value, which is not used.
+-- KEYS[2]    Its lease record.
+-- ARGV[1]    The owner ID of the load.
+-- ARGV[2]    The cool-down: for how many ms no new lease is granted after a failed load. It may be
+--            0.
+-- ARGV[3]    The minimum TTL of the lease record in ms.
+-- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
+-- ARGV[5]    Optional. 1 if the load is still running and may store its result later. Or T and a
+--            number to add to the record's tally, which tells waiting clients why nothing was
+--            stored.
+-- Reply      RELEASED or NOT_OWNER, and the server time.
+-- Invariant  Only the owner can release a lease, but a load that has lost its lease still adds to
+--            the tally. The record keeps its epoch and seq, so that a slow, earlier load can still
+--            store its result. It is deleted only if no other load can need it. The script also
+--            works when Redis is out of memory.
 
-local text = redis.pcall('GET', L)
+--#include common.lua
 
--- The usual case: the first grant of its epoch, with no waiter, cool-down or hold-off. The record
--- of a key that has had a receipt is longer, and tells the next load whether to be confirmed.
-if type(text) == 'string' and sub(text, OWNER.first, OWNER.last) == ARGV[1]
-  and sub(text, SEQ.first, SEQ.last) == '0000000001'
-  and sub(text, HOLD_OFF.first, AWAITED.last) == '0000000000000000 0'
-  and #text < DOUBT.first
-  and ARGV[2] + 0 == 0 and ARGV[5] ~= '1' and not failed(redis.pcall('DEL', L)) then
+-- Only the arguments of the fast path are read here. The others are read after it.
+local owner, cool_down_digits, outcome = ARGV[1], ARGV[2], ARGV[5]
+
+local record_text = redis.pcall('GET', lease_key)
+
+-- Fast path: delete the lease record if this was its only load, that load has ended, nobody is
+-- waiting, and new leases need not be delayed. The length check keeps a record with a DOUBT field,
+-- which the next load needs in order to know about another client's delete.
+if type(record_text) == 'string' and sub(record_text, OWNER.first, OWNER.last) == owner
+  and sub(record_text, SEQ.first, SEQ.last) == '0000000001'
+  and sub(record_text, HOLD_OFF.first, AWAITED.last) == '0000000000000000 0'
+  and #record_text < DOUBT.first
+  and cool_down_digits + 0 == 0 and outcome ~= '1'
+  and not is_error(redis.pcall('DEL', lease_key)) then
   return 'RELEASED ' .. clock[1] .. ' ' .. clock[2]
 end
 
--- rules.lua
+--#include rules.lua
 
-local owner, cool_down_millis, grace_millis, channels =
-  ARGV[1], number(ARGV[2]), number(ARGV[3]), ARGV[4]
+local cool_down_millis, min_record_ttl = parse_number(cool_down_digits), parse_number(ARGV[3])
+local publish_mode = ARGV[4]
 
-local record = lease(text)
-local added = ARGV[5] and sub(ARGV[5], 1, 1) == 'T' and number(sub(ARGV[5], 2))
+local record = parse_record(record_text)
+local tally_increment = outcome and sub(outcome, 1, 1) == 'T' and parse_number(sub(outcome, 2))
 
 local function add_to_tally()
-  -- Waiters compare two tallies, so it may wrap around. If this is refused, they wait as if unaware.
-  local tally = decimal((tally_of(record) + added) % 1000000000000000, 16)
-  redis.pcall('SETRANGE', L, OPTIONAL.offset,
+  -- The tally may wrap around, because waiting clients use only the difference between two
+  -- readings. A failed write is ignored: those clients then just do not learn how this load ended.
+  local tally = zero_pad((tally_of(record) + tally_increment) % 1000000000000000, 16)
+  redis.pcall('SETRANGE', lease_key, OPTIONAL.offset,
     sub(with_field(record.text, TALLY.first, tally), OPTIONAL.first))
 end
 
-if not owns(record, owner) then
-  if added and record.epoch ~= NO_EPOCH then
+if not is_owned_by(record, owner) then
+  if tally_increment and record.epoch ~= NO_EPOCH then
     add_to_tally()
   end
-  if sub(L, 1, 12) == 'pdk:adopted:' then
-    -- Such a lease is revoked by a plain DEL, which notifies nobody.
-    tell({awaited = '1'}, channels)
-  elseif added then
-    tell(record, channels)
+  if sub(lease_key, 1, 12) == 'pdk:adopted:' then
+    -- Evicting one of the application's own keys removes its lease record with a plain DEL, which
+    -- notifies nobody. Clients may still be waiting for this load, so always notify them here.
+    notify_waiters({awaited = '1'}, publish_mode)
+  elseif tally_increment then
+    notify_waiters(record, publish_mode)
   end
-  return answer('NOT_OWNER')
+  return status_reply('NOT_OWNER')
 end
--- First, for it is never refused under OOM, and then what follows is not either.
-write('PEXPIRE', L,
-  plain(lasting(grace_millis > cool_down_millis and grace_millis or cool_down_millis)))
--- A load that has written its own key can fill only as the owner, even after its lease has ended.
-local next_owner = ARGV[5] == '1' and exclusive(record) and owner or NOBODY
--- In place, so that the TTL stays.
-write('SETRANGE', L, REQUIRED.offset,
-  record_of(next_owner .. ' ' .. record.epoch .. ' ' .. decimal(record.seq, 10),
-    decimal(now + cool_down_millis, 16), decimal(cool_down_millis, 16),
-    decimal(record.hold_off, 16), '0'))
-if added then
+-- Set the TTL first: a full Redis can refuse only a script's first write, and never refuses a
+-- PEXPIRE.
+write('PEXPIRE', lease_key,
+  to_digits(ttl_at_least(min_record_ttl > cool_down_millis and min_record_ttl or cool_down_millis)))
+-- An exclusive record accepts a value only from its owner. If the load is still running, keep its
+-- owner ID in such a record, so that it can store its result after the lease has ended.
+local next_owner = outcome == '1' and is_exclusive(record) and owner or NO_OWNER
+-- Use SETRANGE instead of SET, to keep the record's TTL and its optional fields.
+write('SETRANGE', lease_key, REQUIRED.offset,
+  format_record(next_owner .. ' ' .. record.epoch .. ' ' .. zero_pad(record.seq, 10),
+    zero_pad(now + cool_down_millis, 16), zero_pad(cool_down_millis, 16),
+    zero_pad(record.hold_off, 16), '0'))
+if tally_increment then
   add_to_tally()
 end
-tell(record, channels)
-return answer('RELEASED')
+notify_waiters(record, publish_mode)
+return status_reply('RELEASED')

@@ -1,211 +1,238 @@
--- The rules: how the header of V and the lease record L are read, and how both are written. The
--- client puts them in place of the line of a script that names them.
+-- These functions read and write a cached value's header and its lease record. A script includes
+-- this file after common.lua, which explains the terms.
 
 local find = string.find
 
-local FIXED = 99
-local NOBODY = '--------------------------------'
+local HEADER_LENGTH = 99
+local NO_OWNER = '--------------------------------'
 local NO_EPOCH = '0000000000000000'
 local NO_SEQ = '0000000000'
 local NO_MILLIS = NO_EPOCH
-local SEQ_MAX = 9999999999
-local SCHEMA_MAX = 2147483647
+local MAX_SEQ = 9999999999
+local MAX_SCHEMA_VERSION = 2147483647
 
--- Without a limit, a method that deletes its own key would load for as long as callers come.
+-- After another client deletes a key, the next value is confirmed by loading it again (see
+-- adopted_fill.lua). This limits such reloads in a row, because a method that deletes its own key
+-- would otherwise cause them forever.
 local MAX_CONFIRMS = 3
 
-local HEADER = '^PDK1 ([0-9]+) ([VN])[C%-][T%-]%- ([0-9]+) ([0-9]+) ([0-9]+) ([0-9a-f]+) ([0-9]+)'
+local HEADER_PATTERN =
+  '^PDK1 ([0-9]+) ([VN])[C%-][T%-]%- ([0-9]+) ([0-9]+) ([0-9]+) ([0-9a-f]+) ([0-9]+)'
   .. ' ([0-9]+)\n$'
-local RECORD = '^([0-9a-f%-]+) ([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([01]) '
+local RECORD_PATTERN = '^([0-9a-f%-]+) ([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([01]) '
   .. '([0-9a-f%-]+)'
 
--- commands.lua
+--#include commands.lua
 
-local function out_of_memory(reply)
+local function is_out_of_memory(reply)
   return find(reply.err, 'OOM ', 1, true)
 end
 
-local function wrong_type(reply)
+local function is_wrong_type(reply)
   return find(reply.err, 'WRONGTYPE', 1, true)
 end
 
--- The TTL of a record that exists if it shall be at least so long: never a shorter one than it has.
-local function lasting(millis)
-  local left = read('PTTL', L)
-  return left < millis and millis or left
+-- Returns the given TTL, or the lease key's remaining TTL if that is longer.
+local function ttl_at_least(millis)
+  local ttl_left = read('PTTL', lease_key)
+  return ttl_left < millis and millis or ttl_left
 end
 
--- The header, from the value's first FIXED bytes and its whole length; nil if it can't be read.
--- The client reads by the same rules: what it takes for unreadable is no hit here.
-local function parse(head, length)
-  local found, last, own, kind, soft, start, load, epoch, seq, schema = find(head, HEADER)
-  if not found or last ~= FIXED or #own ~= 4 or #soft ~= 16 or #start ~= 16 or #load ~= 10
-    or #epoch ~= 16 or #seq ~= 10 or #schema ~= 10 then
+-- Parses a value's header, given the value's first 99 bytes and its total length. Returns nil if
+-- the header is malformed. The Java class EntryFormat must accept exactly the same headers, or a
+-- script would keep returning a value that the client cannot read.
+local function parse_header(head, value_length)
+  local matched, match_end, length_digits, kind, soft_expiry, load_start, load_time, epoch, seq,
+    schema_version = find(head, HEADER_PATTERN)
+  if not matched or match_end ~= HEADER_LENGTH or #length_digits ~= 4 or #soft_expiry ~= 16
+    or #load_start ~= 16 or #load_time ~= 10 or #epoch ~= 16 or #seq ~= 10
+    or #schema_version ~= 10 then
     return nil
   end
-  local header_length = own + 0
-  if header_length < FIXED or header_length > length then
+  local header_length = length_digits + 0
+  if header_length < HEADER_LENGTH or header_length > value_length then
     return nil
   end
-  if kind == 'N' and length > header_length then
+  -- Kind N records that the source has no value for the key, so it cannot have a payload.
+  if kind == 'N' and value_length > header_length then
     return nil
   end
-  if schema + 0 > SCHEMA_MAX then
+  if schema_version + 0 > MAX_SCHEMA_VERSION then
     return nil
   end
-  return {soft = soft + 0, epoch = epoch, seq = seq + 0, identity = sub(head, 16, 98)}
+  -- The value is fresh until its soft expiry, and stale from then until Redis expires it. The
+  -- identity is the part of the header that tells one stored value from another.
+  return {soft_expiry = soft_expiry + 0, epoch = epoch, seq = seq + 0, identity = sub(head, 16, 98)}
 end
 
--- The header of what is stored, without its payload; nil if there is none that can be read.
-local function stored()
-  local head = redis.pcall('GETRANGE', V, '0', '98')
-  if failed(head) then
-    if wrong_type(head) then
+-- Reads the stored value's header without fetching its payload. Returns nil if the key is missing,
+-- is not a string or has no valid header.
+local function read_header()
+  local head = redis.pcall('GETRANGE', value_key, '0', '98')
+  if is_error(head) then
+    if is_wrong_type(head) then
       return nil
     end
     raise(head)
   end
-  if #head < FIXED then
+  if #head < HEADER_LENGTH then
     return nil
   end
-  return parse(head, read('STRLEN', V))
+  return parse_header(head, read('STRLEN', value_key))
 end
 
--- The lease record, from what GET has found. What is of another type or form is none of ours and
--- counts as no record; a later version may have appended fields.
-local function lease(text)
-  if failed(text) then
-    if not wrong_type(text) then
+-- Parses the reply to a GET of the lease key. A key of another type or format is treated as a
+-- missing record. Extra fields at the end are allowed, so that later versions can add some.
+local function parse_record(text)
+  if is_error(text) then
+    if not is_wrong_type(text) then
       raise(text)
     end
     text = false
   end
-  local found, last, owner, epoch, seq, deadline, granted, hold_off, awaited, degraded
+  local matched, match_end, owner, epoch, seq, deadline, duration, hold_off, awaited, degraded_owner
   if text then
-    found, last, owner, epoch, seq, deadline, granted, hold_off, awaited, degraded =
-      find(text, RECORD)
+    matched, match_end, owner, epoch, seq, deadline, duration, hold_off, awaited, degraded_owner =
+      find(text, RECORD_PATTERN)
   end
-  if not found or #owner ~= 32 or #epoch ~= 16 or #seq ~= 10 or #deadline ~= 16 or #granted ~= 16
-    or #hold_off ~= 16 or #degraded ~= 32
-    or (#text > last and sub(text, last + 1, last + 1) ~= ' ') then
+  if not matched or #owner ~= 32 or #epoch ~= 16 or #seq ~= 10 or #deadline ~= 16 or #duration ~= 16
+    or #hold_off ~= 16 or #degraded_owner ~= 32
+    or (#text > match_end and sub(text, match_end + 1, match_end + 1) ~= ' ') then
     return {
-      absent = true, text = '', owner = NOBODY, epoch = NO_EPOCH, seq = 0, left = 0, live = false,
-      hold_off = 0, awaited = '0', degraded = NOBODY,
+      absent = true, text = '', owner = NO_OWNER, epoch = NO_EPOCH, seq = 0, millis_left = 0,
+      live = false, hold_off = 0, awaited = '0', degraded_owner = NO_OWNER,
     }
   end
-  local left = deadline - now
+  local millis_left = deadline - now
   return {
     absent = false,
     text = text,
     owner = owner,
     epoch = epoch,
     seq = epoch == NO_EPOCH and 0 or seq + 0,
-    left = left,
-    -- As granted: a clock that stepped back ends the lease, another client's setting doesn't.
-    live = epoch ~= NO_EPOCH and left > 0 and left <= granted + 0,
+    millis_left = millis_left,
+    -- If more time is left than the lease was granted for, the server's clock has been set back.
+    -- The lease then counts as expired, so that a clock change cannot prolong it.
+    live = epoch ~= NO_EPOCH and millis_left > 0 and millis_left <= duration + 0,
     hold_off = hold_off + 0,
     awaited = awaited,
-    degraded = degraded,
+    degraded_owner = degraded_owner,
   }
 end
 
--- The same as text, with no degraded load.
-local function record_of(grant, ends, length, held_off, waiting)
-  return grant .. ' ' .. ends .. ' ' .. length .. ' ' .. held_off .. ' ' .. waiting .. ' ' .. NOBODY
+-- Builds the required fields of a lease record from strings, and leaves the DEGRADED field empty.
+local function format_record(grant, deadline_digits, duration_digits, hold_off_digits, awaited_flag)
+  return grant .. ' ' .. deadline_digits .. ' ' .. duration_digits .. ' ' .. hold_off_digits .. ' '
+    .. awaited_flag .. ' ' .. NO_OWNER
 end
 
--- An adopted value has no header, so L names it in two appended fields: its SHA-1, and the seq of
--- the fill that stored it (0 if it is older than the epoch). Nil if L does not name this value.
-local function adopted_seq(record, digest)
+-- Returns the seq of the load that stored the value with this SHA-1, or 0 if no load of the current
+-- epoch stored it. Returns nil if the lease record does not contain this SHA-1. Values in the
+-- application's own format have no header, so only the record can say where they came from.
+local function seq_that_stored(record, digest)
   return sub(record.text, DIGEST.first, DIGEST.last) == digest
-    and number(sub(record.text, FILLED_BY.first, FILLED_BY.last)) or nil
+    and parse_number(sub(record.text, FILLED_BY.first, FILLED_BY.last)) or nil
 end
 
--- Until when the adopted value that L names should exist; 0 if L does not say.
-local function replaced_expiry(record)
-  return number(sub(record.text, EXPIRY.first, EXPIRY.last)) or 0
+-- Returns the time until which the lease record expects the value to exist, or 0 if it does not
+-- say.
+local function expected_expiry(record)
+  return parse_number(sub(record.text, EXPIRY.first, EXPIRY.last)) or 0
 end
 
--- For a value that is missing: whether it should still be there. Then another client has deleted
--- it, which ends the epoch.
-local function deleted_early(record)
-  return now < replaced_expiry(record)
+-- Returns whether it is too early for the value to have expired. If the value is missing anyway,
+-- something has deleted it, and the loads that are running must not store their results.
+local function should_still_exist(record)
+  return now < expected_expiry(record)
 end
 
--- What releases have added up in this epoch, so that waiters can tell how its loads have ended.
+-- Returns the tally: one number that counts the loads that ended without storing a value, by cause.
+-- Waiting clients compare two tallies to learn how the loads that they waited for have ended.
 local function tally_of(record)
-  return number(sub(record.text, TALLY.first, TALLY.last)) or 0
+  return parse_number(sub(record.text, TALLY.first, TALLY.last)) or 0
 end
 
--- Whether the holder has written its own key, which ends the epoch for all other loads.
-local function exclusive(record)
+-- Returns whether only the lease holder may store a value. That is the case after the holder's load
+-- has itself evicted or written the key (see adopted_revoke.lua).
+local function is_exclusive(record)
   return sub(record.text, EXCLUSIVE.first, EXCLUSIVE.last) == '1'
 end
 
--- D if the load follows an unseen delete, U if the value that L names comes from such a load, and
--- - for any other key that has had a receipt. Otherwise empty.
+-- Returns the lease record's DOUBT field, which tracks deletes by other clients:
+--   D      The value was deleted without Paddock, and the current load replaces it.
+--   U      The stored value is unconfirmed: it may be outdated, so it has to be loaded once more.
+--   -      Deletes of this key are being tracked, but none is pending.
+--   empty  The record has no such field.
 local function doubt_of(record)
   return sub(record.text, DOUBT.first, DOUBT.last)
 end
 
--- A record's text with an optional field set, and with placeholders for missing fields before it.
-local function with_field(fields, first, content)
-  local whole = fields .. sub(' ---------------------------------------- 0000000000 ----------------'
-    .. ' ---------------- 0000000000000000 0000000000000000 0 - ', #fields - REQUIRED.last + 1)
-  return sub(whole, 1, first - 1) .. content .. sub(fields, first + #content)
+-- Returns the text of a lease record with the content written at the given position. If the record
+-- is shorter than that, placeholders are inserted for the optional fields in between.
+local function with_field(fields, position, content)
+  local padded = fields
+    .. sub(' ---------------------------------------- 0000000000 ----------------'
+      .. ' ---------------- 0000000000000000 0000000000000000 0 - ', #fields - REQUIRED.last + 1)
+  return sub(padded, 1, position - 1) .. content .. sub(fields, position + #content)
 end
 
--- Must be the script's first write. False if it is refused under OOM; nothing has changed then.
+-- Stores the value, and returns false if Redis is out of memory. Call this before any other write,
+-- so that a refusal leaves everything unchanged. A TTL of '0' means no expiry.
 local function set_value(bytes, ttl)
   local reply
   if ttl == '0' then
-    reply = redis.pcall('SET', V, bytes)
+    reply = redis.pcall('SET', value_key, bytes)
   else
-    reply = redis.pcall('SET', V, bytes, 'PX', ttl)
+    reply = redis.pcall('SET', value_key, bytes, 'PX', ttl)
   end
-  if failed(reply) then
-    if out_of_memory(reply) then
+  if is_error(reply) then
+    if is_out_of_memory(reply) then
       return false
     end
     raise(reply)
   end
-  wrote = true
+  has_written = true
   return true
 end
 
-local function owns(record, owner)
-  return owner ~= NOBODY and record.owner == owner
+local function is_owned_by(record, owner)
+  return owner ~= NO_OWNER and record.owner == owner
 end
 
-local hint = ''
+-- This is the message for waiting clients. A script that stores a small value puts the value here.
+local notification = ''
 
--- The hint, last and without consequence: a user without the right to the channel works by polls.
-local function tell(record, channels)
+-- Publishes the notification if a client is waiting for this key. Errors are ignored, because
+-- waiting clients also poll, so Paddock works for a Redis user without pub/sub permissions.
+local function notify_waiters(record, publish_mode)
   if record.awaited ~= '1' then
     return
   end
-  if channels == 'S' then
-    redis.pcall('SPUBLISH', L, hint)
+  if publish_mode == 'S' then
+    redis.pcall('SPUBLISH', lease_key, notification)
   else
-    redis.pcall('PUBLISH', L, hint)
+    redis.pcall('PUBLISH', lease_key, notification)
   end
 end
 
--- Notifies near caches and returns the reply. Where PUBLISH is sharded, the channel is in another
--- slot: the notification is then returned with the reply, and the client sends it.
-local function notified(reply, changes, message)
-  if changes ~= '' and failed(redis.pcall('PUBLISH', changes, message)) then
-    return {reply, changes, message}
+-- Publishes a change to the clients' in-memory (near) caches, and returns the script's reply. Some
+-- servers refuse PUBLISH to a channel in another slot. If it fails, the channel and the message are
+-- added to the reply, and the client publishes the message itself.
+local function notify_near_caches(reply, change_channel, message)
+  if change_channel ~= '' and is_error(redis.pcall('PUBLISH', change_channel, message)) then
+    return {reply, change_channel, message}
   end
   return reply
 end
 
--- Replaces the record by the hold-off alone.
-local function hold(deadline)
-  write('SET', L, record_of(NOBODY .. ' ' .. NO_EPOCH .. ' ' .. NO_SEQ, NO_MILLIS, NO_MILLIS,
-    decimal(deadline, 16), '0'), 'PX', plain(deadline - now))
+-- Writes a lease record that has no owner and only prevents new leases until the deadline.
+local function write_hold_off(deadline)
+  write('SET', lease_key,
+    format_record(NO_OWNER .. ' ' .. NO_EPOCH .. ' ' .. NO_SEQ, NO_MILLIS, NO_MILLIS,
+      zero_pad(deadline, 16), '0'),
+    'PX', to_digits(deadline - now))
 end
 
-local function answer(status)
+local function status_reply(status)
   return status .. ' ' .. clock[1] .. ' ' .. clock[2]
 end

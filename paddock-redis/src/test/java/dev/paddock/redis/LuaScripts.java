@@ -5,9 +5,12 @@
 package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.redis.internal.ScriptFiles;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import org.luaj.vm2.Globals;
 import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
@@ -19,8 +22,11 @@ import org.luaj.vm2.lib.jse.JsePlatform;
 final class LuaScripts {
   private LuaScripts() {}
 
-  static String text(String name) {
-    return ScriptFiles.read(name);
+  /** Returns a file as it is written, with its comments and include lines. */
+  static String source(String file) throws IOException {
+    try (InputStream in = requireNonNull(LuaScripts.class.getResourceAsStream(file), file)) {
+      return new String(in.readAllBytes(), US_ASCII);
+    }
   }
 
   /**
@@ -35,7 +41,8 @@ final class LuaScripts {
     globals.set(
         "KEYS", LuaValue.listOf(new LuaValue[] {LuaValue.valueOf("v"), LuaValue.valueOf("l")}));
     byte[] chunk =
-        (text("common.lua") + text("rules.lua") + "\nreturn " + expression).getBytes(US_ASCII);
+        ScriptFiles.prepare("--#include common.lua\n--#include rules.lua\nreturn " + expression)
+            .getBytes(US_ASCII);
     return globals.load(new ByteArrayInputStream(chunk), "prelude", "t", globals).call();
   }
 

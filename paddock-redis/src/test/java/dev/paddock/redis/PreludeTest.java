@@ -15,10 +15,11 @@ import org.luaj.vm2.LuaString;
 import org.luaj.vm2.LuaValue;
 
 final class PreludeTest {
-  private static final String PARSE = "function(v) return parse(sub(v, 1, FIXED), #v) end";
+  private static final String PARSE =
+      "function(v) return parse_header(sub(v, 1, HEADER_LENGTH), #v) end";
 
   @Test
-  void parse_anyMutation_judgesAsTheClientDoes() {
+  void parseHeader_corruptedValues_acceptsTheSameAsTheClient() {
     LuaValue parse = LuaScripts.inPrelude(PARSE);
     Random random = new Random(4711);
     int readable = 0;
@@ -42,11 +43,11 @@ final class PreludeTest {
   }
 
   @Test
-  void parse_readableHeader_seesTheFieldsThatTheClientSees() {
+  void parseHeader_readableHeader_seesTheFieldsThatTheClientSees() {
     LuaValue parse =
         LuaScripts.inPrelude(
-            "function(v) local h = parse(sub(v, 1, FIXED), #v)"
-                + " return decimal(h.soft, 16) .. h.epoch .. decimal(h.seq, 10) .. h.identity end");
+            "function(v) local h = parse_header(sub(v, 1, HEADER_LENGTH), #v)"
+                + " return zero_pad(h.soft_expiry, 16) .. h.epoch .. zero_pad(h.seq, 10) .. h.identity end");
     Random random = new Random(815);
     for (int i = 0; i < 2_000; i++) {
       StoredEntry entry = Entries.random(random);
@@ -76,10 +77,10 @@ final class PreludeTest {
   }
 
   @Test
-  void decimal_anyNumberBelow2To53_isExactAndFixedWidth() {
+  void zeroPad_anyNumberBelow2To53_isExactAndFixedWidth() {
     LuaValue roundTrip =
         LuaScripts.inPrelude(
-            "function(digits) return decimal(number(digits), 16) .. ' ' .. plain(number(digits)) end");
+            "function(digits) return zero_pad(parse_number(digits), 16) .. ' ' .. to_digits(parse_number(digits)) end");
     Random random = new Random(53);
     for (int i = 0; i < 2_000; i++) {
       long value = random.nextLong(1L << 53) >> random.nextInt(53);
@@ -92,8 +93,8 @@ final class PreludeTest {
   }
 
   @Test
-  void number_anythingButUpToSixteenDigits_isNone() {
-    LuaValue number = LuaScripts.inPrelude("function(text) return number(text) == nil end");
+  void parseNumber_anythingButUpToSixteenDigits_returnsNil() {
+    LuaValue number = LuaScripts.inPrelude("function(text) return parse_number(text) == nil end");
 
     for (String text : new String[] {"", "-1", "1.5", "1e3", " 1", "0x1", "12345678901234567"}) {
       assertThat(number.call(LuaValue.valueOf(text)).toboolean()).as(text).isTrue();
@@ -104,7 +105,7 @@ final class PreludeTest {
 
   @Test
   void now_serverTime_isInWholeMilliseconds() {
-    assertThat(LuaScripts.inPrelude("decimal(now, 16)").tojstring()).isEqualTo("0001795966624165");
+    assertThat(LuaScripts.inPrelude("zero_pad(now, 16)").tojstring()).isEqualTo("0001795966624165");
   }
 
   private static byte[] bytes(LuaValue value) {

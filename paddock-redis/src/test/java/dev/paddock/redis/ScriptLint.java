@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.redis.internal.ScriptFiles;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Lua;
 import org.luaj.vm2.LuaString;
 import org.luaj.vm2.ast.Chunk;
@@ -53,13 +53,11 @@ final class ScriptLint extends Visitor {
           "SPUBLISH");
 
   /** What process.lua asks about the interpreter. It formats no number. */
-  private static final Pattern ADDRESS = Pattern.compile("tostring\\(math\\)|_VERSION");
+  private static final Pattern ADDRESS = Pattern.compile("tostring\\(math\\)|\\b_VERSION");
 
-  /** What the prelude of leases says of itself. */
-  private static final String LEASES = "-- The prelude of each script of leases";
-
-  /** This script keeps a hash and asks for INFO, as those of leases do. */
-  private static final String CHANGE_LOG = "-- CHANGE_LOG: ";
+  /** Matches the scripts that keep hashes and may call INFO: those of locks and the change log. */
+  private static final Pattern USES_HASHES =
+      Pattern.compile("--#include (lease|redlock)_|-- CHANGE_LOG: ");
 
   /** What the scripts of leases use besides. */
   private static final Set<String> LEASE_COMMANDS =
@@ -70,27 +68,35 @@ final class ScriptLint extends Visitor {
       Set.of("server", "memory", "replication", "stats");
 
   /** Names of the keys, which the preludes give them. */
-  private static final Set<String> KEY_NAMES = Set.of("V", "L", "C", "E");
+  private static final Set<String> KEY_NAMES =
+      Set.of(
+          "value_key",
+          "lease_key",
+          "counter_key",
+          "voter_key",
+          "marker_key",
+          "log_key",
+          "limit_key");
 
   /** Functions of ours and of Lua that return strings. */
   private static final Set<String> TEXT_FUNCTIONS =
       Set.of(
           "redis.sha1hex",
-          "bare",
-          "decimal",
-          "plain",
+          "unpad_token",
+          "zero_pad",
+          "to_digits",
           "sub",
-          "record_of",
+          "format_record",
           "with_field",
           "doubt_of",
-          "answer",
+          "status_reply",
           "marker_reply",
-          "log_range",
-          "micros",
-          "standing",
-          "token",
+          "read_log",
+          "now_micros_digits",
+          "voting_status",
+          "pad_token",
           "now_digits",
-          "joined");
+          "merge_queues");
 
   /**
    * Functions of ours that put their arguments into a text, and which of these are to be text. What
@@ -98,7 +104,7 @@ final class ScriptLint extends Visitor {
    */
   private static final Map<String, Set<Integer>> TAKE_TEXT =
       Map.of(
-          "record_of",
+          "format_record",
           Set.of(0, 1, 2, 3, 4),
           "with_field",
           Set.of(0, 2),
@@ -106,25 +112,36 @@ final class ScriptLint extends Visitor {
           Set.of(0),
           "refuse",
           Set.of(0),
-          "answer",
+          "status_reply",
           Set.of(0),
-          "notified",
+          "notify_near_caches",
           Set.of(0, 1, 2),
           "set_value",
           Set.of(0, 1),
-          "hint",
-          Set.of(0),
-          "joined",
+          "merge_queues",
           Set.of(0, 1),
-          "reply_with",
+          "full_reply",
           Set.of(0, 1));
 
   /** Fields of our records and of error replies that hold strings. */
   private static final Set<String> TEXT_FIELDS =
-      Set.of("awaited", "degraded", "epoch", "err", "identity", "line", "owner", "text", "token");
+      Set.of(
+          "awaited",
+          "degraded_owner",
+          "epoch",
+          "err",
+          "id",
+          "identity",
+          "ids_to_notify",
+          "owner",
+          "queue",
+          "report",
+          "text",
+          "token",
+          "waits");
 
   /** Tables of ours and of the server that hold strings. */
-  private static final Set<String> TEXT_TABLES = Set.of("ARGV", "KEYS", "clock", "epoch", "holder");
+  private static final Set<String> TEXT_TABLES = Set.of("ARGV", "KEYS", "clock", "holder", "voter");
 
   private final boolean prelude;
   private final boolean leases;
@@ -138,18 +155,15 @@ final class ScriptLint extends Visitor {
   }
 
   /**
-   * Checks a script, alone with its prelude.
+   * Checks a script's source. One that has only include lines checks the included files instead.
    *
-   * @param common the prelude
-   * @param rules the rules, or the preludes of leases where these come later; null if there are
-   *     none
-   * @param script the script without them; empty to check prelude and rules
-   * @return what is wrong, with the line within the whole or within the script; empty if nothing is
+   * @return what is wrong, with line numbers; empty if nothing is
    */
-  static List<String> check(String common, @Nullable String rules, String script) {
-    String shared = rules == null ? common : common + rules;
-    boolean leases = rules == null || rules.contains(LEASES) || script.startsWith(CHANGE_LOG);
-    if (script.isEmpty()) {
+  static List<String> check(String source) {
+    String shared = ScriptFiles.prepare(source.replaceAll("(?m)^(?!--#include ).*\\n?", ""));
+    String script = ScriptFiles.prepare(source.replaceAll("(?m)^--#include .*", ""));
+    boolean leases = USES_HASHES.matcher(source).find();
+    if (script.isBlank()) {
       return check(parse(shared), new HashMap<>(), leases);
     }
     Map<String, List<Exp>> assigned = new HashMap<>();
@@ -160,13 +174,12 @@ final class ScriptLint extends Visitor {
     assigned.putAll(own);
 
     List<String> found = new ArrayList<>();
-    if (script.contains("#!")) {
+    if (source.contains("#!")) {
       found.add("a #! line makes the server refuse the whole script under OOM");
     }
     // Whole, so that the prelude's names are known, and none is used before it is there; its own
     // faults are found by its own check.
-    Chunk whole =
-        parse(ADDRESS.matcher(ScriptText.assemble(common, rules, script)).replaceAll("''"));
+    Chunk whole = parse(ADDRESS.matcher(ScriptFiles.prepare(source)).replaceAll("''"));
     found.addAll(new Globals().in(whole));
     ScriptLint lint = new ScriptLint(false, leases, assigned);
     parse(script).accept(lint);
@@ -176,7 +189,7 @@ final class ScriptLint extends Visitor {
 
   /** Checks a script that is sent without a prelude, and so names its key itself. */
   static List<String> checkAlone(String script) {
-    return check(parse(script), new HashMap<>(), true);
+    return check(parse(ScriptFiles.prepare(script)), new HashMap<>(), true);
   }
 
   private static List<String> check(Chunk chunk, Map<String, List<Exp>> assigned, boolean leases) {
@@ -215,7 +228,7 @@ final class ScriptLint extends Visitor {
     if (callee.equals("format") || callee.equals("string.format")) {
       List<?> args = call.args.exps;
       if (!prelude || args.isEmpty() || !constant((Exp) args.get(0)).equals(FORMAT)) {
-        fault(call, "formats, though numbers are formatted by decimal() and plain()");
+        fault(call, "formats, though numbers are formatted by zero_pad() and to_digits()");
       }
     }
     if (callee.equals("redis.sha1hex")) {
@@ -260,7 +273,7 @@ final class ScriptLint extends Visitor {
     }
     String key = args.size() < 2 ? "" : name((Exp) args.get(1));
     // A channel of plain messages is no key: on a cluster every node has it.
-    boolean toAll = command.equals("PUBLISH") && key.equals("changes");
+    boolean toAll = command.equals("PUBLISH") && key.equals("change_channel");
     if (!toAll && !KEY_NAMES.contains(key)) {
       fault(call, "the key of " + command + " is none of those that the prelude names");
     }

@@ -7,28 +7,29 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.redis.internal.ScriptFiles;
+import java.io.IOException;
+import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ScriptLintTest {
-  private static final String COMMON = LuaScripts.text("common.lua");
-  private static final String RULES = LuaScripts.text("rules.lua");
-  private static final String LEASE_COMMON = LuaScripts.text("lease_common.lua");
-  private static final String LEASE_START = LuaScripts.text("lease_start.lua");
-  private static final String REDLOCK_START = LEASE_START + LuaScripts.text("redlock_start.lua");
-  private static final String REDLOCK_COMMON = LEASE_COMMON + LuaScripts.text("redlock_common.lua");
-  private static final String REDLOCK_WHOLE = REDLOCK_START + REDLOCK_COMMON;
-  private static final String HERE = "-- rules.lua\n";
+  private static final String COMMON = "--#include common.lua\n";
+  private static final String RULES = "--#include rules.lua\n";
+  private static final String LEASE_START = "--#include lease_start.lua\n";
+  private static final String LEASE_COMMON = "--#include lease_common.lua\n";
+  private static final String REDLOCK =
+      "--#include redlock_start.lua\n--#include redlock_common.lua\n";
 
-  /** A script, what is put around it, and its own text. */
-  record Sample(String name, String prelude, @Nullable String rules, String own, ScriptText whole) {
+  /** A script that includes shared files, and the text that the client sends for it. */
+  record Sample(String name, ScriptText sent) {
     @Override
     public String toString() {
       return name;
@@ -38,101 +39,64 @@ final class ScriptLintTest {
   static Stream<Sample> scripts() {
     return Stream.of(
             Arrays.stream(CacheScript.values())
-                .map(
-                    script -> new Sample(script.name(), COMMON, RULES, own(script), script.text())),
-            Stream.of(
-                ofMarkers("KEEP_MARKER", RedisMarkerStore.CREATE_OR_EXTEND_SCRIPT),
-                ofMarkers("READ_MARKER", RedisMarkerStore.READ_SCRIPT)),
+                .map(script -> new Sample(script.name(), script.text())),
             Arrays.stream(LeaseScript.values())
                 .filter(script -> script != LeaseScript.LEASE_RELEASE)
-                .map(ScriptLintTest::ofLeases),
-            Arrays.stream(RedlockScript.values()).map(ScriptLintTest::ofRedlock),
+                .map(script -> new Sample(script.name(), script.text())),
+            Arrays.stream(RedlockScript.values())
+                .map(script -> new Sample(script.name(), script.text())),
             Stream.of(
-                new Sample(
-                    "PERMITS",
-                    COMMON,
-                    RULES,
-                    LuaScripts.text("permits.lua"),
-                    RedisFillStore.PERMITS_SCRIPT),
-                new Sample(
-                    "CHANGE_LOG",
-                    COMMON,
-                    RULES + LuaScripts.text("process.lua"),
-                    LuaScripts.text("change_log.lua"),
-                    ChangeLogCalls.SCRIPT)))
+                new Sample("KEEP_MARKER", RedisMarkerStore.CREATE_OR_EXTEND_SCRIPT),
+                new Sample("READ_MARKER", RedisMarkerStore.READ_SCRIPT),
+                new Sample("PERMITS", RedisFillStore.PERMITS_SCRIPT),
+                new Sample("CHANGE_LOG", ChangeLogCalls.SCRIPT)))
         .flatMap(each -> each);
   }
 
-  private static Sample ofMarkers(String name, ScriptText whole) {
-    String own = LuaScripts.text(name.toLowerCase(Locale.ROOT) + ".lua");
-    return new Sample(name, COMMON, RULES + LuaScripts.text("marker_rules.lua"), own, whole);
-  }
-
-  private static Sample ofLeases(LeaseScript script) {
-    String own = own(script);
-    return own.contains(HERE)
-        ? new Sample(script.name(), LEASE_START, LEASE_COMMON, own, script.text())
-        : new Sample(script.name(), LEASE_COMMON, null, own, script.text());
-  }
-
-  private static Sample ofRedlock(RedlockScript script) {
-    String own = own(script);
-    return own.contains(HERE)
-        ? new Sample(script.name(), REDLOCK_START, REDLOCK_COMMON, own, script.text())
-        : new Sample(script.name(), REDLOCK_WHOLE, null, own, script.text());
-  }
-
-  @Test
-  void preludesAndRules_byThemselves_breakNoRule() {
-    assertThat(ScriptLint.check(COMMON, RULES, "")).isEmpty();
-    assertThat(ScriptLint.check(LEASE_COMMON, null, "")).isEmpty();
-    assertThat(ScriptLint.check(LEASE_START, LEASE_COMMON, "")).isEmpty();
-    assertThat(ScriptLint.check(REDLOCK_WHOLE, null, "")).isEmpty();
-    assertThat(ScriptLint.check(REDLOCK_START, REDLOCK_COMMON, "")).isEmpty();
+  @ParameterizedTest
+  @ValueSource(strings = {COMMON + RULES, LEASE_COMMON, LEASE_START + LEASE_COMMON, REDLOCK})
+  void sharedFiles_withoutAScript_breakNoRule(String includes) {
+    assertThat(ScriptLint.check(includes)).isEmpty();
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_breaksNoRule(Sample script) {
-    assertThat(ScriptLint.check(script.prelude(), script.rules(), script.own())).isEmpty();
+  void script_each_breaksNoRule(Sample script) throws IOException {
+    assertThat(ScriptLint.check(source(script.name()))).isEmpty();
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_saysItsContractFirst(Sample script) {
-    assertContract(script.name(), script.own());
+  void script_each_documentsItsContractFirst(Sample script) throws IOException {
+    assertContract(script.name(), source(script.name()));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ADOPTED_DELETE", "ADOPTED_REVOKE", "LEASE_RELEASE"})
-  void scriptWithoutPrelude_each_breaksNoRuleAndSaysItsContractFirst(String name) {
-    String text = LuaScripts.text(name.toLowerCase(Locale.ROOT) + ".lua");
-
-    assertThat(ScriptLint.checkAlone(text)).isEmpty();
-    assertContract(name, text);
+  void scriptWithoutIncludes_each_breaksNoRuleAndDocumentsItsContractFirst(String name)
+      throws IOException {
+    assertThat(ScriptLint.checkAlone(source(name))).isEmpty();
+    assertContract(name, source(name));
   }
 
-  private static void assertContract(String name, String text) {
-    String header = text.substring(0, text.indexOf("\n\n"));
+  private static void assertContract(String name, String source) {
+    String header = source.substring(0, source.indexOf("\n\n"));
+    String code = source.substring(header.length());
 
     assertThat(header.lines()).allMatch(line -> line.startsWith("--"));
-    assertThat(header).contains("KEYS ", "Reply ", "Invariant ");
-    assertThat(header.contains("ARGV ")).isEqualTo(text.contains("ARGV["));
+    assertThat(header).contains("-- KEYS[", "-- Reply ", "-- Invariant ");
+    assertThat(header.contains("-- ARGV[")).isEqualTo(code.contains("ARGV["));
     assertThat(header).contains("-- " + name + ": ");
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_isPreludeRulesAndOwnTextUnderOneSha1(Sample script) throws Exception {
-    byte[] all =
-        (script.prelude() + script.own().replace(HERE, String.valueOf(script.rules())))
-            .getBytes(US_ASCII);
+  void script_each_isSentWithItsIncludesUnderOneSha1(Sample script) throws Exception {
+    byte[] all = ScriptFiles.prepare(source(script.name())).getBytes(US_ASCII);
 
-    assertThat(script.whole().bytes()).isEqualTo(all);
-    assertThat(script.whole().sha1())
-        .isEqualTo(
-            java.util.HexFormat.of()
-                .formatHex(java.security.MessageDigest.getInstance("SHA-1").digest(all)));
+    assertThat(script.sent().bytes()).isEqualTo(all);
+    assertThat(script.sent().sha1())
+        .isEqualTo(HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(all)));
   }
 
   @ParameterizedTest
@@ -156,30 +120,30 @@ final class ScriptLintTest {
         "local a, b = '1', now return b .. a",
         "for i = 1, 3 do error('a' .. i) end",
         "return 'a' .. floor(now)",
-        "return answer(now)",
-        "return record_of(NOBODY, now, NO_MILLIS, NO_MILLIS, '0')",
-        "return redis.call('HSET', V, 'f', 'x')",
+        "return status_reply(now)",
+        "return format_record(NO_OWNER, now, NO_MILLIS, NO_MILLIS, '0')",
+        "return redis.call('HSET', value_key, 'f', 'x')",
         "counter = 1",
         "function helper() return 1 end",
         "return unknown",
         "return redis.call('GET', 'x')",
         "return redis.call('GET', ARGV[1])",
-        "return redis.call('GET', L .. 'x')",
-        "return redis.call('KEYS', V)",
-        "return redis.call(ARGV[1], V)",
+        "return redis.call('GET', lease_key .. 'x')",
+        "return redis.call('KEYS', value_key)",
+        "return redis.call(ARGV[1], value_key)",
         "return redis.call('MGET')",
-        "return write('SET', V, 'x', 'PX', now)",
-        "return write('SET', V, 'x', 'PX', 100)",
+        "return write('SET', value_key, 'x', 'PX', now)",
+        "return write('SET', value_key, 'x', 'PX', 100)",
         "return read(...)",
-        "local call = redis.call return call('GET', V)",
-        "return redis['call']('GET', V)",
+        "local call = redis.call return call('GET', value_key)",
+        "return redis['call']('GET', value_key)",
         "return redis.setresp(3)",
         "return KEYS[3]",
         "goto done ::done:: return 1",
         "return math.random(3)",
         "return os.time()",
       })
-  void check_aBreakOfARule_isFound(String script) {
+  void check_scriptThatBreaksARule_isReported(String script) {
     if (script.startsWith("#!")) {
       assertThat(check("-- " + script + "\nreturn 1")).isNotEmpty();
     } else {
@@ -188,8 +152,8 @@ final class ScriptLintTest {
   }
 
   @Test
-  void check_aRuleUsedBeforeTheRules_isFound() {
-    assertThat(ScriptLint.check(COMMON, RULES, "local n = number('1')\n" + HERE)).isNotEmpty();
+  void check_helperUsedBeforeItsInclude_isReported() {
+    assertThat(ScriptLint.check(COMMON + "local n = parse_number('1')\n" + RULES)).isNotEmpty();
   }
 
   @ParameterizedTest
@@ -198,30 +162,30 @@ final class ScriptLintTest {
         "return redis.call('INFO')",
         "return redis.call('INFO', 'all')",
         "return redis.call('INFO', ARGV[1])",
-        "return read('HGET', E, 1)",
-        "return write('HSET', C, ARGV[1], now)",
+        "return read('HGET', voter_key, 1)",
+        "return write('HSET', counter_key, ARGV[1], now)",
       })
-  void check_aBreakOfARuleByRedlock_isFound(String script) {
-    assertThat(ScriptLint.check(REDLOCK_WHOLE, null, script)).isNotEmpty();
+  void check_redlockScriptThatBreaksARule_isReported(String script) {
+    assertThat(ScriptLint.check(REDLOCK + script)).isNotEmpty();
   }
 
   @Test
-  void check_soundScript_isNotBlamed() {
+  void check_validScript_reportsNothing() {
     assertThat(
             check(
                 """
-                local left = decimal(now, 16)
-                write('SET', L, left .. '-' .. ARGV[1] .. clock[1], 'PX', plain(now))
-                return answer('OK') .. left
+                local left = zero_pad(now, 16)
+                write('SET', lease_key, left .. '-' .. ARGV[1] .. clock[1], 'PX', to_digits(now))
+                return status_reply('OK') .. left
                 """))
         .isEmpty();
   }
 
   private static List<String> check(String script) {
-    return ScriptLint.check(COMMON, RULES, HERE + script);
+    return ScriptLint.check(COMMON + RULES + script);
   }
 
-  private static String own(Enum<?> script) {
-    return LuaScripts.text(script.name().toLowerCase(Locale.ROOT) + ".lua");
+  private static String source(String name) throws IOException {
+    return LuaScripts.source(name.toLowerCase(Locale.ROOT) + ".lua");
   }
 }

@@ -15,10 +15,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads Lua files from the jar, and replaces the field names that {@code lease_record.lua} defines
- * with their byte positions. For example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code
- * sub(text, 217, 232)}. Redis's Lua has no compile-time constants, so names left in a script would
- * have to be defined again on every call.
+ * Reads Lua files from the jar and prepares them for the server, in three steps:
+ *
+ * <ul>
+ *   <li>A line {@code --#include rules.lua} is replaced with that file.
+ *   <li>Comment lines are emptied, because some scripts are sent in full on every call. The title
+ *       line, such as {@code -- FILL: ...}, stays and identifies the script in logs and tests.
+ *   <li>The field names that {@code lease_record.lua} defines are replaced with their positions.
+ *       For example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code sub(text, 217, 232)}.
+ *       Redis's Lua has no compile-time constants, so it would define the names on every call.
+ * </ul>
  */
 public final class ScriptFiles {
   private static final Pattern FIELD_DEFINITION =
@@ -27,14 +33,29 @@ public final class ScriptFiles {
   /** Maps each field reference, such as {@code NOTE.first}, to its position as a Lua literal. */
   private static final Map<String, String> FIELD_POSITIONS = parseFieldPositions();
 
-  /** Lua functions for both cache and lock scripts. They replace the line "-- commands.lua". */
-  private static final String SHARED_FUNCTIONS = readResource("commands.lua");
+  private static final String INCLUDE = "--#include ";
+  private static final Pattern TITLE = Pattern.compile("-- [A-Z_]{3,}: ");
 
   private ScriptFiles() {}
 
   /** Returns the text of a file, such as {@code fill.lua}, as the server gets it. */
   public static String read(String file) {
-    return inlineFieldPositions(readResource(file).replace("-- commands.lua\n", SHARED_FUNCTIONS));
+    return prepare(readResource(file));
+  }
+
+  /** Returns the given source as the server gets it. */
+  public static String prepare(String source) {
+    StringBuilder text = new StringBuilder();
+    for (String line : source.lines().toList()) {
+      if (line.startsWith(INCLUDE)) {
+        text.append(read(line.substring(INCLUDE.length())));
+      } else if (!line.stripLeading().startsWith("--")) {
+        text.append(inlineFieldPositions(line)).append('\n');
+      } else {
+        text.append(TITLE.matcher(line).lookingAt() ? line : "").append('\n');
+      }
+    }
+    return text.toString();
   }
 
   /** Replaces field names with positions. Unknown names stay, so the script lint reports them. */

@@ -30,27 +30,9 @@ final class LuaScript {
     return resource("/dev/paddock/benchmarks/" + name);
   }
 
-  /** Assembles one of Paddock's cache scripts as Paddock does, with common.lua and rules.lua. */
+  /** Returns one of Paddock's own scripts, as Paddock sends it. */
   static byte[] ofPaddock(String name) {
-    return bytes(
-        concatenate("common.lua")
-            + concatenate(name).replace("-- rules.lua\n", concatenate("rules.lua")));
-  }
-
-  /** Assembles one of Paddock's Redlock scripts as Paddock does, with the shared Lua files. */
-  static byte[] ofRedlock(String name) {
-    return bytes(
-        concatenate("lease_start.lua", "redlock_start.lua")
-            + concatenate(name)
-                .replace("-- rules.lua\n", concatenate("lease_common.lua", "redlock_common.lua")));
-  }
-
-  private static String concatenate(String... names) {
-    StringBuilder text = new StringBuilder();
-    for (String name : names) {
-      text.append(ScriptFiles.read(name));
-    }
-    return text.toString();
+    return bytes(ScriptFiles.read(name));
   }
 
   private static byte[] resource(String path) {

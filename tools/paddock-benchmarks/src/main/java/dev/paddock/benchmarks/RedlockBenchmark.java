@@ -75,8 +75,8 @@ final class RedlockBenchmark implements AutoCloseable {
       servers.add(client.connect(ByteArrayCodec.INSTANCE, RedisURI.create(uri)).async());
     }
     baselineSha = sendToAll(redis -> redis.scriptLoad(BASELINE_SCRIPT)).get(0);
-    byte[] vote = LuaScript.ofRedlock("redlock_acquire.lua");
-    byte[] commit = LuaScript.ofRedlock("redlock_commit.lua");
+    byte[] vote = LuaScript.ofPaddock("redlock_acquire.lua");
+    byte[] commit = LuaScript.ofPaddock("redlock_commit.lua");
     acquireSha = sendToAll(redis -> redis.scriptLoad(vote)).get(0);
     commitSha = sendToAll(redis -> redis.scriptLoad(commit)).get(0);
     fingerprint = sendToAll(redis -> redis.hget(EPOCH_KEY, FINGERPRINT_FIELD)).get(0);

@@ -30,19 +30,19 @@ final class ClaimMutations {
             "takeover-of-any-lease",
             "a waiter takes over a lease other than the one that is overdue",
             REDIS + "get_or_acquire.lua",
-            "sub(bid, 18) == record.epoch .. decimal(holder_seq, 10)",
-            "#bid > 17"),
+            "sub(client_note, 18) == record.epoch .. zero_pad(holder_seq, 10)",
+            "#client_note > 17"),
         of(
             "refresh-restores-deleted-value",
             "an early refresh stores although another client has deleted the value",
             REDIS + "adopted_fill.lua",
-            "elseif deleted_early(record) then",
+            "elseif should_still_exist(record) then",
             "elseif false then"),
         of(
             "refresh-ignores-ttl",
             "an early refresh is granted although another process has just refreshed",
             REDIS + "get_or_acquire.lua",
-            " or ttl_left > window",
+            " or ttl_left > refresh_max_ttl",
             ""),
         of(
             "outage-load-outlives-write",
@@ -63,7 +63,7 @@ final class ClaimMutations {
             "replay-deletes-stored-put",
             "the replay of a put deletes its value although Redis has stored it",
             REDIS + "adopted_delete.lua",
-            "redis.sha1hex(found) == ARGV[1]",
+            "redis.sha1hex(stored) == put_digest",
             "false"),
         of(
             "sweep-ignores-spared",
@@ -101,13 +101,13 @@ final class ClaimMutations {
             "own-eviction-spares-any",
             "a load's own eviction leaves the lease of another load",
             REDIS + "adopted_revoke.lua",
-            " and sub(text, EPOCH.first, EPOCH.last) == ARGV[3]",
+            " and sub(record_text, EPOCH.first, EPOCH.last) == epoch",
             ""),
         of(
             "own-eviction-spares-borrower",
             "a load's own eviction lets a load that borrowed its lease fill",
             REDIS + "adopted_fill.lua",
-            " or (exclusive(record) and not mine)",
+            " or (is_exclusive(record) and not is_holder)",
             ""),
         of(
             "read-before-repair",

@@ -24,7 +24,7 @@ final class FleetMutations {
             "a marker that is created again revives the values of the evicted one",
             REDIS + "keep_marker.lua",
             WorldType.EVICTION,
-            "version = decimal(now, 13) .. decimal(clock[2] % 1000, 3)",
+            "version = zero_pad(now, 13) .. zero_pad(clock[2] % 1000, 3)",
             "version = '0000000000000001'"),
         Mutation.of(
             "marker-lost-in-mid-load",
@@ -38,7 +38,7 @@ final class FleetMutations {
             "a marker expires before a value with a long TTL",
             REDIS + "keep_marker.lua",
             WorldType.EVICTION,
-            "elseif ttl_left < minimum then",
+            "elseif ttl_left < min_ttl then",
             "elseif false then"),
         Mutation.of(
             "read-before-replay",
@@ -102,7 +102,7 @@ final class FleetMutations {
             REDIS + "change_log.lua",
             WorldType.CHANGES,
             "since = since and since > time and since or time",
-            "since = since and (since > time and since or time) or 0\n  write('HSET', V, 'process', '')"),
+            "since = since and (since > time and since or time) or 0\n  write('HSET', log_key, 'process', '')"),
         Mutation.of(
             "failed-check-passes",
             "a value is stored although Redis could not be asked",
@@ -150,15 +150,15 @@ final class FleetMutations {
             "permits that a process holds are granted again",
             REDIS + "permits.lua",
             WorldType.LIMIT,
-            "free = free - p.held",
+            "free = free - process.held",
             ""),
         Mutation.of(
             "dead-holder-keeps-permits",
             "a dead process's permits outlast its lease",
             REDIS + "permits.lua",
             WorldType.LIMIT,
-            "if p.renewed + p.lease > now then",
-            "if p.renewed + 2 * p.lease > now then"),
+            "if process.reported_at + process.valid_millis > now then",
+            "if process.reported_at + 2 * process.valid_millis > now then"),
         Mutation.of(
             "fallback-takes-all",
             "without Redis, each process uses the whole limit",
