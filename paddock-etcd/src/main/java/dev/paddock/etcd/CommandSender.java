@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends commands with a deadline. If an etcd member is unavailable or slow, the command also goes
  * to the next member, and the first answer wins. Every command must be safe to execute twice.
+ *
+ * <p>No member gets a second copy before it has answered the first, because a stalled member would
+ * execute them all when it resumes. If one client balances over several members, the receiver of a
+ * copy is unknown, so as many copies may be unanswered as there are members.
  */
 final class CommandSender {
   private static final int MAX_HEDGED_ATTEMPTS = 5;
@@ -64,6 +68,7 @@ final class CommandSender {
     private final int firstMember = clients.preferredIndex();
     private final AtomicInteger attempts = new AtomicInteger();
     private final Set<Integer> membersWithTlsFailure = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> membersYetToAnswer = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable lastError;
 
     Command(
@@ -99,6 +104,17 @@ final class CommandSender {
 
     private void sendToNextMember(int failoversLeft) {
       int member = firstMember + attempts.getAndIncrement();
+      if (membersYetToAnswer.add(member % clients.memberCount())) {
+        sendTo(member, failoversLeft);
+      } else if (failoversLeft > 0) {
+        sendToNextMember(failoversLeft - 1);
+      }
+      if (member != firstMember) {
+        clients.resetReconnectBackoff();
+      }
+    }
+
+    private void sendTo(int member, int failoversLeft) {
       CompletionStage<T> sent;
       try {
         sent = command.apply(clients.client(member));
@@ -108,6 +124,7 @@ final class CommandSender {
       sent.whenComplete(
           (reply, error) -> {
             if (error != null) {
+              membersYetToAnswer.remove(member % clients.memberCount());
               onError(member, FutureErrors.unwrapAll(error), failoversLeft);
               return;
             }
@@ -118,9 +135,6 @@ final class CommandSender {
               onExtraReply.accept(reply);
             }
           });
-      if (member != firstMember) {
-        clients.resetReconnectBackoff();
-      }
     }
 
     private void onError(int member, Throwable error, int failoversLeft) {

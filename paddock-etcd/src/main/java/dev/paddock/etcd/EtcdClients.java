@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spi.Environment;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
 import io.grpc.ManagedChannel;
 import java.lang.reflect.Field;
 import java.util.List;
@@ -23,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class EtcdClients {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long BACKOFF_RESET_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final int USUAL_CLUSTER_SIZE = 3;
 
   private final List<Client> clients;
+  private final int memberCount;
   private final Environment environment;
   private final AtomicInteger preferredIndex = new AtomicInteger();
   private final AtomicLong nextBackoffResetNanos;
@@ -32,12 +35,34 @@ final class EtcdClients {
 
   EtcdClients(List<Client> clients, Environment environment) {
     this.clients = clients;
+    this.memberCount = clients.size() > 1 ? clients.size() : countEndpoints(clients.get(0));
     this.environment = environment;
     this.nextBackoffResetNanos = new AtomicLong(environment.nanoTime());
   }
 
+  /**
+   * Returns how many endpoints a client balances over, by reflection. Guesses if the client does
+   * not list them, as with a DNS target.
+   */
+  private static int countEndpoints(Client client) {
+    try {
+      ClientBuilder builder = (ClientBuilder) readConnectionField(client, "builder");
+      return builder.target().startsWith("ip:")
+          ? Math.toIntExact(builder.target().chars().filter(c -> c == ',').count() + 1)
+          : USUAL_CLUSTER_SIZE;
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOGGER.log(System.Logger.Level.DEBUG, "Cannot read the endpoints of this etcd client", e);
+      return USUAL_CLUSTER_SIZE;
+    }
+  }
+
   int size() {
     return clients.size();
+  }
+
+  /** Returns how many members the clients reach, which exceeds {@link #size} if one balances. */
+  int memberCount() {
+    return memberCount;
   }
 
   int preferredIndex() {
@@ -87,8 +112,13 @@ final class EtcdClients {
     Client client = client(index);
     // Request the KV client first, which makes jetcd create the channel.
     client.getKVClient();
+    return (ManagedChannel) readConnectionField(client, "managedChannel");
+  }
+
+  private static Object readConnectionField(Client client, String name)
+      throws ReflectiveOperationException {
     Object connections = requireNonNull(readPrivateField(client, "connectionManager"));
-    return (ManagedChannel) requireNonNull(readPrivateField(connections, "managedChannel"));
+    return requireNonNull(readPrivateField(connections, name));
   }
 
   private static @Nullable Object readPrivateField(Object target, String name)

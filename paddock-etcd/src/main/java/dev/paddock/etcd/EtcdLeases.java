@@ -35,8 +35,8 @@ import java.util.function.UnaryOperator;
  *
  * <p>Paddock talks to one member at a time, and moves to the next if that member is down, has no
  * leader, or takes more than a fifth of the command timeout. With your own client, it resends the
- * command through that client's load balancer. While commands fail, it reconnects up to twice a
- * second, on your own client too.
+ * command through that client's load balancer, with at most one unanswered copy for each endpoint.
+ * While commands fail, it reconnects up to twice a second, on your own client too.
  *
  * <p>If etcd is slow, is electing a leader or has no quorum, operations fail within three command
  * timeouts, and a holder is notified before its lease ends.
