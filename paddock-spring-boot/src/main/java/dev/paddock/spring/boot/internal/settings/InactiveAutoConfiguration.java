@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.commons.logging.Log;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,12 +26,18 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Logs which features are lost if Paddock is switched off or Spring Data Redis is missing. */
+/**
+ * Logs which features are lost if Paddock is switched off or Spring Data Redis is missing. In the
+ * second case, a {@link Leased} method fails the startup, because nobody chose to run it unlocked.
+ */
 @AutoConfiguration
 public final class InactiveAutoConfiguration implements SmartInitializingSingleton {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String CONNECTION_FACTORY_CLASS =
       "org.springframework.data.redis.connection.RedisConnectionFactory";
+  private static final String ADD_REDIS_ADVICE =
+      "Add spring-boot-starter-data-redis. With Spring Data Valkey, also point spring.data.redis.*"
+          + " at the same server, and set paddock.defaults.coordinate=true to protect its caches.";
 
   private final Environment environment;
   private final ConfigurableListableBeanFactory beans;
@@ -53,9 +61,24 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
                 + "\nTo keep these, set paddock.defaults.protection=off instead.");
       }
     } else if (!hasSpringDataRedis) {
+      rejectLeasedMethods();
       log.warn(
           "Paddock is inactive, because Spring Data Redis is not on the class path."
-              + " No cache is protected, and @Leased takes no lock.");
+              + " No cache is protected. "
+              + ADD_REDIS_ADVICE);
+    }
+  }
+
+  private void rejectLeasedMethods() {
+    Set<String> leased = leasedMethods();
+    if (!leased.isEmpty()) {
+      throw new IllegalStateException(
+          "@Leased needs Spring Data Redis, which is not on the class path, so every instance would"
+              + " run "
+              + String.join(", ", leased)
+              + ". "
+              + ADD_REDIS_ADVICE
+              + " To run without locks, set paddock.enabled=false.");
     }
   }
 
@@ -94,7 +117,12 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
     Set<String> found = new TreeSet<>();
     for (String name : beans.getBeanDefinitionNames()) {
       try {
-        Class<?> type = beans.getType(name, false);
+        Object bean = beans.getSingleton(name);
+        // A JDK proxy's own class lacks the annotations of its target.
+        Class<?> type =
+            bean != null && AopUtils.isJdkDynamicProxy(bean)
+                ? AopProxyUtils.ultimateTargetClass(bean)
+                : beans.getType(name, false);
         Class<?> user = type == null ? Object.class : ClassUtils.getUserClass(type);
         if (!user.getName().startsWith("org.springframework.")) {
           for (Method method : ReflectionUtils.getUniqueDeclaredMethods(user)) {
