@@ -42,6 +42,7 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -254,7 +255,27 @@ final class LeasedLifetimeIT {
     assertStartupFails(runner().withBean(Initializing.class), advice);
     assertStartupFails(
         runner().withBean(Jobs.class, Jobs::new, bean -> bean.setInitMethodName("daily")), advice);
+    assertStartupFails(
+        runner()
+            .withBean(
+                Jobs.class,
+                Jobs::new,
+                bean -> ((AbstractBeanDefinition) bean).setInitMethodNames("toString", "daily")),
+        advice);
     assertStartupFails(runner().withBean(AtStop.class), "@EventListener(ContextClosedEvent.class)");
+  }
+
+  @Test
+  void key_tooLongOrWithALineBreak_getsALockOfItsOwn() {
+    String longest = "x".repeat(200 - "key:".length());
+    withJobs(
+        jobs -> {
+          assertThat(jobs.key(longest)).isEqualTo("key:" + longest);
+          assertThat(List.of(longest + "1", longest + "2", "a\nb", "a\rb", "a_b", "a\uD800b"))
+              .map(jobs::key)
+              .doesNotHaveDuplicates()
+              .allMatch(name -> name.startsWith("key:"));
+        });
   }
 
   @Test

@@ -145,7 +145,9 @@ public final class LeasedMethod {
 
   String lockName(Object target, @Nullable Object[] arguments) {
     try {
-      return key == null ? baseLockName : baseLockName + ":" + key.evaluate(target, arguments);
+      return key == null
+          ? baseLockName
+          : LockNames.leaseName(baseLockName + ":" + key.evaluate(target, arguments));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(messagePrefix(method) + e.getMessage(), e);
     }

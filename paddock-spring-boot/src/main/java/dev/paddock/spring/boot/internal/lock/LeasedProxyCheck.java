@@ -105,13 +105,15 @@ public final class LeasedProxyCheck
             ? found
             : new RootBeanDefinition();
     boolean init =
-        hasJakartaAnnotation(method, "PostConstruct")
+        hasLifecycleAnnotation(method, "PostConstruct")
             || (bean instanceof InitializingBean && name.equals("afterPropertiesSet"))
-            || ObjectUtils.containsElement(definition.getInitMethodNames(), name);
+            || name.equals(definition.getInitMethodName())
+            || listsMethod(definition, "getInitMethodNames", name);
     boolean destroy =
-        hasJakartaAnnotation(method, "PreDestroy")
+        hasLifecycleAnnotation(method, "PreDestroy")
             || (bean instanceof DisposableBean && name.equals("destroy"))
-            || ObjectUtils.containsElement(definition.getDestroyMethodNames(), name);
+            || name.equals(definition.getDestroyMethodName())
+            || listsMethod(definition, "getDestroyMethodNames", name);
     if (init || destroy) {
       throw new IllegalStateException(
           LeasedMethod.messagePrefix(method)
@@ -122,9 +124,17 @@ public final class LeasedProxyCheck
     }
   }
 
-  private static boolean hasJakartaAnnotation(Method method, String simpleName) {
-    return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
-        .isPresent("jakarta.annotation." + simpleName);
+  private static boolean hasLifecycleAnnotation(Method method, String simpleName) {
+    MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    return annotations.isPresent("jakarta.annotation." + simpleName)
+        || annotations.isPresent("javax.annotation." + simpleName);
+  }
+
+  /** Searches a bean's list of init or destroy methods, which Spring 5 does not have. */
+  private static boolean listsMethod(AbstractBeanDefinition bean, String getter, String name) {
+    Method names = ReflectionUtils.findMethod(AbstractBeanDefinition.class, getter);
+    return names != null
+        && ObjectUtils.containsElement((String[]) ReflectionUtils.invokeMethod(names, bean), name);
   }
 
   private void checkLeasedMethods(Object bean) {
