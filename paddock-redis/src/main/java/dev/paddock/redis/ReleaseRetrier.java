@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.async.Backoff;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -14,8 +15,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class ReleaseRetrier {
   private static final int MAX_PENDING_RELEASES = 256;
-  private static final long MIN_BACKOFF_MILLIS = 50;
-  private static final long MAX_BACKOFF_MILLIS = 1_000;
+  private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RedlockGroup group;
   // Repeated requests for the same release share one entry, and so one retry loop.
@@ -45,13 +46,13 @@ final class ReleaseRetrier {
           RedlockRelease.send(server, name, owner);
         } else {
           deadlineNanosByRelease.put(pending, untilNanos);
-          release(pending, 0);
+          release(pending, new Backoff(FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS));
         }
       }
     }
   }
 
-  private void release(PendingRelease pending, long pauseMillis) {
+  private void release(PendingRelease pending, Backoff backoff) {
     group
         .withTimeout(
             group.commandTimeoutNanos(),
@@ -67,11 +68,8 @@ final class ReleaseRetrier {
                 deadlineNanosByRelease.remove(pending);
                 return;
               }
-              long base = Math.max(MIN_BACKOFF_MILLIS, pauseMillis);
-              long next =
-                  Math.min(MAX_BACKOFF_MILLIS, base + (long) (base * group.randomFraction()));
-              if (group.schedule(() -> release(pending, next), TimeUnit.MILLISECONDS.toNanos(next))
-                  == null) {
+              long pauseNanos = backoff.nextJitteredNanos(group.environment().randomLong());
+              if (group.schedule(() -> release(pending, backoff), pauseNanos) == null) {
                 deadlineNanosByRelease.remove(pending);
               }
             });

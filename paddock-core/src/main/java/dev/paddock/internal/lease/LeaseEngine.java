@@ -19,6 +19,7 @@ import dev.paddock.internal.DeadlineTimer;
 import dev.paddock.internal.EventDispatcher;
 import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseRequest;
@@ -48,8 +49,8 @@ public final class LeaseEngine {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private static final int MAX_NAME_LENGTH = 200;
-  private static final long MIN_BACKOFF_MILLIS = 50;
-  private static final long MAX_BACKOFF_MILLIS = 1_000;
+  private static final long FIRST_BACKOFF_NANOS = 100_000_000L;
+  private static final long MAX_BACKOFF_NANOS = 1_000_000_000L;
 
   private final Environment env;
   private final LeaseGateway gateway;
@@ -78,9 +79,25 @@ public final class LeaseEngine {
       String name, String owner, long retryWindowNanos, Consumer<@Nullable Boolean> onResult) {}
 
   private record BackgroundRelease(
-      String name, String owner, long giveUpAtNanos, boolean wasAcquired, long pauseMillis) {
-    BackgroundRelease withPause(long millis) {
-      return new BackgroundRelease(name, owner, giveUpAtNanos, wasAcquired, millis);
+      String name,
+      String owner,
+      long giveUpAtNanos,
+      boolean wasAcquired,
+      Backoff backoff,
+      long pauseNanos) {
+    BackgroundRelease(String name, String owner, long giveUpAtNanos, boolean wasAcquired) {
+      this(
+          name,
+          owner,
+          giveUpAtNanos,
+          wasAcquired,
+          new Backoff(FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS),
+          0);
+    }
+
+    BackgroundRelease withNextPause(long randomBits) {
+      return new BackgroundRelease(
+          name, owner, giveUpAtNanos, wasAcquired, backoff, backoff.nextJitteredNanos(randomBits));
     }
   }
 
@@ -483,7 +500,7 @@ public final class LeaseEngine {
     if (reply == null) {
       long untilNanos = env.nanoTime() + predecessor.retryWindowNanos();
       releaseInBackground(
-          new BackgroundRelease(predecessor.name(), predecessor.owner(), untilNanos, true, 0));
+          new BackgroundRelease(predecessor.name(), predecessor.owner(), untilNanos, true));
       predecessor.onResult().accept(null);
     } else if (reply.handedOver()) {
       predecessor.onResult().accept(true);
@@ -580,7 +597,8 @@ public final class LeaseEngine {
         (released, error) -> {
           if (error != null) {
             releaseInBackground(
-                new BackgroundRelease(name, owner, untilNanos, true, MIN_BACKOFF_MILLIS));
+                new BackgroundRelease(name, owner, untilNanos, true)
+                    .withNextPause(env.randomLong()));
           }
           then.accept(released);
         },
@@ -603,7 +621,7 @@ public final class LeaseEngine {
   /** Releases the lease that a failed attempt may have created. */
   private void releaseInBackground(String name, String owner, long leaseMillis) {
     long untilNanos = env.nanoTime() + (leaseMillis + gateway.timeoutMillis()) * 1_000_000L;
-    releaseInBackground(new BackgroundRelease(name, owner, untilNanos, false, 0));
+    releaseInBackground(new BackgroundRelease(name, owner, untilNanos, false));
   }
 
   private void releaseInBackground(BackgroundRelease task) {
@@ -616,11 +634,11 @@ public final class LeaseEngine {
         warnUnreleased(task.name());
       }
       emitCleanedUp(task.name(), task.owner(), null);
-    } else if (task.pauseMillis() == 0) {
+    } else if (task.pauseNanos() == 0) {
       sendBackgroundRelease(task);
     } else {
       pausedBackgroundReleases.add(task);
-      schedule(() -> resumeBackgroundRelease(task), task.pauseMillis() * 1_000_000L);
+      schedule(() -> resumeBackgroundRelease(task), task.pauseNanos());
     }
   }
 
@@ -645,10 +663,7 @@ public final class LeaseEngine {
           if (error == null) {
             emitCleanedUp(task.name(), task.owner(), released);
           } else {
-            long millis = Math.max(MIN_BACKOFF_MILLIS, task.pauseMillis());
-            releaseInBackground(
-                task.withPause(
-                    Math.min(MAX_BACKOFF_MILLIS, millis + (long) (millis * randomUnit()))));
+            releaseInBackground(task.withNextPause(env.randomLong()));
           }
           sentBackgroundReleases.remove(sent);
           sent.mayHaveReleased().complete(!Boolean.FALSE.equals(released));
