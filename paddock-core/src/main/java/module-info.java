@@ -7,9 +7,11 @@ module dev.paddock.core {
   exports dev.paddock;
   exports dev.paddock.spi;
   exports dev.paddock.internal to
+      dev.paddock.etcd,
       dev.paddock.redis,
       dev.paddock.redis.lettuce,
-      dev.paddock.spring.boot;
+      dev.paddock.spring.boot,
+      dev.paddock.zookeeper;
   exports dev.paddock.internal.aside to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.async to

@@ -55,7 +55,8 @@ import org.jspecify.annotations.Nullable;
  * order between processes. A newcomer may overtake waiters, and a process may pass the lock among
  * its own threads, each time with a new token, before the next process gets it. If the store is
  * slow or down, acquiring fails with a {@link StoreException} within {@code waitTime} plus the
- * store's timeout. A lease that the attempt may have obtained is released in the background.
+ * store's timeout. A missing permission fails it immediately. A lease that the attempt may have
+ * obtained is released in the background.
  *
  * <p>This class is thread-safe. One instance serves any number of lock names, so create one per
  * store and close it at shutdown. Callbacks and asynchronous work run on Paddock's executor, and

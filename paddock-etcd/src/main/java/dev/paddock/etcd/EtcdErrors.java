@@ -5,6 +5,7 @@
 package dev.paddock.etcd;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.async.FutureErrors;
 import io.etcd.jetcd.common.exception.ErrorCode;
 import io.etcd.jetcd.common.exception.EtcdException;
@@ -38,6 +39,10 @@ final class EtcdErrors {
 
   static boolean isNotFound(Throwable error) {
     return statusCodeName(FutureErrors.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
+  }
+
+  static boolean isDenied(Throwable error) {
+    return statusCodeName(error).equals(ErrorCode.PERMISSION_DENIED.name());
   }
 
   static String message(Throwable error) {
@@ -91,10 +96,12 @@ final class EtcdErrors {
     if (cause instanceof StoreException known) {
       return known;
     }
-    return new StoreException(
-        operation + " of the lease " + name + ": etcd answered " + message(cause),
-        cause,
-        !REJECTION_CODES.contains(statusCodeName(cause)));
+    return PermissionDeniedException.markIf(
+        isDenied(cause),
+        new StoreException(
+            operation + " of the lease " + name + ": etcd answered " + message(cause),
+            cause,
+            !REJECTION_CODES.contains(statusCodeName(cause))));
   }
 
   static StoreException closed(String operation, String name) {

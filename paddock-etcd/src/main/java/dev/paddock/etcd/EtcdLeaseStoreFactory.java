@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
@@ -80,8 +81,10 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
           || (EtcdErrors.isUnavailable(cause) && EtcdErrors.tlsCause(cause) == null)) {
         throw unreachable(options, cause);
       }
-      throw new StoreException(
-          "etcd at " + this + " can't be opened: " + EtcdErrors.message(cause), cause, false);
+      throw PermissionDeniedException.markIf(
+          EtcdErrors.isDenied(cause),
+          new StoreException(
+              "etcd at " + this + " can't be opened: " + EtcdErrors.message(cause), cause, false));
     }
   }
 

@@ -22,8 +22,10 @@ import dev.paddock.StoreException;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.SelfSignedCertificate;
 import dev.paddock.testkit.VirtualEnvironment;
+import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.auth.Permission;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
@@ -90,6 +93,22 @@ final class EtcdOperationsIT {
         var run = lock.callIfAcquired(name, LeaseOptions.defaults(), lease -> lease.extend());
         assertThat(run)
             .isEqualTo(new LeaseRun<>(true, ExtensionOutcome.EXTENDED, LeaseOutcome.RELEASED));
+      }
+    }
+  }
+
+  @Test
+  void memberStopsAnswering_onTheApplicationsClient_noOperationFails() {
+    try (FaultProxy proxy = FaultProxy.to(port());
+        Client client =
+            Client.builder()
+                .endpoints("http://127.0.0.1:" + proxy.port(), "http://127.0.0.1:" + port())
+                .build();
+        LeaseLock lock = builder().store(EtcdLeases.using(client)).build()) {
+      proxy.blackHoleUp(true);
+      // The client alternates between its endpoints, so the frozen one gets a share of these.
+      for (int i = 0; i < 3; i++) {
+        assertThat(lock.inspect("balanced")).succeedsWithin(LIMIT);
       }
     }
   }
@@ -270,6 +289,38 @@ final class EtcdOperationsIT {
     assertThat(warnings)
         .filteredOn(line -> line.contains("has version " + version) && line.contains("3.5.13"))
         .hasSize(VersionChecker.revokesRenewedLeases(version) ? 1 : 0);
+  }
+
+  @Test
+  void acquire_withoutAPermission_doesNotWait() throws Exception {
+    ByteSequence root = ByteSequence.from("root", UTF_8);
+    ByteSequence reader = ByteSequence.from("reader", UTF_8);
+    try (EtcdCluster secured = EtcdCluster.start(1);
+        Client admin =
+            Client.builder()
+                .endpoints("http://127.0.0.1:" + secured.members().get(0).port())
+                .build()) {
+      Auth auth = admin.getAuthClient();
+      for (ByteSequence user : List.of(root, reader)) {
+        auth.userAdd(user, user).get();
+        auth.roleAdd(user).get();
+        auth.userGrantRole(user, user).get();
+      }
+      auth.roleGrantPermission(
+              reader, LeaseRecord.key(""), LeaseRecord.key("~"), Permission.Type.READ)
+          .get();
+      auth.authEnable().get();
+      try (LeaseLock lock =
+          builder()
+              .store("etcd://reader:reader@127.0.0.1:" + secured.members().get(0).port())
+              .build()) {
+        assertThat(
+                lock.tryAcquireAsync("job", LeaseOptions.defaults().waitTime(Duration.ofHours(1))))
+            .failsWithin(LIMIT)
+            .withThrowableOfType(ExecutionException.class)
+            .withMessageContaining("permission denied");
+      }
+    }
   }
 
   @Test

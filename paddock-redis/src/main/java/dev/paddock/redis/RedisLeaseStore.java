@@ -10,6 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.Environment;
@@ -140,11 +141,19 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               ? "the number of replicas must not be negative, is " + replicas
               : "leases on a Redis Cluster can't wait for replicas: leave the number out");
     }
-    return StoreHandshake.awaitOpen(
-        transport,
-        options,
-        openAsync(transport, environment, options, replicas),
-        RedisLeaseStore::close);
+    try {
+      return StoreHandshake.awaitOpen(
+          transport,
+          options,
+          openAsync(transport, environment, options, replicas),
+          RedisLeaseStore::close);
+    } catch (StoreException e) {
+      throw markIfDenied(e);
+    }
+  }
+
+  private static StoreException markIfDenied(StoreException failure) {
+    return PermissionDeniedException.markIf(StoreErrors.isAclRefusal(failure), failure);
   }
 
   /**
@@ -318,7 +327,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
-                result.completeExceptionally(FutureErrors.unwrapAll(error));
+                Throwable cause = FutureErrors.unwrapAll(error);
+                result.completeExceptionally(
+                    cause instanceof StoreException failure ? markIfDenied(failure) : cause);
                 return;
               }
               long left =

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.SerialExecutor;
 import dev.paddock.redis.RedlockReplies.CommitReply;
 import dev.paddock.redis.RedlockReplies.CommitStatus;
@@ -413,6 +414,7 @@ final class RedlockAcquire {
     boolean mayHold = abortAndRelease();
     List<String> each = new ArrayList<>();
     int forgetful = 0;
+    int denied = 0;
     for (RedlockServer server : group.servers()) {
       int i = server.index();
       Vote vote = votes[i];
@@ -422,6 +424,7 @@ final class RedlockAcquire {
           (vote != null && vote.status() == VoteStatus.AMNESIA)
               || (commit != null && commit.status() == CommitStatus.AMNESIA);
       forgetful += amnesia ? 1 : 0;
+      denied += StoreErrors.isAclRefusal(failure) ? 1 : 0;
       each.add(
           server
               + ": "
@@ -433,7 +436,7 @@ final class RedlockAcquire {
                           ? commit.status().toString()
                           : vote != null ? vote.status().toString() : "not waited for"));
     }
-    result.completeExceptionally(
+    StoreException error =
         new StoreException(
             "ACQUIRE of "
                 + errorSubject
@@ -451,7 +454,9 @@ final class RedlockAcquire {
                         + " with 'paddock lease bootstrap' or LettuceRedis.redlock(...).bootstrap(...)"
                     : ""),
             null,
-            mayHold));
+            mayHold);
+    result.completeExceptionally(
+        PermissionDeniedException.markIf(denied > group.size() - group.majority(), error));
   }
 
   /** Ends the attempt and starts releasing its lease. Returns whether any server may hold it. */

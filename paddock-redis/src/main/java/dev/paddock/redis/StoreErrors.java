@@ -5,7 +5,9 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
+import dev.paddock.redis.internal.Causes;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Converts failures to {@link StoreException}s that say whether the command may have run. */
 final class StoreErrors {
@@ -32,6 +34,10 @@ final class StoreErrors {
   private static final Pattern WRONG_TYPE_CODE = errorCodePattern("WRONGTYPE");
   private static final Pattern NO_PERMISSION_CODE = errorCodePattern("NOPERM");
 
+  /** Matches an ACL's refusal of a command, also in the wordings that it has inside a script. */
+  private static final Pattern ACL_REFUSAL =
+      Pattern.compile("\\bNOPERM\\b|ACL failure in script|user executing the script can't");
+
   private StoreErrors() {}
 
   private static Pattern errorCodePattern(String codes) {
@@ -49,6 +55,16 @@ final class StoreErrors {
   static boolean isNoPermission(Throwable error) {
     return error instanceof RedisReplyException
         && NO_PERMISSION_CODE.matcher(messageOf(error)).find();
+  }
+
+  /** Returns whether a failure was caused by a reply that reports a missing ACL permission. */
+  static boolean isAclRefusal(@Nullable Throwable failure) {
+    return failure != null
+        && Causes.of(failure).stream()
+            .anyMatch(
+                each ->
+                    each instanceof RedisReplyException
+                        && ACL_REFUSAL.matcher(messageOf(each)).find());
   }
 
   static StoreException of(String operation, Object key, Throwable error) {

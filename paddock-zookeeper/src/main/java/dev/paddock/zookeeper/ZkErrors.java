@@ -5,6 +5,7 @@
 package dev.paddock.zookeeper;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.async.FutureErrors;
 import org.apache.zookeeper.KeeperException;
 
@@ -21,10 +22,12 @@ final class ZkErrors {
     if (cause instanceof StoreException known) {
       return known;
     }
-    return new StoreException(
-        operation + " of the lease " + name + ": " + cause.getMessage(),
-        cause,
-        !(cause instanceof KeeperException known) || mayHaveHappened(known.code()));
+    return PermissionDeniedException.markIf(
+        hasCode(cause, KeeperException.Code.NOAUTH),
+        new StoreException(
+            operation + " of the lease " + name + ": " + cause.getMessage(),
+            cause,
+            !(cause instanceof KeeperException known) || mayHaveHappened(known.code())));
   }
 
   private static boolean mayHaveHappened(KeeperException.Code code) {

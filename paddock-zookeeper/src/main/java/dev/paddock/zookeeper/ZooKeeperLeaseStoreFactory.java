@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -93,19 +94,23 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
       return new PaddockInterruptedException(
           "interrupted while opening the ZooKeeper store", error);
     }
-    return error instanceof StoreException known
-        ? known
-        : new StoreException(
+    if (error instanceof StoreException known) {
+      return known;
+    }
+    boolean denied = error instanceof KeeperException.NoAuthException;
+    return PermissionDeniedException.markIf(
+        denied,
+        new StoreException(
             "ZooKeeper at "
                 + this
                 + " can't be opened: "
                 + error.getMessage()
-                + (error instanceof KeeperException.NoAuthException
+                + (denied
                     ? "; nodes belong to the user who made them first: connect as that user, have"
                         + " an administrator remove or reassign them, or use another path in the URI"
                     : ""),
             error,
-            false);
+            false));
   }
 
   private static void createParents(CuratorFramework client, String parent) throws Exception {

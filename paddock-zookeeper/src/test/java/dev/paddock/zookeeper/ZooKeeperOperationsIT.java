@@ -20,6 +20,7 @@ import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
@@ -124,6 +125,18 @@ final class ZooKeeperOperationsIT {
         assertThat(lease.extend()).isEqualTo(ExtensionOutcome.EXTENDED);
         assertThat(lease.release()).isEqualTo(LeaseOutcome.RELEASED);
       }
+    }
+  }
+
+  @Test
+  void acquire_withoutAPermission_doesNotWait() throws Exception {
+    try (LeaseLock lock = lock(ZooKeeperLeases.connect(uri() + "/denied")).build()) {
+      admin.setACL().withACL(ZooDefs.Ids.READ_ACL_UNSAFE).forPath("/denied/paddock/leases");
+
+      assertThat(lock.tryAcquireAsync("job", OPTIONS.waitTime(Duration.ofHours(1))))
+          .failsWithin(LIMIT)
+          .withThrowableOfType(ExecutionException.class)
+          .withMessageContaining("NoAuth");
     }
   }
 

@@ -8,12 +8,17 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Checks;
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseRequest;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Queues the callers in this process that are waiting for the same lock. */
@@ -29,6 +34,9 @@ final class LeaseQueue {
    *
    * A notification that arrives during an attempt may be newer than a refusal, so it triggers a
    * retry. After a grant it is ignored, because nobody can have released the new lease yet.
+   *
+   * A waiter whose time ends during an attempt waits for its answer. Only that answer shows whether
+   * the lock is taken or the store is failing.
    *
    * If the store keeps commands in order, a released lease goes to the next local waiter: twice
    * in a row, or for one time slice if holds are short. Then other processes go first. After a
@@ -48,6 +56,9 @@ final class LeaseQueue {
   private final String name;
   private final SerialExecutor serial;
   private final ArrayDeque<LeaseWaiter> waiters = new ArrayDeque<>();
+  private final List<LeaseWaiter> overdueWaiters = new ArrayList<>();
+  private final Backoff failureBackoff =
+      new Backoff(2 * UNSUBSCRIBED_POLL_MILLIS * 1_000_000L, POLL_MILLIS * 1_000_000L);
   private @Nullable LeaseWaiter requestingWaiter;
   private boolean storeKnowsOfWaiters;
   private boolean retryImmediately;
@@ -111,13 +122,17 @@ final class LeaseQueue {
   void close() {
     serial.execute(
         () -> {
-          while (!waiters.isEmpty()) {
-            LeaseWaiter waiter = waiters.getFirst();
-            dequeue(waiter);
-            waiter.fail(closedException());
-          }
+          failAll(this::closedException);
           stopIfIdle();
         });
+  }
+
+  private void failAll(Supplier<RuntimeException> error) {
+    while (!waiters.isEmpty()) {
+      LeaseWaiter waiter = waiters.getFirst();
+      dequeue(waiter);
+      waiter.fail(error.get());
+    }
   }
 
   private PaddockClosedException closedException() {
@@ -188,6 +203,11 @@ final class LeaseQueue {
       @Nullable StoreException error) {
     requestingWaiter = null;
     lastError = error;
+    if (error == null) {
+      failureBackoff.reset();
+    } else if (PermissionDeniedException.isCauseOf(error)) {
+      failAll(() -> error);
+    }
     long leftMillis;
     if (answer instanceof LeaseEngine.Grant grant) {
       HeldLease lease = engine.startHolding(grant, waiter.options);
@@ -219,12 +239,11 @@ final class LeaseQueue {
       // If a handover failed, retry now. The previous holder's lease is released in the background,
       // and that release may free the lock without notifying this process.
       retryImmediately |= handingOver && error != null;
-      if (waiter.timedOut && waiters.contains(waiter)) {
-        giveUp(waiter);
-      }
       leftMillis = answer instanceof LeaseEngine.HeldByAnother refusal ? refusal.leftMillis() : 0;
     }
     handingOver = false;
+    overdueWaiters.forEach(this::giveUp);
+    overdueWaiters.clear();
     if (waiters.isEmpty()) {
       stopIfIdle();
     } else if (retryImmediately) {
@@ -295,16 +314,22 @@ final class LeaseQueue {
       return;
     }
     cancelPoll();
+    long delayNanos =
+        lastError != null && !subscribed
+            ? failureBackoff.nextJitteredNanos(engine.env().randomLong())
+            : pollDelayMillis(leftMillis) * 1_000_000L;
+    pollTimer = engine.schedule(() -> serial.execute(this::onPoll), delayNanos);
+  }
+
+  private long pollDelayMillis(long leftMillis) {
     long limit =
         subscribed
             ? POLL_MILLIS + (long) (POLL_MILLIS * engine.randomUnit() / 2)
             : UNSUBSCRIBED_POLL_MILLIS
                 + (long) (2 * UNSUBSCRIBED_POLL_MILLIS * engine.randomUnit());
-    long millis =
-        leftMillis <= 0
-            ? limit
-            : Math.min(limit, leftMillis + (long) (JITTER_MILLIS * engine.randomUnit()));
-    pollTimer = engine.schedule(() -> serial.execute(this::onPoll), millis * 1_000_000L);
+    return leftMillis <= 0
+        ? limit
+        : Math.min(limit, leftMillis + (long) (JITTER_MILLIS * engine.randomUnit()));
   }
 
   private void onPoll() {
@@ -322,16 +347,18 @@ final class LeaseQueue {
   }
 
   private void onTimeout(LeaseWaiter waiter) {
-    if (requestingWaiter == waiter) {
-      // Let the attempt in progress finish, since it may still succeed.
-      waiter.timedOut = true;
-    } else if (waiters.contains(waiter)) {
+    if (requestingWaiter == waiter || (requestingWaiter != null && lastError == null)) {
+      overdueWaiters.add(waiter);
+    } else {
       giveUp(waiter);
       stopIfIdle();
     }
   }
 
   private void giveUp(LeaseWaiter waiter) {
+    if (!waiters.contains(waiter)) {
+      return;
+    }
     dequeue(waiter);
     if (lastError != null) {
       waiter.fail(lastError);
@@ -344,7 +371,6 @@ final class LeaseQueue {
     final LeaseOptions options;
     final LeaseEngine.AcquireFuture result;
     Environment.@Nullable Timer timer;
-    boolean timedOut;
 
     LeaseWaiter(LeaseOptions options, LeaseEngine.AcquireFuture result) {
       this.options = options;

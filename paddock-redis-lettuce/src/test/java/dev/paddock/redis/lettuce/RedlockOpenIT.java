@@ -9,11 +9,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseInspection.Verdict;
 import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,6 +67,22 @@ final class RedlockOpenIT {
             () -> LeaseLock.newBuilder().store(LettuceRedis.redlock(uris)).build().close())
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("refused");
+  }
+
+  @Test
+  void acquire_deniedByAMajority_doesNotWait() {
+    LettuceRedlock redlock = LettuceRedis.redlock(uris(""));
+    redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
+    try (LeaseLock lock = LeaseLock.newBuilder().store(redlock).build()) {
+      servers
+          .subList(0, 2)
+          .forEach(each -> each.console().command("ACL", "SETUSER", "default", "-evalsha"));
+
+      assertThat(lock.tryAcquireAsync("job", LeaseOptions.defaults().waitTime(Duration.ofHours(1))))
+          .failsWithin(Duration.ofSeconds(20))
+          .withThrowableOfType(ExecutionException.class)
+          .withMessageContaining("NOPERM");
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ package dev.paddock.redis.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.redis.RedisReplyException;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -77,11 +78,12 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
       throw errors.unsuitableServer(" does not support EVAL: enable Lua scripting");
     }
     if (reply.startsWith("TIME ")) {
-      throw errors.unsuitableServer(
-          " refuses TIME in scripts ("
-              + reply.substring("TIME ".length())
-              + "). Paddock needs the server's clock to expire leases and reject late writes:"
-              + " grant TIME, or use a node-based deployment");
+      throw new PermissionDeniedException(
+          errors.unsuitableServer(
+              " refuses TIME in scripts ("
+                  + reply.substring("TIME ".length())
+                  + "). Paddock needs the server's clock to expire leases and reject late writes:"
+                  + " grant TIME, or use a node-based deployment"));
     }
     if (reply.equals("VERBATIM")) {
       throw errors.unsuitableServer(

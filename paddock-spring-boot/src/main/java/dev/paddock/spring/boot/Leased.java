@@ -17,7 +17,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <pre>
  * &#64;Scheduled(cron = "0 0 3 * * *")
- * &#64;Leased(value = "nightly-report", atLeastFor = "1m")
+ * &#64;Leased(value = "nightly-report", atLeastFor = "1h")
  * public void report() {
  *   reports.write(CurrentLease.get().orElseThrow().fencingToken());
  * }
@@ -53,16 +53,18 @@ import org.springframework.aot.hint.annotation.Reflective;
  * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so
  * that it can reject the former holder.
  *
- * <p>If the lock store is slow or down, the call retries for 10 seconds, or for its {@link
- * #waitTime} if that is above zero. It then fails with a {@link dev.paddock.StoreException}, and
- * the method does not run. A blocking call holds its thread for that time plus the last attempt's
- * timeout, so set a short {@code waitTime} on methods that serve requests. Methods that return a
- * {@code CompletionStage} or a publisher, and {@code suspend} functions, hold no thread.
+ * <p>If the lock store is slow or down, the call retries for half of {@link #atLeastFor}, between
+ * 10 and 60 seconds, or for its {@link #waitTime} if that is above zero. It then fails with a
+ * {@link dev.paddock.StoreException}, and the method does not run. A missing permission in the
+ * store fails it immediately. A blocking call holds its thread for that time plus the last
+ * attempt's timeout, so set a short {@code waitTime} on methods that serve requests. Methods that
+ * return a {@code CompletionStage} or a publisher, and {@code suspend} functions, hold no thread.
  *
  * <p>As with other Spring annotations, calls from the same object bypass the proxy and take no
  * lock. A method that cannot be proxied, such as a private, static or final one, fails at startup.
  * So do an init or destroy method and a bean that is created too early to be proxied. An unknown
- * variable in the key or an invalid duration also fails at startup.
+ * variable in the key or an invalid duration also fails at startup, and so does any such method
+ * without Spring Data Redis on the class path, unless {@code paddock.enabled} is false.
  *
  * <p>Other beans can call the method while they start, on any thread. To allow that, a {@code
  * LeaseLock} bean that you define is created along with the first bean that has a {@code @Leased}
@@ -77,9 +79,8 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Reflective
 public @interface Leased {
   /**
-   * The name of the lock. The full name, including {@code paddock.leases.name-prefix} and the
-   * {@link #key}, must have 1 to 200 characters. The name cannot refer to a parameter; use the key
-   * for that.
+   * The name of the lock. Together with {@code paddock.leases.name-prefix}, it must have 1 to 200
+   * characters. The name cannot refer to a parameter; use the {@link #key} for that.
    */
   String value();
 
@@ -90,6 +91,9 @@ public @interface Leased {
    * text depends on the time zone. The call fails if the value has no {@code toString()} of its
    * own. Arrays are compared by content, and sets and maps are sorted. By default, all calls share
    * one lock.
+   *
+   * <p>If the key gives the name a control character or more than 200 characters, the name is
+   * stored as its first 100 characters, a {@code #} and a hash.
    *
    * <p>Set {@link #whenHeld} too, unless calls may be dropped:
    *
@@ -122,8 +126,8 @@ public @interface Leased {
   /**
    * The minimum time for which others are kept out after the lock is acquired, even if the method
    * returns sooner: 0 to 1 day. It keeps a short scheduled job from running again on an instance
-   * whose clock is behind. Choose a value above the clock difference between instances and below
-   * the job's interval.
+   * that starts it late, because its clock is behind or its scheduler is busy. Choose a value above
+   * that delay and below the job's interval. A manual call in that time finds the lock taken too.
    */
   String atLeastFor() default "0s";
 

@@ -20,6 +20,7 @@ import dev.paddock.spring.boot.internal.lock.TimedLease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -44,9 +45,10 @@ import org.apache.commons.logging.LogFactory;
  * can still last 2 seconds. A name with control characters or more than 200 characters is stored as
  * its first 100 characters, a {@code #} and a hash.
  *
- * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
- * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
- * background. If single replies take longer than the command timeout, raise {@code
+ * <p>Locking retries a failing store for half of {@code lockAtLeastFor}, between 10 and 60 seconds,
+ * unless a permission is missing. Other calls retry for 10 seconds. Each attempt may take Paddock's
+ * command timeout. Locking and extending then throw {@link LockException}, while unlocking
+ * continues in the background. If single replies take longer than the command timeout, raise {@code
  * paddock.command-timeout}, because {@code spring.data.redis.timeout} does not extend it. A command
  * timeout above 10 seconds also makes calls wait longer for a stalled store. This class is
  * thread-safe, and needs {@code shedlock-core}.
@@ -54,6 +56,7 @@ import org.apache.commons.logging.LogFactory;
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;
   private final String lockNamePrefix;
+  private final LongSupplier nanoClock;
 
   /**
    * Creates a provider that uses ShedLock's lock names without a prefix.
@@ -71,6 +74,11 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
    * @param prefix prepended to lock names
    */
   public PaddockLockProvider(LeaseLock leases, String prefix) {
+    this(leases, prefix, System::nanoTime);
+  }
+
+  PaddockLockProvider(LeaseLock leases, String prefix, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.leases = requireNonNull(leases, "leases");
     this.lockNamePrefix = requireNonNull(prefix, "prefix");
   }
@@ -79,7 +87,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     LockPeriod first = LockPeriod.of(configuration);
     Instant start = ClockProvider.now();
-    StoreRetry retry = new StoreRetry();
+    StoreRetry retry = StoreRetry.forJob(configuration.getLockAtLeastFor(), nanoClock);
     LockPeriod period = first;
     while (true) {
       try {

@@ -156,6 +156,41 @@ final class WaitingTest {
   }
 
   @Test
+  void waitTime_endsInAStall_givesEveryWaiterTheFailure() {
+    fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+    LeaseOptions brief = TEN_SECONDS.waitTime(Duration.ofMillis(300));
+    List<Attempt> waiters = List.of(b.begin("job", brief), b.begin("job", brief));
+    fleet.advance(LeaseFleet.COMMAND_TIMEOUT.plusMillis(10));
+
+    assertThat(waiters).extracting(Attempt::error).hasOnlyElementsOfType(StoreException.class);
+  }
+
+  @Test
+  void waitTime_endsBeforeTheWaiterInFrontIsGranted_isRefusedWithThatAnswer() {
+    fleet.redis.setInterceptor(
+        request -> RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(500)));
+    LeaseOptions brief = TEN_SECONDS.waitTime(Duration.ofMillis(300));
+    Attempt first = b.begin("job", brief);
+    Attempt second = b.begin("job", brief);
+    fleet.advance(Duration.ofMillis(510));
+
+    assertThat(first.lease().isValid()).isTrue();
+    assertThat(second.refused()).isTrue();
+    assertThat(second.took()).isEqualTo(first.took());
+  }
+
+  @Test
+  void waiter_storeKeepsFailing_backsOff() {
+    fleet.redis.setChannelsDenied(true);
+    fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
+    b.begin("job", TEN_SECONDS.waitTime(Duration.ofSeconds(10)));
+    fleet.advance(Duration.ofSeconds(11));
+
+    assertThat(b.events(LeaseEvent.StoreFailed.class)).hasSizeBetween(10, 24);
+    fleet.redis.setChannelsDenied(false);
+  }
+
+  @Test
   void waitTime_storeComesBack_isServed() {
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     Attempt waiter = b.begin("job", PATIENT);

@@ -12,7 +12,6 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.StoreException;
 import dev.paddock.internal.lease.DirectLeaseOps;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
@@ -153,12 +152,14 @@ public class RegistryLock implements Lock {
         return requestLeaseOnce(
             options, Math.max(0, waitNanos - (System.nanoTime() - start)), interruptibly);
       } catch (CannotAcquireLockException e) {
-        if (!(e.getCause() instanceof StoreException) || !retry.awaitRetry()) {
+        if (!retry.canRetry(e.getCause())) {
           throw e;
         }
       }
-      if (interruptibly && Thread.interrupted()) {
-        throw new InterruptedException();
+      if (interruptibly) {
+        TimeUnit.NANOSECONDS.sleep(retry.nextPause().toNanos());
+      } else {
+        retry.pauseUninterruptibly();
       }
     }
   }

@@ -31,7 +31,10 @@ final class RetryingAcquisition {
     this.lock = lock;
     this.name = name;
     this.options = options;
-    this.retry = new StoreRetry(options.waitTime(), nanoClock);
+    this.retry =
+        options.waitTime().isZero()
+            ? StoreRetry.forJob(options.holdAtLeast(), nanoClock)
+            : new StoreRetry(options.waitTime(), nanoClock);
   }
 
   Optional<Lease> acquire() {
@@ -75,7 +78,7 @@ final class RetryingAcquisition {
         attempt.whenComplete(
             (lease, error) -> {
               if (retry.canRetry(error)) {
-                var unusedTimer = Timers.schedule(StoreRetry.RETRY_DELAY, this::retryAsync);
+                var unusedTimer = Timers.schedule(retry.nextPause(), this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
                 // Leave the JDK's timer thread, because the application's callbacks may block.
                 result.defaultExecutor().execute(() -> complete(lease, error));

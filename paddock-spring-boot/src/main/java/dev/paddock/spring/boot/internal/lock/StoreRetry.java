@@ -10,30 +10,48 @@ import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.StoreException;
+import dev.paddock.internal.PermissionDeniedException;
+import dev.paddock.internal.async.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Retries one lock operation while the store is failing, for 10 seconds by default. */
+/**
+ * Retries one lock operation while the store is failing, for 10 seconds by default. The pauses
+ * grow, because each attempt may open a connection.
+ */
 public final class StoreRetry {
-  static final Duration RETRY_DELAY = Duration.ofMillis(50);
-  private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration MAX_JOB_TIMEOUT = Duration.ofSeconds(60);
 
+  private final Backoff backoff = new Backoff(FIRST_PAUSE.toNanos(), MAX_PAUSE.toNanos());
   private final LongSupplier nanoClock;
   private final long deadlineNanos;
 
-  public StoreRetry() {
-    this(Duration.ZERO, System::nanoTime);
+  StoreRetry() {
+    this(DEFAULT_TIMEOUT, System::nanoTime);
   }
 
-  StoreRetry(Duration waitTime, LongSupplier nanoClock) {
+  StoreRetry(Duration timeout, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
-    deadlineNanos =
-        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_RETRY_TIMEOUT : waitTime).toNanos();
+    deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
+  }
+
+  /**
+   * Retries for half of a job's minimum hold, between 10 and 60 seconds. An instance that gets
+   * through late then still finds the lock taken if another has run the job.
+   */
+  public static StoreRetry forJob(Duration minimumHold, LongSupplier nanoClock) {
+    long seconds = Math.max(DEFAULT_TIMEOUT.toSeconds(), minimumHold.toSeconds() / 2);
+    return new StoreRetry(
+        Duration.ofSeconds(Math.min(seconds, MAX_JOB_TIMEOUT.toSeconds())), nanoClock);
   }
 
   Duration remaining() {
@@ -41,20 +59,46 @@ public final class StoreRetry {
   }
 
   boolean canRetry(@Nullable Throwable error) {
-    return error instanceof StoreException && !remaining().isZero();
+    return isTemporary(error) && !remaining().isZero();
+  }
+
+  private static boolean isTemporary(@Nullable Throwable error) {
+    return error instanceof StoreException && !PermissionDeniedException.isCauseOf(error);
+  }
+
+  /** Returns the pause before the next attempt. The last attempt starts at the deadline. */
+  Duration nextPause() {
+    long nanos = backoff.nextJitteredNanos(ThreadLocalRandom.current().nextLong());
+    return Duration.ofNanos(Math.min(nanos, remaining().toNanos()));
   }
 
   /** Pauses and returns true if the error can be retried and the thread is not interrupted. */
   public boolean awaitRetry(Throwable error) {
-    return canRetry(error) && !Thread.currentThread().isInterrupted() && awaitRetry();
+    if (!canRetry(error)) {
+      return false;
+    }
+    try {
+      TimeUnit.NANOSECONDS.sleep(nextPause().toNanos());
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   /** Pauses and returns true if there is time for another attempt. Ignores interrupts. */
-  boolean awaitRetry() {
-    return !remaining().isZero()
-        && new CompletableFuture<Boolean>()
-            .completeOnTimeout(true, RETRY_DELAY.toNanos(), TimeUnit.NANOSECONDS)
-            .join();
+  private boolean awaitRetry() {
+    if (remaining().isZero()) {
+      return false;
+    }
+    pauseUninterruptibly();
+    return true;
+  }
+
+  void pauseUninterruptibly() {
+    new CompletableFuture<Boolean>()
+        .completeOnTimeout(true, nextPause().toNanos(), TimeUnit.NANOSECONDS)
+        .join();
   }
 
   public static ExtensionOutcome extendWithRetries(Supplier<ExtensionOutcome> extension) {
@@ -93,7 +137,7 @@ public final class StoreRetry {
                       lease.uniqueId().equals(node.owner())
                           && node.remaining().compareTo(hold) > 0);
     } catch (CompletionException e) {
-      return e.getCause() instanceof StoreException;
+      return isTemporary(e.getCause());
     }
   }
 }

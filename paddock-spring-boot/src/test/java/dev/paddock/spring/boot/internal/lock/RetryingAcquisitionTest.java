@@ -41,15 +41,23 @@ final class RetryingAcquisitionTest {
   }
 
   private RetryingAcquisition acquisition(int waitSeconds) {
-    return new RetryingAcquisition(
-        lock, "job", LeaseOptions.defaults().waitTime(Duration.ofSeconds(waitSeconds)), now::get);
+    return acquisition(waitSeconds, 0);
+  }
+
+  private RetryingAcquisition acquisition(int waitSeconds, int holdSeconds) {
+    LeaseOptions options =
+        LeaseOptions.defaults()
+            .waitTime(Duration.ofSeconds(waitSeconds))
+            .holdAtLeast(Duration.ofSeconds(holdSeconds));
+    return new RetryingAcquisition(lock, "job", options, now::get);
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 10", "2, 2", "60, 60"})
-  void retries_endAfterTheWaitTimeOrTenSeconds(int waitSeconds, int limitSeconds) {
-    RetryingAcquisition async = acquisition(waitSeconds);
-    RetryingAcquisition blocking = acquisition(waitSeconds);
+  @CsvSource({"0, 0, 10", "2, 0, 2", "60, 0, 60", "0, 60, 30", "0, 3600, 60", "2, 3600, 2"})
+  void retries_endAfterTheWaitTimeOrHalfTheMinimumHold(
+      int waitSeconds, int holdSeconds, int limitSeconds) {
+    RetryingAcquisition async = acquisition(waitSeconds, holdSeconds);
+    RetryingAcquisition blocking = acquisition(waitSeconds, holdSeconds);
     now.set(Duration.ofSeconds(limitSeconds).toNanos() - 1);
     var result = async.acquireAsync();
     var thread = new CompletableFuture<Thread>();
@@ -63,6 +71,16 @@ final class RetryingAcquisitionTest {
         .doesNotContainIgnoringCase("DelayScheduler");
     assertThatThrownBy(result::join).hasCauseInstanceOf(StoreException.class);
     assertThatThrownBy(blocking::acquire).isInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void pauses_doubleUpToASecondAndEndAtTheDeadline() {
+    StoreRetry retry = new StoreRetry(LIMIT, now::get);
+    for (long millis : new long[] {50, 100, 200, 400, 800, 1_000, 1_000}) {
+      assertThat(retry.nextPause().toMillis()).isBetween(millis / 2, millis);
+    }
+    now.set(LIMIT.minusMillis(7).toNanos());
+    assertThat(retry.nextPause()).hasMillis(7);
   }
 
   @Test
