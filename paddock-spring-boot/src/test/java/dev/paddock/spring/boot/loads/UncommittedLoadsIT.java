@@ -19,10 +19,16 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** The load of a transaction that has evicted its key, and so may read an uncommitted row. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -55,7 +62,7 @@ final class UncommittedLoadsIT {
   }
 
   /** One instance's access to the key. */
-  private record Key(Runnable evict, Function<Query, String> reader) {
+  private record Key(Instance app, Runnable evict, Function<Query, String> reader) {
     String read(Query query) {
       return reader.apply(query);
     }
@@ -69,15 +76,34 @@ final class UncommittedLoadsIT {
 
   private static final String NO_OWNER = "-".repeat(32);
 
+  // For tests that change no setting and send Redis no commands of their own.
+  private static final Map<CacheKind, List<Instance>> sharedFleets = new EnumMap<>(CacheKind.class);
+  private static RedisServerProcess sharedRedis;
+
+  private final String sharedId = UUID.randomUUID().toString();
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final FaultProxy link = FaultProxy.to(redis.port());
   private final List<Instance> started = new ArrayList<>();
+
+  @BeforeAll
+  static void startSharedRedis() {
+    sharedRedis = RedisServerProcess.start();
+  }
+
+  @AfterAll
+  static void stopSharedFleets() {
+    sharedFleets.values().forEach(fleet -> fleet.forEach(Instance::close));
+    sharedFleets.clear();
+    sharedRedis.close();
+  }
 
   @AfterEach
   void stop() {
     started.forEach(Instance::close);
     link.close();
     redis.close();
+    // A clear that is still running would delete the next test's key.
+    sharedFleets.values().forEach(fleet -> fleet.forEach(Instance::awaitIdle));
   }
 
   private Key start(Front front, String... properties) {
@@ -87,30 +113,48 @@ final class UncommittedLoadsIT {
   private Key start(Front front, int port, String... properties) {
     Instance app = front.kind.start(port, TestPropertyValues.of(properties)::applyTo);
     started.add(app);
-    Runnable evict = () -> app.library.evict("1");
+    return keyOf(front, app, "1");
+  }
+
+  /** Returns this test's key on the first or the second shared instance. */
+  private Key shared(Front front, int instance) {
+    List<Instance> fleet =
+        sharedFleets.computeIfAbsent(
+            front.kind,
+            kind ->
+                Stream.generate(() -> kind.start(sharedRedis.port(), context -> {}))
+                    .limit(2)
+                    .toList());
+    return keyOf(front, fleet.get(instance), sharedId);
+  }
+
+  private static Key keyOf(Front front, Instance app, String id) {
+    Runnable evict = () -> app.library.evict(id);
     return switch (front) {
-      case SYNC -> new Key(evict, query -> app.library.sync("1", query));
-      case CLEAR -> new Key(app.library::evictAll, query -> app.library.find("1", query));
-      case ASIDE -> keyOf(Templates.aside(app, Templates.plain(app)));
-      case INTERCEPTED_ASIDE -> keyOf(Templates.aside(app, Templates.intercepted(app)));
-      default -> new Key(evict, query -> app.library.find("1", query));
+      case SYNC -> new Key(app, evict, query -> app.library.sync(id, query));
+      case CLEAR -> new Key(app, app.library::evictAll, query -> app.library.find(id, query));
+      case ASIDE -> asideKey(app, Templates.plain(app), id);
+      case INTERCEPTED_ASIDE -> asideKey(app, Templates.intercepted(app), id);
+      default -> new Key(app, evict, query -> app.library.find(id, query));
     };
   }
 
-  private static Key keyOf(CacheAside<String, String> aside) {
+  private static Key asideKey(Instance app, StringRedisTemplate template, String id) {
+    CacheAside<String, String> aside = Templates.aside(app, template);
     return new Key(
-        () -> aside.delete("1"), query -> aside.get("1", Duration.ofMinutes(10), query::get));
+        app, () -> aside.delete(id), query -> aside.get(id, Duration.ofMinutes(10), query::get));
   }
 
   private void awaitIdle() {
     started.forEach(Instance::awaitIdle);
+    sharedFleets.values().forEach(fleet -> fleet.forEach(Instance::awaitIdle));
   }
 
   @ParameterizedTest
   @EnumSource
   void readerThatEndsLast_getsAndLeavesTheCommittedRow(Front front) {
-    Key here = start(front);
-    Key there = start(front);
+    Key here = shared(front, 0);
+    Key there = shared(front, 1);
     HeldQuery committed = new HeldQuery(() -> "committed");
     List<CompletableFuture<String>> readers = new ArrayList<>();
 
@@ -136,7 +180,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource
   void rollback_afterTheLoadHasDisplacedAReader_leavesNoUncommittedRow(Front front) {
-    Key key = start(front);
+    Key key = shared(front, 0);
     HeldQuery committed = new HeldQuery(() -> "committed");
 
     var reader =
@@ -197,7 +241,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource
   void readerThatEndsFirst_leavesNoWrongRow_howeverTheTransactionEnds(Front front) {
-    Key key = start(front);
+    Key key = shared(front, 0);
     Query own =
         () -> {
           assertThat(later(() -> key.read(() -> "old")).join()).isEqualTo("old");
@@ -324,7 +368,7 @@ final class UncommittedLoadsIT {
   @EnumSource
   @Tag("ci")
   void openTransaction_keepsNoLoadedValue(Front front) {
-    Key key = start(front);
+    Key key = shared(front, 0);
 
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
@@ -390,8 +434,8 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource
   void undisturbedLoad_isStored_unlessAnotherCallerEvictsItsKey(Front front) {
-    Key here = start(front);
-    Key there = start(front);
+    Key here = shared(front, 0);
+    Key there = shared(front, 1);
 
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
@@ -399,7 +443,7 @@ final class UncommittedLoadsIT {
           here.read(
               () -> {
                 CompletableFuture.runAsync(there.evict).join();
-                started.get(1).awaitIdle();
+                there.app.awaitIdle();
                 return "outdated";
               });
           assertThat(here.read(() -> "new")).isEqualTo("new");
