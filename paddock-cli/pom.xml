@@ -14,6 +14,8 @@
     <!-- Many of these tests wait for other processes. -->
     <forkCount>2</forkCount>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- The quick tier sets it, because none of its tests runs paddock.jar. -->
+    <shade.skip>false</shade.skip>
   </properties>
 
   <dependencyManagement>
@@ -113,6 +115,7 @@
             </goals>
             <phase>package</phase>
             <configuration>
+              <skip>${shade.skip}</skip>
               <outputFile>${project.build.directory}/paddock.jar</outputFile>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>

@@ -272,6 +272,14 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The unit tests spend most of their time loading Spring, which each fork would repeat. -->
+          <forkCount>1</forkCount>
+        </configuration>
+      </plugin>
       <!-- Spring Boot 4 has its health and cache classes in other packages. What is in src/boot3 is compiled against the
            oldest line that is supported: with its jars before all others on the class path. -->
       <plugin>
