@@ -580,6 +580,7 @@ final class AdoptionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
+  @Tag("ci")
   void notifications_arriveThroughTheFactory(String client) {
     assertNotifies(start(ADOPTED, "spring.data.redis.client-type=" + client));
   }
