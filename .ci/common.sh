@@ -5,7 +5,7 @@
 # shellcheck shell=bash disable=SC2034
 source build/project.sh
 
-released_commit=8c521eba181433a19d737c4b85934147e9077946
+released_commit=da5fd19b536c6018cd519955106204b55fea3cdb
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-build
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 short_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)

@@ -32,7 +32,10 @@ enum Release {
   FIFTH("baf55bba9bda0ce032c5d52dbd407da1b3eb8765"),
 
   /** Added claimed rows and keys. */
-  SIXTH("8c521eba181433a19d737c4b85934147e9077946");
+  SIXTH("8c521eba181433a19d737c4b85934147e9077946"),
+
+  /** Added no stored format. */
+  SEVENTH("da5fd19b536c6018cd519955106204b55fea3cdb");
 
   final String commit;
 

@@ -43,7 +43,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "FIFTH, true",
   "FIFTH, false",
   "SIXTH, true",
-  "SIXTH, false"
+  "SIXTH, false",
+  "SEVENTH, true",
+  "SEVENTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
