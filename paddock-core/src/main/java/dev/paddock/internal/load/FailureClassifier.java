@@ -68,6 +68,7 @@ public final class FailureClassifier {
           overloadRule("com.mongodb.MongoSocketReadTimeoutException"),
           overloadRule(
               "com.mongodb.MongoTimeoutException"), // timeoutMS, pool wait, server selection
+          mongoOverloadRule(462), // IngressRequestRateLimitExceeded
 
           // HTTP clients and their pools
           overloadRule("java.io.InterruptedIOException", FailureClassifier::isOkHttpCallTimeout),
@@ -181,6 +182,11 @@ public final class FailureClassifier {
             state.equals(sqlState(cause))
                 && (code.equals(invokeGetter(cause, SQL_EXCEPTION, "getErrorCode"))
                     || code.equals(invokeGetter(cause, R2DBC_EXCEPTION, "getErrorCode"))));
+  }
+
+  private static Rule mongoOverloadRule(Integer code) {
+    return new Rule(
+        true, cause -> code.equals(invokeGetter(cause, "com.mongodb.MongoException", "getCode")));
   }
 
   private static Rule grpcOverloadRule(String code) {

@@ -44,10 +44,11 @@ final class MongoOverloadIT {
     "timeoutMS=60000, 50, MongoOperationTimeoutException, true",
     "socketTimeoutMS=100, 0, MongoSocketReadTimeoutException, true",
     "replicaSet=absent&serverSelectionTimeoutMS=50, 0, MongoTimeoutException, true",
+    "'', 462, MongoQueryException, true", // IngressRequestRateLimitExceeded
     "'', 2, MongoQueryException, false", // BadValue
     "'', 13, MongoQueryException, false" // Unauthorized
   })
-  void failedQuery_isAnOverloadOnlyAfterATimeout(
+  void failedQuery_isAnOverloadOnlyAfterATimeoutOrARateLimit(
       String options, int errorCode, String type, boolean overload) throws IOException {
     ExecutorService threads = Executors.newCachedThreadPool();
     try (var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
