@@ -7,11 +7,14 @@ package dev.paddock.spring.boot.internal.connection;
 import static java.util.Objects.requireNonNull;
 
 import io.lettuce.core.api.async.RedisKeyAsyncCommands;
+import java.lang.reflect.Method;
 import org.springframework.data.redis.connection.DecoratedRedisConnection;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.jedis.JedisConnection;
 import org.springframework.data.redis.core.RedisConnectionUtils.RedisConnectionProxy;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Adds a DEL to the application's pipeline without changing the pipeline's results. The DEL goes
@@ -37,7 +40,15 @@ public final class PipelinedDeletes {
       var unused =
           ((RedisKeyAsyncCommands<byte[], byte[]>) connection.getNativeConnection()).del(key);
     } else {
-      requireNonNull(((JedisConnection) connection).getPipeline()).del(key);
+      deleteOnJedis(connection, key);
     }
+  }
+
+  /** Uses reflection, because Spring Data Redis 4.1 changed the pipeline's type. */
+  private static void deleteOnJedis(RedisConnection connection, byte[] key) {
+    Method getPipeline = ClassUtils.getMethod(JedisConnection.class, "getPipeline");
+    Object pipeline = requireNonNull(ReflectionUtils.invokeMethod(getPipeline, connection));
+    Method del = ClassUtils.getMethod(getPipeline.getReturnType(), "del", byte[].class);
+    ReflectionUtils.invokeMethod(del, pipeline, key);
   }
 }
