@@ -51,6 +51,7 @@ final class ClusterStoreFactory implements StoreFactory {
       @Nullable RedisClusterClient applicationClient,
       ClientTemplate template,
       List<RedisURI> seeds) {
+    LettuceVersion.requireUsable();
     this.applicationClient = applicationClient;
     this.template = template;
     this.seeds = seeds;
@@ -134,7 +135,9 @@ final class ClusterStoreFactory implements StoreFactory {
                       LettuceStoreFactory.await(
                           transport.sendToAnyPrimary(words), environment, deadline)),
               errors);
-      transport.subscriptions().sharded(server.isAtLeastVersion7());
+      transport
+          .subscriptions()
+          .sharded(server.isAtLeastVersion7() && LettuceVersion.hasShardedChannels());
       return transport;
     } catch (Exception e) {
       transport.close();

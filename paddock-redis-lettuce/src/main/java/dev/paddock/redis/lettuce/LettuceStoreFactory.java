@@ -53,6 +53,7 @@ final class LettuceStoreFactory implements StoreFactory {
       ClientTemplate template,
       RedisURI uri,
       ReadFrom readFrom) {
+    LettuceVersion.requireUsable();
     this.applicationClient = applicationClient;
     this.template = template;
     this.uri = uri;

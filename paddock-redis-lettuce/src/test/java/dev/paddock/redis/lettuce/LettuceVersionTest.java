@@ -6,11 +6,13 @@ package dev.paddock.redis.lettuce;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lettuce.core.RedisURI;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,7 +25,7 @@ final class LettuceVersionTest {
   })
   void uri_onAnOlderLettuce_namesTheVersionThatIsNeeded(String method, String uri)
       throws Exception {
-    try (URLClassLoader older = withoutReauthentication()) {
+    try (URLClassLoader older = lettuceWithout("$ReauthenticateBehavior")) {
       var open = older.loadClass(LettuceRedis.class.getName()).getMethod(method, String.class);
 
       assertThatThrownBy(() -> open.invoke(null, uri))
@@ -33,7 +35,22 @@ final class LettuceVersionTest {
     }
   }
 
-  private static URLClassLoader withoutReauthentication() throws Exception {
+  @Test
+  void redisUri_onTheLettuceOfSpringBoot2_namesTheVersionThatIsNeeded() throws Exception {
+    try (URLClassLoader older = lettuceWithout(".RedisCredentials")) {
+      Class<?> uriType = older.loadClass(RedisURI.class.getName());
+      Object uri =
+          uriType.getMethod("create", String.class, int.class).invoke(null, "127.0.0.1", 1);
+      var open = older.loadClass(LettuceRedis.class.getName()).getMethod("connect", uriType);
+
+      assertThatThrownBy(() -> open.invoke(null, uri))
+          .cause()
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("Lettuce 6.6 or later");
+    }
+  }
+
+  private static URLClassLoader lettuceWithout(String className) throws Exception {
     List<URL> urls = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       urls.add(new File(entry).toURI().toURL());
@@ -41,7 +58,7 @@ final class LettuceVersionTest {
     return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
       @Override
       protected Class<?> findClass(String name) throws ClassNotFoundException {
-        if (name.endsWith("$ReauthenticateBehavior")) {
+        if (name.endsWith(className)) {
           throw new ClassNotFoundException(name);
         }
         return super.findClass(name);

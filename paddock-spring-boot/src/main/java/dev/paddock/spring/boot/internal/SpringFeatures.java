@@ -14,6 +14,7 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -23,6 +24,7 @@ public final class SpringFeatures {
       "org.springframework.transaction.TransactionExecutionListener";
   public static final String RECENT_LETTUCE_CLASS =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
+  public static final String LETTUCE_TLS_MODE_CLASS = "io.lettuce.core.SslVerifyMode";
 
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
   public static final boolean CACHES_ASYNC_RESULTS = declaresMethod(Cache.class, "retrieve");
@@ -40,9 +42,17 @@ public final class SpringFeatures {
   public static final boolean HAS_TRANSACTION_LISTENERS =
       isClassPresent(TRANSACTION_LISTENER_CLASS);
 
-  /** Whether Lettuce is recent enough for Paddock's own connections (Spring Boot 3.5+). */
+  /** Whether Lettuce is 6.6 or later (Spring Boot 3.5+, unless the application has upgraded it). */
+  public static final boolean HAS_RECENT_LETTUCE = isClassPresent(RECENT_LETTUCE_CLASS);
+
+  /** Whether a Lettuce factory reveals all settings of its connections (Spring Boot 3.4+). */
+  public static final boolean EXPOSES_LETTUCE_SETTINGS =
+      isClassPresent(LETTUCE_TLS_MODE_CLASS)
+          && declaresMethod(LettuceClientConfiguration.class, "getVerifyMode");
+
+  /** Whether Paddock can open its own connections with the settings of a Lettuce factory. */
   public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS =
-      isClassPresent(RECENT_LETTUCE_CLASS);
+      HAS_RECENT_LETTUCE && EXPOSES_LETTUCE_SETTINGS;
 
   public static final @Nullable String INTERCEPTOR_UNSUPPORTED_REASON =
       describeMissingMethod(

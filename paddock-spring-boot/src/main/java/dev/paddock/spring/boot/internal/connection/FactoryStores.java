@@ -151,7 +151,7 @@ public final class FactoryStores {
 
   /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryCommand}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
-    return !SpringFeatures.SUPPORTS_OWN_LETTUCE_CONNECTIONS
+    return !SpringFeatures.HAS_RECENT_LETTUCE
         && isLettuce(factory)
         && ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory))
             .getClientConfiguration()

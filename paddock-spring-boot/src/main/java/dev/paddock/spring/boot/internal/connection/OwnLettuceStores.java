@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.connection;
 import dev.paddock.redis.lettuce.LettuceClients;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
@@ -57,7 +58,8 @@ final class OwnLettuceStores {
 
   private static LettuceConnectionFactory requireSupportedLettuce(
       @Nullable RedisConnectionFactory appFactory) {
-    if (appFactory instanceof LettuceConnectionFactory lettuce) {
+    if (SpringFeatures.EXPOSES_LETTUCE_SETTINGS
+        && appFactory instanceof LettuceConnectionFactory lettuce) {
       rejectUnsupportedTopology(lettuce);
       return lettuce;
     }
