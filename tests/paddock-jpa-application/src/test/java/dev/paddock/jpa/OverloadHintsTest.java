@@ -7,28 +7,46 @@ package dev.paddock.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.reflection;
 
+import com.mongodb.MongoException;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.r2dbc.spi.R2dbcException;
 import java.sql.SQLException;
+import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.hibernate.resource.jdbc.LogicalConnection;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.beans.BeanUtils;
 import org.springframework.transaction.TransactionSystemException;
 
-/** Only this module has all the libraries whose failures Paddock reads by reflection. */
+/** Only this module has all the libraries that Paddock calls by reflection. */
 final class OverloadHintsTest {
-  @Test
-  void nativeImage_canCallTheGettersThatRecognizeAnOverload() {
-    RuntimeHints hints = new RuntimeHints();
+  private final RuntimeHints hints = new RuntimeHints();
+
+  OverloadHintsTest() {
     BeanUtils.instantiateClass(PaddockRuntimeHints.class)
         .registerHints(hints, getClass().getClassLoader());
+  }
 
+  @Test
+  void nativeImage_canTellWhetherAWaitingSessionHoldsAConnection() {
+    assertThat(hints)
+        .matches(
+            reflection()
+                .onMethodInvocation(SharedSessionContractImplementor.class, "getJdbcCoordinator"))
+        .matches(reflection().onMethodInvocation(JdbcCoordinator.class, "getLogicalConnection"))
+        .matches(reflection().onMethodInvocation(LogicalConnection.class, "isPhysicallyConnected"));
+  }
+
+  @Test
+  void nativeImage_canCallTheGettersThatRecognizeAnOverload() {
     assertThat(hints)
         .matches(reflection().onMethodInvocation(SQLException.class, "getSQLState"))
         .matches(reflection().onMethodInvocation(R2dbcException.class, "getSqlState"))
+        .matches(reflection().onMethodInvocation(MongoException.class, "getCode"))
         .matches(reflection().onMethodInvocation(StatusException.class, "getStatus"))
         .matches(reflection().onMethodInvocation(StatusRuntimeException.class, "getStatus"))
         .matches(reflection().onMethodInvocation(Status.class, "getCode"))

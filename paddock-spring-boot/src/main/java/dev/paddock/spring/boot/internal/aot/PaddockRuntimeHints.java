@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.aot;
 
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.LeaseStoreProvider;
 import dev.paddock.spi.MarkerStore;
@@ -32,6 +33,7 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.transaction.TransactionSystemException;
@@ -71,35 +73,58 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
       hints.proxies().registerJdkProxy(store);
       hints.reflection().registerType(store, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
+    // The own manager's caches are proxies if they have a computed prefix.
+    Class<?>[] ownCache = {dev.paddock.Cache.class, Coordinator.Provider.class};
+    hints.proxies().registerJdkProxy(ownCache);
+    for (Class<?> type : ownCache) {
+      hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
     registerFeatureDetectionHints(hints, loader);
-    registerJpaSessionHints(hints, loader);
+    registerJpaHints(hints, loader);
+    // PipelinedDeletes calls Jedis by reflection.
+    registerPublicMethods(
+        hints,
+        loader,
+        "org.springframework.data.redis.connection.jedis.JedisConnection",
+        "redis.clients.jedis.AbstractPipeline",
+        "redis.clients.jedis.Pipeline");
     // The engine calls the getters of these classes by reflection, to recognize an overload.
-    for (String name :
-        List.of(
-            "io.grpc.Status",
-            "io.grpc.StatusException",
-            "io.grpc.StatusRuntimeException",
-            "io.r2dbc.spi.R2dbcException",
-            "java.sql.SQLException",
-            TransactionSystemException.class.getName())) {
+    registerPublicMethods(
+        hints,
+        loader,
+        "com.mongodb.MongoException",
+        "io.grpc.Status",
+        "io.grpc.StatusException",
+        "io.grpc.StatusRuntimeException",
+        "io.r2dbc.spi.R2dbcException",
+        "java.sql.SQLException",
+        TransactionSystemException.class.getName());
+  }
+
+  private static void registerPublicMethods(
+      RuntimeHints hints, @Nullable ClassLoader loader, String... classNames) {
+    for (String name : classNames) {
       hints.reflection().registerTypeIfPresent(loader, name, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
   }
 
-  /** Registers the members that the outbox reads to find the age of a JPA session. */
-  private static void registerJpaSessionHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+  /** Registers the members that reveal a JPA session's age and connection, and unwrap an entity. */
+  private static void registerJpaHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .reflection()
         .registerTypeIfPresent(
             loader,
             SpringInternals.JPA_FACTORY_CLASS,
             type -> type.withField("entityManagerInitializer"));
-    for (String name : List.of("EntityManagerHolder", "EntityManagerProxy")) {
-      hints
-          .reflection()
-          .registerTypeIfPresent(
-              loader, "org.springframework.orm.jpa." + name, MemberCategory.INVOKE_PUBLIC_METHODS);
-    }
+    registerPublicMethods(
+        hints,
+        loader,
+        "org.hibernate.Hibernate",
+        "org.hibernate.engine.jdbc.spi.JdbcCoordinator",
+        "org.hibernate.engine.spi.SharedSessionContractImplementor",
+        "org.hibernate.resource.jdbc.LogicalConnection",
+        "org.springframework.orm.jpa.EntityManagerHolder",
+        "org.springframework.orm.jpa.EntityManagerProxy");
   }
 
   private static void registerFeatureDetectionHints(
@@ -112,10 +137,16 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
       hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
     }
+    registerPublicMethods(
+        hints,
+        loader,
+        "org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration",
+        "io.lettuce.core.pubsub.api.async.RedisPubSubAsyncCommands");
     for (String name :
         List.of(
             SpringFeatures.TRANSACTION_LISTENER_CLASS,
             SpringFeatures.RECENT_LETTUCE_CLASS,
+            SpringFeatures.LETTUCE_TLS_MODE_CLASS,
             CallTrace.TRACER_CLASS_NAME)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }
@@ -143,7 +174,9 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
               type ->
                   ReflectionUtils.doWithFields(callback, field -> type.withField(field.getName())));
     }
-    hints.reflection().registerType(RedisCacheWriter.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+    for (Class<?> type : List.of(RedisCacheConfiguration.class, RedisCacheWriter.class)) {
+      hints.reflection().registerType(type, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
     hints
         .proxies()
         .registerJdkProxy(AopProxyUtils.completeJdkProxyInterfaces(RedisCacheWriter.class));

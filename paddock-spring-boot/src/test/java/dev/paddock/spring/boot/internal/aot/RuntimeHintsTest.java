@@ -6,13 +6,20 @@ package dev.paddock.spring.boot.internal.aot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.Cache;
+import dev.paddock.internal.claim.Coordinator;
 import java.io.IOException;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnection;
+import redis.clients.jedis.Pipeline;
 
 final class RuntimeHintsTest {
   private final RuntimeHints hints = new RuntimeHints();
@@ -34,6 +41,34 @@ final class RuntimeHintsTest {
           .as(script.getFilename())
           .accepts(hints);
     }
+  }
+
+  @Test
+  void nativeImage_canReadTheTtlOfAnAdoptedCache() {
+    assertThat(hints).matches(invocationOf(RedisCacheConfiguration.class, "getTtlFunction"));
+  }
+
+  @Test
+  void nativeImage_canProxyACacheWithAComputedPrefix() {
+    assertThat(hints)
+        .matches(
+            RuntimeHintsPredicates.proxies().forInterfaces(Cache.class, Coordinator.Provider.class))
+        .matches(invocationOf(Cache.class, "name"))
+        .matches(invocationOf(Coordinator.Provider.class, "coordinator"));
+  }
+
+  @Test
+  void nativeImage_canDeleteInAJedisPipeline() {
+    assertThat(hints)
+        .matches(invocationOf(JedisConnection.class, "getPipeline"))
+        .matches(
+            RuntimeHintsPredicates.reflection()
+                .onType(Pipeline.class)
+                .withMemberCategory(MemberCategory.INVOKE_PUBLIC_METHODS));
+  }
+
+  private static Predicate<RuntimeHints> invocationOf(Class<?> type, String method) {
+    return RuntimeHintsPredicates.reflection().onMethodInvocation(type, method);
   }
 
   @Test
