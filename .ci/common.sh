@@ -6,6 +6,10 @@
 source build/project.sh
 
 released_commit=da5fd19b536c6018cd519955106204b55fea3cdb
+# Oldest first. The table in docs/install.md lists the same versions.
+boot_versions=(2.7.18 3.0.13 3.1.12 3.2.12 3.3.13 3.4.13 3.5.16 4.0.7 4.1.3 4.2.0)
+oldest_boot=${boot_versions[0]}
+newest_boot=${boot_versions[${#boot_versions[@]} - 1]}
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-build
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 short_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)

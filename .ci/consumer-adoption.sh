@@ -4,10 +4,6 @@
 # The part of .ci/consumer that compares an application with and without paddock-spring-boot-adopt.
 # shellcheck shell=bash disable=SC2154
 
-# Oldest first. The Spring guide's table lists the same versions.
-boot_versions=(2.7.18 3.0.13 3.1.12 3.2.12 3.3.13 3.4.13 3.5.16 4.0.7 4.1.3 4.2.0)
-oldest_boot=${boot_versions[0]}
-newest_boot=${boot_versions[${#boot_versions[@]} - 1]}
 adoption=$work/consumer/adoption
 
 jar_names() {
@@ -58,7 +54,9 @@ compare_shops() {
   logged "$log" 1 '^same manager: .*\.RedisCacheManager$'
   logged "$shop-without.log" 1 '^herd plain: loads [67], '
   logged "$log" 1 '^leased: null, then ran$'
+  logged "$log" 1 '^nightly reports: 1$'
   logged "$log" 1 '^cache-aside: new, stored new, expires true, put$'
+  logged "$log" 1 '^pipeline: replies \[0\], stored null$'
   if [ "$2" = lettuce ]; then
     case $1 in
       2.7.* | 3.[01].*)
@@ -91,6 +89,17 @@ run_shop_on_cluster() {
   SPRING_REDIS_CLUSTER_NODES=127.0.0.1:$port run_shop "$shop"
   logged "$shop.log" 0 '^(WARN|ERROR) dev.paddock'
   logged "$shop.log" 2 '^herd [a-z]+: loads 1, then old; with an eviction: loads 2, then new$'
+  logged "$shop.log" 1 '^leased: null, then ran$'
+}
+
+# An application can upgrade Lettuce without Spring Boot. Follows compare_shops for both class paths.
+run_shop_with_newer_lettuce() {
+  local shop=$adoption/newer-lettuce
+  echo "== Adoption on Spring Boot 3.3 with the Lettuce of 3.5"
+  { tr : '\n' <"$adoption"/lettuce-3.5.*-with | grep -E 'lettuce-core|redis-authx'; cat "$adoption"/lettuce-3.3.*-with; } |
+    paste -sd: - >"$shop"
+  run_shop "$shop"
+  logged "$shop.log" 0 '^(WARN|ERROR) dev.paddock'
   logged "$shop.log" 1 '^leased: null, then ran$'
 }
 
@@ -134,4 +143,5 @@ compare_all_shops() {
     compare_shops "$boot" jedis
   done
   run_shop_on_cluster
+  run_shop_with_newer_lettuce
 }

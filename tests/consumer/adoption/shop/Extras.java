@@ -7,11 +7,13 @@ package shop;
 import dev.paddock.spring.boot.Leased;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -29,10 +31,29 @@ final class Extras {
     }
   }
 
+  static class Reports {
+    private static final AtomicInteger written = new AtomicInteger();
+
+    void write() {
+      written.incrementAndGet();
+    }
+  }
+
+  /** The README's scheduled job. */
+  static class ReportJob {
+    private final Reports reports = new Reports();
+
+    @Scheduled(cron = "0 0 3 * * *")
+    @Leased(value = "nightly-report", atLeastFor = "1h")
+    public void report() {
+      reports.write();
+    }
+  }
+
   static void addTo(SpringApplicationBuilder application) {
     // Generous times, so that a slow machine loses no lease.
     application
-        .sources(Job.class)
+        .sources(Job.class, ReportJob.class)
         .properties("paddock.defaults.lease-time=1m", "paddock.connect-timeout=1m", "paddock.command-timeout=1m");
     if (DATABASE) {
       application.properties(
@@ -47,7 +68,13 @@ final class Extras {
     Supplier<String> elsewhere = () -> two.getBean(Job.class).run(() -> "ran");
     String meanwhile = one.getBean(Job.class).run(() -> "" + CompletableFuture.supplyAsync(elsewhere).join());
     System.out.println("leased: " + meanwhile + ", then " + elsewhere.get());
+    one.getBean(ReportJob.class).report();
+    two.getBean(ReportJob.class).report();
+    System.out.println("nightly reports: " + Reports.written);
     System.out.println("cache-aside: " + ByHand.check(one, two));
+    if (!Shop.isOnCluster()) {
+      System.out.println("pipeline: " + ByHand.deleteInPipeline(one, two));
+    }
     if (DATABASE) {
       System.out.println("outbox rows: " + Outbox.rowsOfAnEviction(one));
       System.out.println("health: " + Actuator.get(one, "health/paddock"));

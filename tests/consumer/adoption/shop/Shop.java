@@ -56,6 +56,10 @@ public class Shop {
     return ClassUtils.isPresent(type, null);
   }
 
+  static boolean isOnCluster() {
+    return System.getenv("SPRING_REDIS_CLUSTER_NODES") != null;
+  }
+
   private static ConfigurableApplicationContext start(String web, String redisPort) {
     var application = new SpringApplicationBuilder(Shop.class, Prices.class);
     if (LETTUCE) {
