@@ -115,7 +115,10 @@ public interface LoadContext<K, V> {
    */
   void tags(String... tags);
 
-  /** Marks the loaded value as uncacheable, so that it is returned but not stored. */
+  /**
+   * Marks the loaded value as uncacheable, so that it is returned but not stored. The codec never
+   * sees it, so by default all callers that share this load get the same object.
+   */
   void skipCaching();
 
   /**

@@ -205,26 +205,18 @@ final class LoadAttempt<K, V> {
 
   /** Encodes the value on the loader's thread, both for storing it and for copying it. */
   private void encodeResult(LoadRun<K, V> endedRun) {
-    if (endedRun.isCachingSkipped() && !copiesUncachedValues()) {
+    if (endedRun.isCachingSkipped()) {
+      // Waiters share this value. It was not meant for the codec, so a copy could lose its type.
       return;
     }
     try {
       endedRun.encodedValue = cache.coder().encode(endedRun.value());
     } catch (RuntimeException | Error e) {
-      if (endedRun.isCachingSkipped()) {
-        return;
-      }
       cache.events().reportUnstorableValue(key, "the codec could not encode a value");
       if (mayStoreResult) {
         endedRun.failWith(e);
       }
     }
-  }
-
-  private boolean copiesUncachedValues() {
-    return cache.config().copyValues()
-        && cache.config().shareUncachedResults()
-        && !cache.coder().requiresCopies;
   }
 
   LoadRun<K, V> currentRun() {

@@ -18,35 +18,32 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whether the callers of one load get the same object. */
 final class ValueCopiesTest {
   private final Fleet fleet = new Fleet();
   private final CacheBuilder<Object, byte[]> builder =
       fleet.node("a").paddock.cache("prices", new PassThrough());
-  private boolean encodes = true;
   private boolean decodes = true;
   private boolean skips;
   private int loads;
+  private int encodings;
 
   /** Makes no copies itself. */
   private final class PassThrough implements Codec<byte[]> {
     @Override
     public byte[] encode(byte[] value) {
-      return passIf(encodes, value);
+      encodings++;
+      return value;
     }
 
     @Override
     public byte[] decode(byte[] payload) {
-      return passIf(decodes, payload);
-    }
-
-    private byte[] passIf(boolean works, byte[] bytes) {
-      if (!works) {
+      if (!decodes) {
         throw new IllegalArgumentException();
       }
-      return bytes;
+      return payload;
     }
   }
 
@@ -86,9 +83,8 @@ final class ValueCopiesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, false", "true, false", "false, true"})
-  void waiters_getCopies_evenOfAValueThatIsNotStored(boolean skipped, boolean full) {
-    skips = skipped;
+  @ValueSource(booleans = {false, true})
+  void waiters_getCopies_evenIfRedisIsFull(boolean full) {
     fleet.redis.setOutOfMemory(full);
 
     assertThat(discountedPrices(builder.build())).containsExactly(90, 90, 90);
@@ -105,11 +101,17 @@ final class ValueCopiesTest {
     assertThat(loads).isOne();
   }
 
-  @ParameterizedTest
-  @CsvSource({"true", "false"})
-  void valueThatCannotBeCopied_isShared_andLoadedOnce(boolean encodable) {
-    encodes = encodable;
-    skips = !encodable;
+  @Test
+  void skippedValue_isShared_andNeverEncoded() {
+    skips = true;
+
+    assertThat(discountedPrices(builder.build())).containsExactlyInAnyOrder(90, 80, 70);
+    assertThat(loads).isOne();
+    assertThat(encodings).isZero();
+  }
+
+  @Test
+  void valueThatCannotBeCopied_isShared_andLoadedOnce() {
     decodes = false;
 
     assertThat(discountedPrices(builder.build())).containsExactlyInAnyOrder(90, 80, 70);
