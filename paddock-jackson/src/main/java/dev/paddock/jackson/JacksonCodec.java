@@ -11,6 +11,10 @@ import dev.paddock.Codec;
 import dev.paddock.CodecException;
 import java.lang.reflect.Field;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadFeature;
@@ -64,15 +68,22 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>If a type changes in a way that Jackson cannot detect, such as a property with a new meaning,
  * increase the {@linkplain #withSchemaVersion schema version}.
  *
- * <p><b>Errors.</b> With any mapper, decoding rejects a payload that is empty, truncated, the JSON
- * {@code null}, or followed by anything but whitespace. Encoding rejects a value that would become
- * {@code null}, such as an empty {@code Optional}; return null from the loader instead. Exception
- * messages name types and properties but never quote data, so Jackson's own messages are omitted.
+ * <p><b>Errors.</b> With any mapper, decoding rejects a payload that is empty, truncated, or
+ * followed by anything but whitespace. The JSON {@code null} stands only for an empty {@code
+ * Optional}, including its primitive variants. Any other value that would become {@code null} is
+ * rejected; return null from the loader instead. Exception messages name types and properties but
+ * never quote data, so Jackson's own messages are omitted.
  */
 public final class JacksonCodec<V> implements Codec<V> {
   private static final int MAX_SCHEMA_VERSION = 999_999_999;
   private static final int MAX_PATH_SEGMENTS = 10;
   private static final int MAX_CAUSES = 10;
+  private static final Map<Class<?>, Object> EMPTY_OPTIONALS =
+      Map.of(
+          Optional.class, Optional.empty(),
+          OptionalInt.class, OptionalInt.empty(),
+          OptionalLong.class, OptionalLong.empty(),
+          OptionalDouble.class, OptionalDouble.empty());
 
   private final JavaType type;
   private final ObjectWriter writer;
@@ -221,11 +232,11 @@ public final class JacksonCodec<V> implements Codec<V> {
     } catch (RuntimeException e) {
       throw toCodecException("can't encode a value of type " + type.toCanonical() + " as JSON", e);
     }
-    if (isJsonNull(payload)) {
+    if (isJsonNull(payload) && !value.equals(emptyOptional())) {
       throw new CodecException(
           "a value of type "
               + type.toCanonical()
-              + " would be encoded as JSON null, which is never a payload: return null itself",
+              + " would be encoded as JSON null, which cannot be read back: return null itself",
           null);
     }
     return payload;
@@ -238,8 +249,12 @@ public final class JacksonCodec<V> implements Codec<V> {
           "cannot decode " + type.toCanonical() + " from an empty payload", null);
     }
     if (isJsonNull(payload)) {
-      throw new CodecException(
-          "the payload is JSON null, which is never a " + type.toCanonical(), null);
+      V empty = emptyOptional();
+      if (empty == null) {
+        throw new CodecException(
+            "the payload is JSON null, which is never a " + type.toCanonical(), null);
+      }
+      return empty;
     }
     @Nullable V value;
     try {
@@ -262,6 +277,12 @@ public final class JacksonCodec<V> implements Codec<V> {
   @Override
   public String toString() {
     return "JacksonCodec[" + type.toCanonical() + ", schemaVersion=" + schemaVersion + "]";
+  }
+
+  /** Returns the value that the JSON null stands for, or null if the type is not an optional. */
+  @SuppressWarnings("unchecked") // Each empty optional is listed under its own class.
+  private @Nullable V emptyOptional() {
+    return (V) EMPTY_OPTIONALS.get(type.getRawClass());
   }
 
   private static boolean isJsonNull(byte[] payload) {

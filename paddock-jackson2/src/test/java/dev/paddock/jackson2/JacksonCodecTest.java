@@ -45,7 +45,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -705,27 +707,38 @@ final class JacksonCodecTest {
   // --- top-level null
 
   @Test
-  void valueThatWouldBeNull_isRefusedWhenEncoded() {
+  void emptyOptional_isStoredAsNull_whichOlderVersionsReadAsAMiss() {
     Codec<Optional<String>> codec = jackson.of(new TypeReference<Optional<String>>() {});
 
+    assertThat(codec.encode(Optional.empty())).asString(UTF_8).isEqualTo("null");
+    assertThat(roundTrip(codec, Optional.empty())).isEmpty();
+    assertThat(roundTrip(codec, Optional.of("null"))).contains("null");
+    assertThat(roundTrip(jackson.of(OptionalInt.class), OptionalInt.empty())).isEmpty();
+    assertThat(roundTrip(jackson.of(OptionalLong.class), OptionalLong.empty())).isEmpty();
+    assertThat(roundTrip(jackson.of(OptionalDouble.class), OptionalDouble.empty())).isEmpty();
+  }
+
+  @Test
+  void otherValueThatWouldBeNull_isRefusedWhenEncoded() {
+    Codec<Optional<Optional<String>>> codec =
+        jackson.of(new TypeReference<Optional<Optional<String>>>() {});
+
     assertThatExceptionOfType(CodecException.class)
-        .isThrownBy(() -> codec.encode(Optional.empty()))
+        .isThrownBy(() -> codec.encode(Optional.of(Optional.empty())))
         .withMessageContaining("JSON null")
         .withMessageContaining("Optional");
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> jackson.ofTrees().encode(jackson.nullNode()));
-    assertThat(roundTrip(codec, Optional.of("null"))).contains("null");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"null", " null", "null\n", "\t\r\n null \t"})
-  void payloadNull_isRefused(String payload) {
+  void payloadNull_isRefused_exceptForAnOptional(String payload) {
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> jackson.of(Post.class).decode(json(payload)))
         .withMessageContaining("null");
-    assertThatExceptionOfType(CodecException.class)
-        .isThrownBy(
-            () -> jackson.of(new TypeReference<Optional<String>>() {}).decode(json(payload)));
+    assertThat(jackson.of(new TypeReference<Optional<String>>() {}).decode(json(payload)))
+        .isEmpty();
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> jackson.ofTrees().decode(json(payload)));
   }
