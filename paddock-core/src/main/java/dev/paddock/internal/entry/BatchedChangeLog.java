@@ -100,6 +100,10 @@ final class BatchedChangeLog {
     recordingGaps.incrementAndGet();
   }
 
+  boolean hasUnreportedLoss() {
+    return recordingGaps.get() != reportedRecordingGaps;
+  }
+
   long replyCount() {
     return replyCount.get();
   }

@@ -6,6 +6,7 @@ package dev.paddock.internal.entry;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.Backoff;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.spi.ChangeLogRequest;
@@ -49,6 +50,7 @@ public final class FailOpenChangeLog implements ChangeLog {
   private final BatchedChangeLog log;
   private final AtomicBoolean bypassed = new AtomicBoolean();
   private final AtomicBoolean probeScheduled = new AtomicBoolean();
+  private final AtomicBoolean reportingLoss = new AtomicBoolean();
 
   public FailOpenChangeLog(Environment env, Store store, Predicate<Throwable> isRefusal) {
     this.env = env;
@@ -59,7 +61,15 @@ public final class FailOpenChangeLog implements ChangeLog {
 
   @Override
   public CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target) {
-    return sendUnlessBypassed(() -> log.record(subject, writer), target);
+    return sendUnlessBypassed(() -> log.record(subject, writer), target)
+        .whenComplete(
+            (recorded, failure) -> {
+              // Without a target, no caller waits for this change or will record it again.
+              if (failure != null && target == null) {
+                log.markChangesLost();
+                reportLostChanges();
+              }
+            });
   }
 
   @Override
@@ -183,7 +193,7 @@ public final class FailOpenChangeLog implements ChangeLog {
               + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
               + reason);
       log.markChangesLost();
-      retryUntilAnswered(MIN_RETRY_DELAY_NANOS, this::resume);
+      retryUntilAnswered(this::resume);
     }
   }
 
@@ -191,11 +201,27 @@ public final class FailOpenChangeLog implements ChangeLog {
   private void resume() {
     bypassed.set(false);
     log.markChangesLost();
-    retryUntilAnswered(MIN_RETRY_DELAY_NANOS, () -> {});
+    reportLostChanges();
     LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + REDIS_KEY + " again.");
   }
 
-  private void retryUntilAnswered(long pauseNanos, Runnable then) {
+  /** Tells the log of lost changes, even if this process has nothing else to send to it. */
+  private void reportLostChanges() {
+    if (log.hasUnreportedLoss() && reportingLoss.compareAndSet(false, true)) {
+      retryUntilAnswered(
+          () -> {
+            reportingLoss.set(false);
+            // Another change may have been lost after the answered request was sent.
+            reportLostChanges();
+          });
+    }
+  }
+
+  private void retryUntilAnswered(Runnable then) {
+    retryUntilAnswered(new Backoff(MIN_RETRY_DELAY_NANOS, MAX_RETRY_DELAY_NANOS), then);
+  }
+
+  private void retryUntilAnswered(Backoff backoff, Runnable then) {
     var unused =
         log.isUnchanged(List.of(new byte[0]), 0, ANONYMOUS_WRITER)
             .whenComplete(
@@ -203,8 +229,7 @@ public final class FailOpenChangeLog implements ChangeLog {
                   if (failure == null) {
                     then.run();
                   } else if (!store.isClosed()) {
-                    long next = Math.min(2 * pauseNanos, MAX_RETRY_DELAY_NANOS);
-                    schedule(() -> retryUntilAnswered(next, then), pauseNanos);
+                    schedule(() -> retryUntilAnswered(backoff, then), backoff.nextNanos());
                   }
                 });
   }

@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.RequestFate;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -189,13 +192,49 @@ final class ChangeLogTest {
     env.advance(Duration.ofSeconds(1));
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
-    assertThatThrownBy(() -> record(here, "a", ANONYMOUS_WRITER))
+    Invalidation target = new Invalidation(Invalidation.Kind.KEY, "c", StoreKey.of("a"), 0, 0);
+    assertThatThrownBy(() -> await(here.record("a".getBytes(UTF_8), ANONYMOUS_WRITER, target)))
         .hasMessageContaining("did not reply");
     assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isFalse();
 
     redis.setInterceptor(request -> RequestFate.DELIVERED);
     assertThat(isUnchanged("b", before, ANONYMOUS_WRITER)).isTrue();
     assertThat(here.isAvailable()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 60})
+  void backgroundChangeThatFails_countsInOtherProcesses_afterTheOutage(int furtherSeconds) {
+    env.advance(Duration.ofSeconds(5));
+    long before = now();
+    redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+    assertThatThrownBy(() -> record(there, "a", ANONYMOUS_WRITER))
+        .hasMessageContaining("did not reply");
+    env.advance(Duration.ofSeconds(furtherSeconds));
+
+    redis.setInterceptor(request -> RequestFate.DELIVERED);
+    env.advance(Duration.ofSeconds(6));
+
+    assertThat(isUnchanged("a", before, ANONYMOUS_WRITER)).isFalse();
+    assertThat(isUnchanged("a", now(), ANONYMOUS_WRITER)).isTrue();
+  }
+
+  @Test
+  void manyBackgroundChangesThatFail_areReportedByOneRequest() {
+    redis.setInterceptor(request -> RequestFate.NOT_SENT);
+    for (int i = 0; i < 100; i++) {
+      assertThatThrownBy(() -> record(there, "a", ANONYMOUS_WRITER)).isNotNull();
+    }
+
+    AtomicInteger requests = new AtomicInteger();
+    redis.setInterceptor(
+        request -> {
+          requests.addAndGet(request.runs("CHANGE_LOG") ? 1 : 0);
+          return RequestFate.DELIVERED;
+        });
+    env.advance(Duration.ofMinutes(1));
+
+    assertThat(requests).hasValue(1);
   }
 
   private record Change(int key, long begunNanos) {}

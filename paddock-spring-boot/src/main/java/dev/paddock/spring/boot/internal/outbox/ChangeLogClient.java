@@ -126,7 +126,7 @@ final class ChangeLogClient {
         key == null ? cacheSubject(name) : keySubject(invalidator.ofKey(engine, key)));
   }
 
-  /** Logs a change without waiting. A failed attempt is not retried. */
+  /** Logs a change without waiting. If that fails, all earlier values count as outdated. */
   void logChangeInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
