@@ -737,12 +737,11 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets whether each caller that shares a load gets its own decoded copy of the value, as a hit
-   * does. By default, callers get the same object only if the codec can't copy the value. Near
-   * cache hits are always shared.
+   * does. By default, callers get the same object only if the codec can't copy the value, or if it
+   * was marked with {@link LoadContext#skipCaching}. Near cache hits are always shared.
    *
    * @param on false to give all callers of a load the same object. Passing true is stricter than
-   *     leaving the option unset. With true, a waiter runs its own loader if the value can't be
-   *     copied or was marked with {@link LoadContext#skipCaching}
+   *     leaving the option unset. With true, a waiter runs its own loader in those two cases
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
     copyValues = setOnce("copyValues", copyValues, on);
@@ -767,7 +766,7 @@ public final class CacheBuilder<K, V> {
    * Sets how many distinct keys and tags are kept for replay after their invalidation failed.
    * Beyond that, a cache with {@link #tagLag} queues one {@link Cache#clear} instead. Any other
    * cache drops the invalidation: this process still reloads the key, but others may serve its old
-   * value.
+   * value. The queue is also full for keys of more than 512 bytes once they take 32 MB.
    *
    * @param invalidations 1 or more; 10,000 by default
    */

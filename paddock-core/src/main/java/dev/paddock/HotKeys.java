@@ -5,6 +5,7 @@
 package dev.paddock;
 
 import dev.paddock.internal.Checks;
+import dev.paddock.internal.LongKeys;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -49,7 +50,8 @@ public final class HotKeys implements PaddockListener {
   /**
    * The statistics of one key.
    *
-   * @param key the full key in the store
+   * @param key the full key in the store. A key of more than 512 characters is shortened to its
+   *     first 128, followed by {@code ...#} and a digest
    * @param loads how many of its loads ended in this process
    * @param loadTime the total duration of those loads
    * @param waits how many times a caller waited for it
@@ -107,7 +109,7 @@ public final class HotKeys implements PaddockListener {
   private KeyStats recordActivity(CacheEvent event) {
     KeyStats stats =
         statsByKey.computeIfAbsent(
-            new CacheAndKey(event.cache(), event.key()), id -> new KeyStats());
+            new CacheAndKey(event.cache(), LongKeys.shorten(event.key())), id -> new KeyStats());
     stats.hotnessScore.addAndGet(SCORE_PER_EVENT);
     if (statsByKey.size() > maxKeys && evicting.compareAndSet(false, true)) {
       try {

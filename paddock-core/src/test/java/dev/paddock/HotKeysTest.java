@@ -90,6 +90,27 @@ final class HotKeysTest {
   }
 
   @Test
+  void longKeys_areShortened_andCountedApart() {
+    String beginning = "x" + "🐎".repeat(4_000);
+    hotKeys.onEvent(loaded(beginning + "Aa", 1));
+    hotKeys.onEvent(loaded(beginning + "Aa", 1));
+    hotKeys.onEvent(loaded(beginning + "BB", 1));
+
+    assertThat(hotKeys.mostLoaded(10)).extracting(HotKey::loads).containsExactly(2L, 1L);
+    assertThat(hotKeys.mostLoaded(10))
+        .extracting(HotKey::key)
+        .allMatch(key -> key.length() <= 512 && key.startsWith("x" + "🐎".repeat(127) + "...#"));
+  }
+
+  @Test
+  void keyOf512Characters_isListedInFull() {
+    String key = "k".repeat(512);
+    hotKeys.onEvent(loaded(key, 1));
+
+    assertThat(hotKeys.mostLoaded(1)).extracting(HotKey::key).containsExactly(key);
+  }
+
+  @Test
   void reset_forgetsEverything() {
     hotKeys.onEvent(loaded("a", 5));
     hotKeys.reset();

@@ -5,6 +5,7 @@
 package dev.paddock.internal;
 
 import dev.paddock.spi.ShortLock;
+import dev.paddock.spi.StoreKey;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A bounded map that drops its least recently used entries. It is thread-safe, and lookups take no
  * lock while it is empty. Adopted caches use it because they must work without Caffeine.
+ *
+ * <p>It keeps only the {@linkplain LongKeys digest} of a long {@link StoreKey}.
  */
 public final class LruMap<K, V> {
   private final ShortLock lock = new ShortLock();
-  private final Map<K, V> entries = new LinkedHashMap<>(0, 0.75f, true);
+  private final Map<Object, V> entries = new LinkedHashMap<>(0, 0.75f, true);
   private final long maxWeight;
   private final ToIntFunction<V> weigher;
   private long totalWeight;
@@ -42,9 +45,10 @@ public final class LruMap<K, V> {
     if (empty) {
       return null;
     }
+    Object id = identify(key);
     lock.lock();
     try {
-      return entries.get(key);
+      return entries.get(id);
     } finally {
       lock.unlock();
     }
@@ -61,11 +65,12 @@ public final class LruMap<K, V> {
 
   /** Stores a value. If the value alone exceeds the maximum weight, removes the key instead. */
   public void put(K key, V value) {
+    Object id = identify(key);
     updateUnderLock(
         () -> {
-          subtractWeight(entries.remove(key));
+          subtractWeight(entries.remove(id));
           if (weigher.applyAsInt(value) <= maxWeight) {
-            entries.put(key, value);
+            entries.put(id, value);
             totalWeight += weigher.applyAsInt(value);
           }
           Iterator<V> oldestFirst = entries.values().iterator();
@@ -78,7 +83,8 @@ public final class LruMap<K, V> {
 
   public void remove(K key) {
     if (!empty) {
-      updateUnderLock(() -> subtractWeight(entries.remove(key)));
+      Object id = identify(key);
+      updateUnderLock(() -> subtractWeight(entries.remove(id)));
     }
   }
 
@@ -92,6 +98,10 @@ public final class LruMap<K, V> {
 
   public void clear() {
     removeIf(value -> true);
+  }
+
+  private Object identify(K key) {
+    return key instanceof StoreKey storeKey ? LongKeys.identify(storeKey) : key;
   }
 
   private void subtractWeight(@Nullable V removed) {

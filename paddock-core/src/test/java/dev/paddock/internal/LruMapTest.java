@@ -6,6 +6,7 @@ package dev.paddock.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spi.StoreKey;
 import org.junit.jupiter.api.Test;
 
 final class LruMapTest {
@@ -32,6 +33,22 @@ final class LruMapTest {
 
     assertThat(map.get("a")).isNull();
     assertThat(map.get("b")).isEqualTo(4);
+  }
+
+  @Test
+  void longStoreKey_isFoundAndRemoved_butNotKept() {
+    LruMap<StoreKey, String> byKey = new LruMap<>(10);
+    String beginning = "k".repeat(8_000);
+    StoreKey first = StoreKey.of(beginning + "Aa");
+    byKey.put(first, "first");
+    byKey.put(StoreKey.of(beginning + "BB"), "second");
+
+    // A map that had kept the key would lose its entry through this change.
+    first.bytes()[0]++;
+    byKey.remove(StoreKey.of(beginning + "BB"));
+
+    assertThat(byKey.get(StoreKey.of(beginning + "Aa"))).isEqualTo("first");
+    assertThat(byKey.values()).containsExactly("first");
   }
 
   @Test

@@ -9,8 +9,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +40,7 @@ final class PendingClear {
    * The keys that the clear skips, because this process has written, deleted or revoked them since
    * the clear began. A key maps to true if its leases were revoked too, and to false after a put.
    */
-  final Map<KeyRange, Boolean> exemptKeys = new HashMap<>();
+  final ExemptKeys exemptKeys = new ExemptKeys();
 
   boolean hasLaterPut;
 

@@ -12,6 +12,7 @@ import dev.paddock.internal.adopt.PendingClear.State;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.load.CacheContext;
+import dev.paddock.internal.store.LongKeyBudget;
 import dev.paddock.spi.ReplayQueue;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
@@ -56,6 +57,7 @@ final class UnconfirmedWrites {
   private final Function<KeyRange, CompletionStage<?>> replayAction;
   private final int maxQueuedKeys;
   final ReplayQueue<KeyRange> replayQueue;
+  private final LongKeyBudget<KeyRange> longKeys;
 
   private final ShortLock lock = new ShortLock();
   private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
@@ -76,6 +78,7 @@ final class UnconfirmedWrites {
             cache.engine().env(),
             (int) Math.min(Integer.MAX_VALUE, (long) maxQueuedKeys + MAX_TRACKED_CLEARS),
             KeyRange::isPattern);
+    this.longKeys = new LongKeyBudget<>(replayQueue::contains);
   }
 
   <T extends @Nullable Object> T withLock(Supplier<T> steps) {
@@ -311,6 +314,7 @@ final class UnconfirmedWrites {
           write.failed = true;
           write.failedPutDigest = digest;
           return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
+              && longKeys.tryReserve(write.key, write.key.text().length())
               && enqueueReplay(write.key, failure);
         });
   }

@@ -11,6 +11,7 @@ import dev.paddock.internal.Checks;
 import dev.paddock.internal.entry.BarrierCache;
 import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.store.LongKeyBudget;
 import dev.paddock.internal.store.PendingInvalidations;
 import dev.paddock.internal.store.PendingInvalidations.Target;
 import dev.paddock.internal.store.StoreGateway;
@@ -71,6 +72,7 @@ final class InvalidationSender {
   private final long holdOffMillis;
   private final PendingInvalidations pendingInvalidations;
   private final ReplayQueue<Target> replayQueue;
+  private final LongKeyBudget<Target> longKeys;
   private final AtomicReference<Environment.Timer> delayedClearTimer =
       new AtomicReference<>(() -> {});
   private volatile boolean closed;
@@ -83,6 +85,7 @@ final class InvalidationSender {
     this.holdOffMillis = Checks.millisRoundedUp(cache.config().holdOff());
     this.pendingInvalidations = cache.policy().pending();
     this.replayQueue = pendingInvalidations.queue();
+    this.longKeys = new LongKeyBudget<>(replayQueue::contains);
   }
 
   /** Deletes a key's value if {@code hard} is true, and otherwise marks it as stale. */
@@ -212,8 +215,9 @@ final class InvalidationSender {
 
   private boolean offerKeyForReplay(StoreKey key, boolean hard) {
     gateway.registerReplayQueue(cacheName, pendingInvalidations);
-    return replayQueue.add(
-        new Target(key, false), replayPrecedence(hard), () -> replayKey(key, hard));
+    Target target = new Target(key, false);
+    return longKeys.tryReserve(target, key.bytes().length)
+        && replayQueue.add(target, replayPrecedence(hard), () -> replayKey(key, hard));
   }
 
   private static int replayPrecedence(boolean hard) {

@@ -30,6 +30,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -595,6 +596,32 @@ final class AdoptedWritesTest {
     assertThat(stored(K)).isEqualTo(exclusive ? "nil" : "old");
     assertThat(read(K)).isEqualTo("nil");
     assertThat(read("c::untouched")).isEqualTo(exclusive ? "nil" : "v");
+  }
+
+  @Tag("ci")
+  @Test
+  void overflow_byTheSizeOfLongKeys_hidesTheKeyThatWasNotQueued() {
+    redis.exclusive = false;
+    String first = K + "1".repeat(17 << 20);
+    String second = K + "2".repeat(17 << 20);
+    set(second, "old");
+    evictDuringAnOutage(first, second);
+
+    assertThat(a.cache.queuedInvalidations()).isOne();
+    assertThat(read(second)).isEqualTo("nil");
+  }
+
+  @Test
+  void failedClear_sparesOnlyTheLongKeyThatWasPutLater() {
+    String beginning = K + "k".repeat(1_000);
+    set(beginning + "1", "old");
+    evictDuringAnOutage(ALL);
+    putNow(beginning + "2", "new");
+
+    fleet.advance(RECOVERY);
+
+    assertThat(stored(beginning + "1")).isEqualTo("nil");
+    assertThat(stored(beginning + "2")).isEqualTo("new");
   }
 
   @Test
