@@ -18,6 +18,7 @@ import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
@@ -68,6 +69,18 @@ final class EndpointEvictionIT {
       load.join();
       app.awaitIdle();
       assertThat(redis.console().command("DBSIZE")).isEqualTo(0L);
+    }
+  }
+
+  @Tag("ci")
+  @Test
+  void ownCacheWithAColonInItsName_isFoundBySpringsName() {
+    try (Instance app = new Instance(redis.port())) {
+      app.cache("shop:books").put("1", "wrong");
+
+      assertThat(delete(app, "shop:books", "1")).startsWith("204");
+
+      assertThat(app.cache("shop:books").get("1")).isNull();
     }
   }
 

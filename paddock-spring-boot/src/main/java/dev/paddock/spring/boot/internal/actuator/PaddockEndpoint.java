@@ -20,14 +20,12 @@ import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
-import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
@@ -63,7 +61,6 @@ import org.springframework.lang.Nullable;
 @WebEndpoint(id = "paddock")
 @SuppressWarnings("deprecation") // Spring Boot 3.5 needs Spring's @Nullable on optional parameters.
 public final class PaddockEndpoint {
-  private static final int MAX_HOT_KEYS = 10;
   private static final int STATUS_FORBIDDEN = 403;
   private static final String MASKED_VALUE = "******";
 
@@ -108,7 +105,8 @@ public final class PaddockEndpoint {
       held.add(one);
     }
     Map<String, Object> caches = new LinkedHashMap<>();
-    ReportBuilder.of(beans).forEach((name, cache) -> caches.put(name, describe(cache)));
+    Map<String, HotKeyRanking> rankings = rankHotKeys();
+    ReportBuilder.of(beans).forEach((name, cache) -> caches.put(name, describe(cache, rankings)));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("store", store);
     all.put("leases", held);
@@ -129,7 +127,7 @@ public final class PaddockEndpoint {
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
     CacheReport found = ReportBuilder.of(beans, cache);
-    return found == null ? null : describe(found);
+    return found == null ? null : describe(found, rankHotKeys());
   }
 
   @WriteOperation
@@ -149,9 +147,6 @@ public final class PaddockEndpoint {
     }
     ProtectionMode mode = parseMode(protection);
     CacheReport report = ReportBuilder.of(beans, cache);
-    if (report == null) {
-      report = ReportBuilder.of(beans, CacheOptions.engineCacheName(cache));
-    }
     Object declared = cacheKind(cache);
     if (report == null ? "native".equals(declared) : !report.adopted()) {
       throw new InvalidEndpointRequestException(
@@ -253,7 +248,16 @@ public final class PaddockEndpoint {
         limit.coordinated());
   }
 
-  private Map<String, Object> describe(CacheReport report) {
+  /** Returns the rankings by the names of their JSON fields. */
+  private Map<String, HotKeyRanking> rankHotKeys() {
+    Map<String, HotKeyRanking> rankings = new LinkedHashMap<>();
+    rankings.put("mostLoaded", new HotKeyRanking(hotKeys.mostLoaded(Integer.MAX_VALUE)));
+    rankings.put("mostWaitedFor", new HotKeyRanking(hotKeys.mostWaitedFor(Integer.MAX_VALUE)));
+    rankings.put("mostContended", new HotKeyRanking(hotKeys.mostContended(Integer.MAX_VALUE)));
+    return rankings;
+  }
+
+  private Map<String, Object> describe(CacheReport report, Map<String, HotKeyRanking> rankings) {
     Map<String, Cache<?, ?>> engines = new HashMap<>();
     report.instances().forEach(part -> engines.put(part.engine().name(), part.engine()));
     PaddockState state =
@@ -270,9 +274,7 @@ public final class PaddockEndpoint {
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
     Map<String, Object> hot = new LinkedHashMap<>();
-    hot.put("mostLoaded", topKeys(engines, hotKeys::mostLoaded));
-    hot.put("mostWaitedFor", topKeys(engines, hotKeys::mostWaitedFor));
-    hot.put("mostContended", topKeys(engines, hotKeys::mostContended));
+    rankings.forEach((field, ranking) -> hot.put(field, topKeys(engines, ranking)));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", engines.values().stream().anyMatch(Cache::isEnabled));
     all.put("mode", report.adopted() ? "adopted" : "native");
@@ -292,10 +294,8 @@ public final class PaddockEndpoint {
   }
 
   private List<Map<String, Object>> topKeys(
-      Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> ranking) {
-    return ranking.apply(Integer.MAX_VALUE).stream()
-        .filter(hot -> engines.containsKey(hot.cache()))
-        .limit(MAX_HOT_KEYS)
+      Map<String, Cache<?, ?>> engines, HotKeyRanking ranking) {
+    return ranking.topKeysOf(engines.keySet()).stream()
         .map(hot -> describe(hot, requireNonNull(engines.get(hot.cache()))))
         .toList();
   }

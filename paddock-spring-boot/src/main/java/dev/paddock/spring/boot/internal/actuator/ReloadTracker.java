@@ -5,9 +5,13 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.internal.LongKeys;
 import dev.paddock.internal.LruMap;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -71,7 +75,7 @@ final class ReloadTracker {
   }
 
   private void recordLoadEnd(CacheEvent event, Duration loadTime, boolean waited) {
-    KeyId id = new KeyId(event.cache(), event.key());
+    KeyId id = new KeyId(event.cache(), LongKeys.shorten(event.key()));
     ReloadHistory history = historyByKey.get(id);
     long now = nanoClock.getAsLong();
     if (history != null) {
@@ -81,15 +85,27 @@ final class ReloadTracker {
     }
   }
 
-  /** Returns whether callers have repeatedly waited for one of a cache's keys after it expired. */
-  boolean hasWaitsAtExpiry(String cache, Duration shortestTtl) {
-    long ttlNanos = TimeUnit.NANOSECONDS.convert(shortestTtl);
-    return historyByKey.values().stream()
-        .filter(key -> key.cache.equals(cache))
-        .map(
-            key ->
-                key.reloads.stream()
-                    .filter(each -> each.hadWaiters && each.intervalNanos > ttlNanos))
-        .anyMatch(expiries -> expiries.count() >= MIN_EXPIRIES_WITH_WAITERS);
+  /** Summarizes all caches in one pass over the keys. */
+  Summary summarize() {
+    Map<String, Long> intervalNanosByCache = new HashMap<>();
+    for (ReloadHistory key : historyByKey.values()) {
+      key.reloads.stream()
+          .filter(Reload::hadWaiters)
+          .map(Reload::intervalNanos)
+          .sorted(Comparator.reverseOrder())
+          .skip(MIN_EXPIRIES_WITH_WAITERS - 1)
+          .findFirst()
+          .ifPresent(nanos -> intervalNanosByCache.merge(key.cache, nanos, Math::max));
+    }
+    return new Summary(intervalNanosByCache);
+  }
+
+  /** For each cache, the longest interval after which callers repeatedly waited for one key. */
+  record Summary(Map<String, Long> intervalNanosByCache) {
+    /** Returns whether callers have repeatedly waited for a key of the cache after it expired. */
+    boolean hasWaitsAtExpiry(String cache, Duration shortestTtl) {
+      return intervalNanosByCache.getOrDefault(cache, 0L)
+          > TimeUnit.NANOSECONDS.convert(shortestTtl);
+    }
   }
 }

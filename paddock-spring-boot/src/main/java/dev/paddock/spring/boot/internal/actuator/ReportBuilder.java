@@ -34,6 +34,7 @@ import org.springframework.cache.CacheManager;
 final class ReportBuilder {
   private final ConfigurableListableBeanFactory beans;
   private final StatsCollector statsCollector;
+  private final ReloadTracker.Summary reloads;
   private final List<CacheManager> managers;
   private final ProtectionSwitch protectionSwitch;
 
@@ -45,6 +46,7 @@ final class ReportBuilder {
         Beans.existingSingletons(beans, StatsCollector.class).stream()
             .findAny()
             .orElseGet(StatsCollector::new);
+    this.reloads = statsCollector.reloadTracker.summarize();
     this.managers = Beans.existingSingletons(beans, CacheManager.class);
     this.protectionSwitch = beans.getBean(ProtectionSwitch.class);
   }
@@ -59,12 +61,17 @@ final class ReportBuilder {
     return builder.buildReports(builder.protectionSwitch.aliases()::reportedName);
   }
 
-  /** Returns a cache's report by its declared or derived (per-tenant) name, or null if unknown. */
+  /**
+   * Returns a cache's report by its listed name or by Spring's, which may be a derived (per-tenant)
+   * name. Returns null if the cache is unknown.
+   */
   static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
-    CacheReport listed = of(beans).get(name);
-    return listed != null
-        ? listed
-        : new ReportBuilder(beans).buildReports(UnaryOperator.identity()).get(name);
+    Map<String, CacheReport> listed = of(beans);
+    if (listed.containsKey(name)) {
+      return listed.get(name);
+    }
+    Map<String, CacheReport> all = new ReportBuilder(beans).buildReports(UnaryOperator.identity());
+    return all.getOrDefault(name, all.get(CacheOptions.engineCacheName(name)));
   }
 
   private Map<String, CacheReport> buildReports(UnaryOperator<String> rowName) {
@@ -185,6 +192,6 @@ final class ReportBuilder {
     Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
     return config.earlyRefresh() == 0
         && config.earlyRefreshAt() >= 1
-        && statsCollector.reloadTracker.hasWaitsAtExpiry(engine.name(), shortest);
+        && reloads.hasWaitsAtExpiry(engine.name(), shortest);
   }
 }

@@ -49,8 +49,8 @@ final class ReloadTrackerTest {
       load(Integer.parseInt(seconds), loadsHere, 10);
     }
 
-    assertThat(reloads.hasWaitsAtExpiry("posts", ofSeconds(60))).isEqualTo(expected);
-    assertThat(reloads.hasWaitsAtExpiry("other", ofSeconds(60))).isFalse();
+    assertThat(reloads.summarize().hasWaitsAtExpiry("posts", ofSeconds(60))).isEqualTo(expected);
+    assertThat(reloads.summarize().hasWaitsAtExpiry("other", ofSeconds(60))).isFalse();
   }
 
   @Test
@@ -60,6 +60,6 @@ final class ReloadTrackerTest {
       load(60, true, 0);
     }
 
-    assertThat(reloads.hasWaitsAtExpiry("posts", ofSeconds(60))).isFalse();
+    assertThat(reloads.summarize().hasWaitsAtExpiry("posts", ofSeconds(60))).isFalse();
   }
 }
