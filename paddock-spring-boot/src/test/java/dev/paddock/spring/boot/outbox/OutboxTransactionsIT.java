@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -153,6 +154,28 @@ final class OutboxTransactionsIT {
     eventually(() -> value.equals(cached(id)));
   }
 
+  @Tag("ci")
+  @Test
+  void putIntoACacheWhoseNameIsEscapedOrShortened_survivesTheCommit() throws SQLException {
+    start("adopted");
+    for (String name : List.of("shop:prices", "prices".repeat(20))) {
+      cache = app.cache(name);
+      inTransaction(
+          status -> {
+            cache.evictIfPresent("evicted");
+            cache.put("evicted", "new");
+          });
+      assertCached("evicted", "new");
+
+      inTransaction(
+          status -> {
+            cache.invalidate();
+            cache.put("cleared", "new");
+          });
+      assertCached("cleared", "new");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "aware", "native", "native, immediate"})
   void putAfterAnEvictionOrClear_survivesTheCommit(String mode) throws SQLException {
@@ -189,6 +212,7 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "aware"})
+  @Tag("ci")
   void jobThatClearsAndCommitsInChunks_keepsItsPuts_butNoOldValue(String mode) throws SQLException {
     start(mode);
     prices.reload(
@@ -213,6 +237,7 @@ final class OutboxTransactionsIT {
   }
 
   @Test
+  @Tag("ci")
   void relay_leavesALongDeliveryToItsWriter() throws SQLException {
     start("adopted");
     Function<Runnable, Long> secondsLeftToWriter =
@@ -239,6 +264,7 @@ final class OutboxTransactionsIT {
   }
 
   @Test
+  @Tag("ci")
   void delivery_sparesOnlyTheValuesThatItsTransactionPutLast() throws SQLException {
     start("adopted");
     prices.reload(
@@ -268,6 +294,7 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "native"})
+  @Tag("ci")
   void loadAtReadCommitted_isStoredAfterAChange_unlessASessionIsBound(String mode)
       throws SQLException {
     start(mode);
@@ -349,6 +376,7 @@ final class OutboxTransactionsIT {
   }
 
   @Test
+  @Tag("ci")
   void deferredPut_isNotMistakenForTheFillThatFollowsIt() throws SQLException {
     start("aware");
     inTransaction(
@@ -360,6 +388,7 @@ final class OutboxTransactionsIT {
   }
 
   @Test
+  @Tag("ci")
   void delivery_ofAnAdoptedKey_runsNoScriptButTheChangeLog() throws SQLException {
     start("adopted");
     redis.console().command("CONFIG", "RESETSTAT");
@@ -377,6 +406,7 @@ final class OutboxTransactionsIT {
 
   /** Spring sorts all callbacks whenever it lists them, and each deferred eviction is one. */
   @Test
+  @Tag("ci")
   void deferredEvictions_doNotListTheTransactionsCallbacks() throws SQLException {
     start("aware");
     AtomicInteger comparisons = new AtomicInteger();

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.foreign;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,20 +19,24 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
  * compares their classes, because a manager may return a new cache object for each call.
  */
 final class L1CacheDetector {
-  private final Map<String, Set<CacheManager>> managersByCacheName = new ConcurrentHashMap<>();
-  private final Map<String, Set<Class<?>>> classesByCacheName = new ConcurrentHashMap<>();
+  private record CacheSource(CacheManager manager, String cacheName) {}
+
+  private final Map<String, Set<CacheSource>> sourcesByEngineName = new ConcurrentHashMap<>();
+  private final Map<String, Set<Class<?>>> classesByEngineName = new ConcurrentHashMap<>();
 
   /**
    * Records the manager from which annotated methods get a cache. {@link #isL1Cache} asks that
    * manager for the cache's class, because the application may write before any method has read.
    */
   void recordManager(String name, CacheManager manager) {
-    managersByCacheName.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
+    sourcesByEngineName
+        .computeIfAbsent(CacheOptions.engineCacheName(name), any -> ConcurrentHashMap.newKeySet())
+        .add(new CacheSource(manager, name));
   }
 
-  void recordCacheClass(String name, Cache cache) {
-    classesByCacheName
-        .computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet())
+  void recordCacheClass(String engineName, Cache cache) {
+    classesByEngineName
+        .computeIfAbsent(engineName, any -> ConcurrentHashMap.newKeySet())
         .add(unwrappedClassOf(cache));
   }
 
@@ -39,24 +44,25 @@ final class L1CacheDetector {
    * Returns whether a cache appears to be the L1 of a two-level cache. An L1 has no Redis client,
    * and annotated methods use a cache with the same name but another class.
    */
-  boolean isL1Cache(String name, Cache cache) {
+  boolean isL1Cache(String engineName, Cache cache) {
     Class<?> type = unwrappedClassOf(cache);
-    if (classesByCacheName.getOrDefault(name, Set.of()).contains(type)) {
+    if (classesByEngineName.getOrDefault(engineName, Set.of()).contains(type)) {
       return false;
     }
-    for (CacheManager manager : managersByCacheName.getOrDefault(name, Set.of())) {
+    for (CacheSource source : sourcesByEngineName.getOrDefault(engineName, Set.of())) {
       try {
         Cache declared =
-            ForeignCaches.<@Nullable Cache>callWithoutProxies(() -> manager.getCache(name));
+            ForeignCaches.<@Nullable Cache>callWithoutProxies(
+                () -> source.manager.getCache(source.cacheName));
         if (declared != null) {
-          recordCacheClass(name, declared);
+          recordCacheClass(engineName, declared);
         }
       } catch (RuntimeException e) {
         // Assume that it is not an L1 cache. A tenant's manager may throw outside a request.
         return false;
       }
     }
-    Set<Class<?>> used = classesByCacheName.get(name);
+    Set<Class<?>> used = classesByEngineName.get(engineName);
     return used != null && !used.contains(type) && !ForeignCaches.reachesRedis(cache);
   }
 

@@ -88,16 +88,17 @@ final class PutTracker {
   static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] payload) {
     OutboxRows rows = OutboxRows.currentIfDelivering();
-    AdoptedCache cache = rows == null ? null : store.getOrOpenAdopted(invalidation.cache());
+    AdoptedCache cache = rows == null ? null : findByEngineName(store, invalidation.cache());
     Map<KeyRange, byte[]> own =
         rows == null || cache == null ? null : rows.puts.valueDigestsByEngine.get(cache.engine());
-    if (own == null) {
+    if (cache == null || own == null) {
       return null;
     }
-    KeyRange range =
+    AdoptedRow row =
         payload == null
-            ? KeyRange.key(invalidation.subject())
-            : AdoptedRow.fromPayload(payload).range();
+            ? new AdoptedRow(cache.name(), KeyRange.key(invalidation.subject()), Map.of())
+            : AdoptedRow.fromPayload(payload);
+    KeyRange range = row.range();
     Map<KeyRange, byte[]> kept = new HashMap<>();
     if (range.isPattern()) {
       Predicate<KeyRange> covered = range.matcher();
@@ -105,6 +106,13 @@ final class PutTracker {
     } else if (own.containsKey(range)) {
       kept.put(range, own.get(range));
     }
-    return kept.isEmpty() ? null : new AdoptedRow(invalidation.cache(), range, kept).payload();
+    return kept.isEmpty() ? null : new AdoptedRow(row.cacheName(), range, kept).payload();
+  }
+
+  /** Finds the cache of a row. A row has the engine's name, which may be escaped or shortened. */
+  private static @Nullable AdoptedCache findByEngineName(AdoptedStore store, String name) {
+    return store.isClosed()
+        ? null
+        : store.caches().filter(each -> each.engine().name().equals(name)).findAny().orElse(null);
   }
 }
