@@ -14,13 +14,16 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -231,6 +234,32 @@ final class NativeCacheIT {
           }
         });
     assertThat(log.getAll()).containsOnlyOnce("every call is a miss");
+  }
+
+  @Tag("ci")
+  @Test
+  void unusableKeyThatSpringAccepts_missesWithOneWarningForEachCause(CapturedOutput log) {
+    record Search(Object token) {}
+    List<Object> keys =
+        List.of(
+            Collections.nCopies(2_000, new UUID(1, 2)),
+            "k".repeat(70_000),
+            "🐎".substring(0, 1),
+            new Search(new Object()));
+    withCache(
+        runner(),
+        cache -> {
+          for (Object key : keys) {
+            cache.put(key, "old");
+            assertThat(cache.get(key)).isNull();
+            assertThat(cache.get(key, () -> "new")).isEqualTo("new");
+            cache.evict(key);
+          }
+          assertThatThrownBy(() -> cache.get(new Object())).hasMessageContaining("no toString");
+        });
+    assertThat(log.getAll())
+        .containsOnlyOnce("a miss, because a key has more than 65536 bytes")
+        .containsOnlyOnce("has an unpaired surrogate");
   }
 
   @Test

@@ -59,7 +59,25 @@ final class PrefixedKeyFormat implements KeyFormat<Object> {
   }
 
   private byte[] format(@Nullable String prefix, Object key) {
-    byte[] text = formatUnprefixed(key);
+    Object converted = applyCustomConverter(key);
+    byte[] formatted;
+    try {
+      formatted = prepend(prefix, SpringKeyFormat.INSTANCE.format(converted));
+    } catch (IllegalArgumentException e) {
+      if (!SpringKeyFormat.hasText(converted)) {
+        throw e;
+      }
+      return randomKey(converted.getClass(), String.valueOf(e.getMessage()));
+    }
+    if (formatted.length > maxBytes()) {
+      return randomKey(
+          "length",
+          "a key has more than " + maxBytes() + " bytes: give the annotation a shorter key");
+    }
+    return formatted;
+  }
+
+  private static byte[] prepend(@Nullable String prefix, byte[] text) {
     if (prefix == null) {
       return text;
     }
@@ -67,17 +85,10 @@ final class PrefixedKeyFormat implements KeyFormat<Object> {
     return ByteBuffer.allocate(head.length + text.length).put(head).put(text).array();
   }
 
-  private byte[] formatUnprefixed(Object key) {
-    try {
-      return SpringKeyFormat.INSTANCE.format(applyCustomConverter(key));
-    } catch (IllegalArgumentException e) {
-      if (!(key instanceof SimpleKey)) {
-        throw e;
-      }
-      // Use a random key instead of failing, because RedisCacheManager accepts any arguments.
-      warnings.warnOnce(SimpleKey.class, "every call is a miss, because " + e.getMessage());
-      return SpringKeyFormat.INSTANCE.format(UUID.randomUUID());
-    }
+  /** Makes a call miss instead of failing it, because RedisCacheManager would accept its key. */
+  private byte[] randomKey(Object warningSubject, String reason) {
+    warnings.warnOnce(warningSubject, "every call is a miss, because " + reason);
+    return SpringKeyFormat.INSTANCE.format(UUID.randomUUID());
   }
 
   private Object applyCustomConverter(Object key) {

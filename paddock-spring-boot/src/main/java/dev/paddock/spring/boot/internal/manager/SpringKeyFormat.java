@@ -65,6 +65,11 @@ public final class SpringKeyFormat implements KeyFormat<Object> {
     return KeyFormats.utf8(text);
   }
 
+  /** Returns whether {@code RedisCacheManager} can turn a key of this type into text. */
+  static boolean hasText(Object key) {
+    return key.getClass().isArray() || OVERRIDES_TO_STRING.get(key.getClass());
+  }
+
   private static boolean isCompound(Object key) {
     return key instanceof SimpleKey
         || key instanceof List<?>
