@@ -39,6 +39,7 @@ final class CacheMeters {
 
   private final MeterFactory meters;
   private volatile @Nullable NativeCacheMeters nativeMeters;
+  private volatile @Nullable Counter nearHits;
   private final SpringCounters springCounters;
 
   private final Counter hits;
@@ -181,6 +182,7 @@ final class CacheMeters {
     unknownOutcomesByOperation = registerFailureCounters(meters, "unknown", STORE_OPERATIONS);
     if (!adopted) {
       var unused = getOrCreateNativeMeters();
+      nearHits = registerReadCounter(meters, "near");
     }
   }
 
@@ -214,6 +216,16 @@ final class CacheMeters {
     return known;
   }
 
+  /** Registers the counter on first use, because most adopted caches have no near cache. */
+  private Counter getOrRegisterNearHits() {
+    Counter known = nearHits;
+    if (known == null) {
+      known = registerReadCounter(meters, "near");
+      nearHits = known;
+    }
+    return known;
+  }
+
   /** Counts an event. The most frequent types are checked first. */
   void count(CacheEvent event) {
     if (event instanceof CacheEvent.Hit hit && !hit.negative()) {
@@ -223,7 +235,8 @@ final class CacheMeters {
       misses.increment();
       springCounters.recordMiss();
     } else if (event instanceof CacheEvent.NearHit) {
-      getOrCreateNativeMeters().count(event);
+      getOrRegisterNearHits().increment();
+      springCounters.recordHit();
     } else if (event instanceof CacheEvent.WaitEnded wait) {
       MeterFactory.meterFor(waitTimeByOutcome, wait.end()).record(wait.duration());
     } else if (!countIfLoadEvent(event) && !countIfLeaseEvent(event)) {

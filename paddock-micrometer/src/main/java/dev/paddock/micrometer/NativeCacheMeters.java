@@ -19,7 +19,6 @@ final class NativeCacheMeters {
 
   private final SpringCounters springCounters;
   private final Counter negativeHits;
-  private final Counter nearHits;
   private final Counter staleReads;
   private final Counter readsServedDuringOutage;
   private final Timer staleAge;
@@ -37,7 +36,6 @@ final class NativeCacheMeters {
   NativeCacheMeters(MeterFactory meters, SpringCounters springCounters) {
     this.springCounters = springCounters;
     negativeHits = CacheMeters.registerReadCounter(meters, "negative");
-    nearHits = CacheMeters.registerReadCounter(meters, "near");
     staleReads = CacheMeters.registerReadCounter(meters, "stale");
     readsServedDuringOutage = CacheMeters.registerReadCounter(meters, "outage");
     staleAge = meters.timer("paddock.stale.age", "How long served values had been stale");
@@ -66,9 +64,7 @@ final class NativeCacheMeters {
   }
 
   void count(CacheEvent event) {
-    if (event instanceof CacheEvent.NearHit) {
-      recordHit(nearHits);
-    } else if (event instanceof CacheEvent.Hit) {
+    if (event instanceof CacheEvent.Hit) {
       recordHit(negativeHits);
     } else if (event instanceof CacheEvent.StaleServed stale) {
       staleAge.record(stale.age());

@@ -17,10 +17,17 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
   private static final Set<String> SHARDED_PUBSUB_RULES =
       Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
+  /** Returns whether the features include an adopted cache's near cache. */
+  boolean usesTracking() {
+    return features.contains(Feature.NEAR_CACHE) && features.contains(Feature.SPRING);
+  }
+
   /** Returns the rules, with the PREFIX placeholder not yet replaced by a key prefix. */
   List<String> ruleTemplates() {
     return Stream.concat(
-            Stream.of(Feature.COMMON_RULES),
+            usesTracking()
+                ? Stream.of(Feature.COMMON_RULES, Feature.TRACKING_RULES)
+                : Stream.of(Feature.COMMON_RULES),
             features.stream().sorted().map(feature -> feature.rules))
         .flatMap(rules -> Arrays.stream(rules.split(" ", -1)))
         .filter(rule -> shardedChannels || !SHARDED_PUBSUB_RULES.contains(rule))

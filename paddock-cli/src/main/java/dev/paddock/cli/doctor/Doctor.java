@@ -137,6 +137,9 @@ final class Doctor {
       checks.add(
           new PermissionCheck(server.connection(), acl(), settings.readOnly())
               .run(server.address()));
+      if (settings.acl().usesTracking() && !node.isReplica()) {
+        checks.add(TrackingCheck.run(server.connection(), node));
+      }
     }
     checks.checkClocks(facts);
     if (settings.address().isRedlock()) {

@@ -45,6 +45,9 @@ enum Feature {
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";
 
+  /** The rules that {@link #NEAR_CACHE} adds for an adopted cache, which needs {@link #SPRING}. */
+  static final String TRACKING_RULES = "~pdk:near:* +client|tracking";
+
   /** If {@code --for} names only these features, the default features are selected as well. */
   private static final Set<Feature> ADD_ON_FEATURES =
       Set.of(SENTINEL, CLUSTER, DATABASE, CLIENT_NAME, TOOLS);

@@ -114,10 +114,12 @@ final class PermissionCheck {
   private Finding.Level severityOfMissingRule(String rule) {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
+        || rule.startsWith("~pdk:near:")
         || rule.contains("pdk:adopted:signal:")) {
       // These rules are optional, so only warn. Without pdk:probe:, Paddock skips its script check
       // on connecting. Most caches never use pdk:adopted:signal:. The pdk:changes: key pattern is
       // needed only on Redis services that shard PUBLISH, where CacheTrial reports the failure.
+      // Without pdk:near:, an adopted cache reads Redis instead of its near cache.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")

@@ -24,6 +24,11 @@ final class AclTest {
             .lines()
             .toList();
     assertThat(lines).contains("| common | always | `" + Feature.COMMON_RULES + "` |");
+    assertThat(lines)
+        .anyMatch(
+            line ->
+                line.startsWith("| spring,near-cache |")
+                    && line.endsWith("`" + Feature.TRACKING_RULES + "` |"));
     for (Feature feature : Feature.values()) {
       assertThat(lines)
           .as(feature.option())
@@ -40,7 +45,7 @@ final class AclTest {
 
     assertThat(ran.out().strip().split(" ", -1))
         .contains(Acl.rule(Feature.SPRING.rules + " " + Feature.OUTBOX.rules, "a:").split(" ", -1))
-        .contains("~a:*", "~pdk:lease:{*}", "~pdk:limit:{*}", "+eval");
+        .contains("~a:*", "~pdk:lease:{*}", "~pdk:limit:{*}", "+eval", "+client|tracking");
   }
 
   @ParameterizedTest

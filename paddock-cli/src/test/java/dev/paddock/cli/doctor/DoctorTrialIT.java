@@ -77,6 +77,23 @@ final class DoctorTrialIT {
   }
 
   @Test
+  void springWithNearCache_checksClientTracking() {
+    String features = "spring,near-cache";
+    String restricted =
+        user(
+            SERVER,
+            features + ",tools",
+            acl -> acl.replaceAll(" (~pdk:near:\\*|\\+client\\|tracking)", ""));
+    assertThat(doctor(restricted).out()).contains("All is well.");
+    assertThat(doctor(restricted, "--for=" + features).out())
+        .contains("lacks ~pdk:near:*", "adopted caches get no near cache: NOPERM")
+        .doesNotContain("FAULT");
+
+    assertThat(doctor(user(SERVER, features + ",tools", acl -> acl), "--for=" + features).out())
+        .contains("OK       tracking", "All is well.");
+  }
+
+  @Test
   @Tag("ci")
   void existingFencingCounters_areKept() {
     SERVER.console().command("FLUSHALL");

@@ -330,6 +330,13 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public void onNearHit(byte[] key) {
+    if (cache.engine().events().hasListeners()) {
+      cache.events().onNearHit(storeKey(key));
+    }
+  }
+
+  @Override
   public void suspectOutage() {
     flights.suspectOutage();
   }

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
   /** Twice {@code maxLoadTime}, because an overdue load can still store its result. */
   private final Duration maxTimeUntilFill;
 
+  private volatile Consumer<KeyRange> writeListener = range -> {};
+
   DefaultWriteSequencer(CacheContext<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
     this.cache = cache;
     this.executor = executor;
@@ -62,6 +65,11 @@ final class DefaultWriteSequencer implements WriteSequencer {
     this.unconfirmedWrites = new UnconfirmedWrites(cache, this::replay);
     this.loadRevoker = new LoadRevoker(cache, flights, unconfirmedWrites);
     this.clearBackoff = new ClearBackoff(cache.engine().env());
+  }
+
+  @Override
+  public void setWriteListener(Consumer<KeyRange> listener) {
+    writeListener = listener;
   }
 
   @Override
@@ -216,6 +224,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
 
     @Override
     public void endWithoutReplay() {
+      writeListener.accept(clear.range);
       unconfirmedWrites.forget(clear);
       clear.attemptSucceeded.complete(false);
     }
@@ -335,6 +344,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   /** Returns true if the write failed, but a replay or another write will make up for it. */
   private boolean recordOutcome(
       KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
+    writeListener.accept(write.key);
     boolean queued = false;
     if (failure == null) {
       unconfirmedWrites.recordSuccess(write);
@@ -380,6 +390,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
+    writeListener.accept(clear.range);
     boolean queued = false;
     if (failure == null) {
       if (unconfirmedWrites.withLock(() -> clear.state != State.DROPPED)) {

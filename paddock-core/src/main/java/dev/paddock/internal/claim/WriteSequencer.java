@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +92,12 @@ public interface WriteSequencer {
     /** Waits briefly for the writes, and completes with true if the stored value can be trusted. */
     CompletableFuture<Boolean> whenSettled();
   }
+
+  /**
+   * Sets the listener that gets the keys of each write whose attempt has ended, successfully or
+   * not. It runs before the write counts as finished, possibly on an I/O thread.
+   */
+  void setWriteListener(Consumer<KeyRange> listener);
 
   /** Returns whether the store has confirmed all writes and lease revocations. */
   boolean isIdle();

@@ -42,6 +42,11 @@ public final class LeaseScope {
     this.lease = lease;
   }
 
+  /** Returns whether this thread is running work under a lease. */
+  public static boolean isActive() {
+    return CURRENT.get() != null;
+  }
+
   /**
    * Returns the leases under which this thread is running work, for a nested call to reuse.
    *

@@ -382,9 +382,9 @@ public final class PaddockProperties {
    * The cache settings that are available under both {@code paddock.defaults} and {@code
    * paddock.caches.<name>}. A getter returns null if its property is not set.
    *
-   * <p>An adopted cache takes {@code time-to-live}, {@code jitter}, {@code early-refresh} and
-   * {@code early-refresh-at} only from {@code paddock.caches.<name>}. It ignores the settings that
-   * need Paddock's own cache manager, such as {@code serve-stale-for} and the near cache.
+   * <p>An adopted cache takes {@code time-to-live}, {@code jitter}, {@code early-refresh}, {@code
+   * early-refresh-at} and the {@code near-*} properties only from {@code paddock.caches.<name>}. It
+   * ignores the settings that need Paddock's own cache manager, such as {@code serve-stale-for}.
    *
    * <p>{@code cool-down} does not start when a slow load fails after a waiter has started a second,
    * <em>hedged</em> load. See {@link dev.paddock.CacheBuilder#coolDown}.
@@ -558,7 +558,7 @@ public final class PaddockProperties {
     /** Maximum number of entries in the near (L1) cache: 1 or more, none by default. */
     private @Nullable Long nearMaxEntries;
 
-    /** Near cache TTL: 1 ms to 1 day, 5s by default. */
+    /** Near cache TTL: 1 ms to 1 day; by default 1m on an adopted cache, otherwise 5s. */
     private @Nullable Duration nearTimeToLive;
 
     /**
@@ -1012,7 +1012,10 @@ public final class PaddockProperties {
       this.nearMaxEntries = nearMaxEntries;
     }
 
-    /** {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default. */
+    /**
+     * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day; by default 1m on an adopted cache,
+     * otherwise 5s.
+     */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;
     }

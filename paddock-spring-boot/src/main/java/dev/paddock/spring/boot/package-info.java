@@ -21,7 +21,7 @@
  *
  * <p>For a new application, {@code dev.paddock:paddock-spring-boot-starter} provides a {@link
  * dev.paddock.spring.boot.PaddockCacheManager} if there is no other cache manager. It adds
- * stale-while-revalidate, tags and a near cache, and uses its own stored format.
+ * stale-while-revalidate and tags, and uses its own stored format.
  *
  * <p>{@link dev.paddock.spring.boot.CacheAsideFactory} protects hand-written caching on a {@code
  * RedisTemplate}.

@@ -65,7 +65,7 @@ final class LayersTest {
           Map.entry("foreign", List.of("adoption", "writer", "engine", "load", "connection")),
           Map.entry("template", List.of("adoption", "writer", "engine", "load", "connection")),
           Map.entry("adoption", List.of("writer", "engine", "connection")),
-          Map.entry("writer", List.of("engine", "load", "connection")),
+          Map.entry("writer", List.of("engine", "load", "lock", "connection")),
           Map.entry("engine", List.of("connection")),
           Map.entry("manager", List.of("load", "value")),
           Map.entry("load", List.of()),

@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
+import dev.paddock.spring.boot.near.NearHits;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
@@ -108,6 +109,17 @@ final class SpringAclIT {
           assertNothingRefused(server);
         }
       }
+    }
+  }
+
+  @Test
+  void nearCache_needsOnlyTheDocumentedRules() throws IOException {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      grant(server, "cache|tags|spring|spring,near-cache");
+      try (Instance app = asUser(server, "lettuce", "paddock.caches.books.near-max-entries=10")) {
+        NearHits.await(server, () -> app.library.find("1", () -> "Tides"));
+      }
+      assertNothingRefused(server);
     }
   }
 

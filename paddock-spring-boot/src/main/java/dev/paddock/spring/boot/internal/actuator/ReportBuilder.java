@@ -167,7 +167,10 @@ final class ReportBuilder {
         .effectiveSettings(
             cache.engine().configuration(),
             adopted.usages.equals(Set.of(CacheUsage.COORDINATED)),
-            mayRefresh);
+            mayRefresh,
+            cache.nearCopies() != null
+                && adopted.usages.contains(CacheUsage.ADOPTED)
+                && CacheExpiry.whyNoNearCache(managers, cache.name()) == null);
   }
 
   private TuningAdvice.CacheProfile buildProfile(

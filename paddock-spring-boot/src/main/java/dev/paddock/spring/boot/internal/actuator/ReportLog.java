@@ -33,6 +33,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
           "protection",
           "calls",
           "hitRatio",
+          "nearHits",
           "loads",
           "loadsAvoided",
           "loadsAvoidable",

@@ -13,6 +13,7 @@ import java.util.Map;
 /**
  * One cache's statistics in this process, collected while it was protected or observed.
  *
+ * @param nearHits the hits that the near cache answered
  * @param avoidedLoads misses that another caller's load answered
  * @param avoidableLoads observed loads that protection would have avoided
  * @param wastedWaits waits that ended without another caller's value, excluding cancelled waits
@@ -20,6 +21,7 @@ import java.util.Map;
 record ReportStats(
     long calls,
     long hits,
+    long nearHits,
     long loads,
     long loadNanos,
     long avoidedLoads,
@@ -35,6 +37,7 @@ record ReportStats(
     return new ReportStats(
         counts.reads(),
         counts.hits(),
+        0,
         counts.loads(),
         counts.loadNanos(),
         0,
@@ -51,6 +54,7 @@ record ReportStats(
     return new ReportStats(
         calls + other.calls,
         hits + other.hits,
+        nearHits + other.nearHits,
         loads + other.loads,
         loadNanos + other.loadNanos,
         avoidedLoads + other.avoidedLoads,
@@ -73,6 +77,7 @@ record ReportStats(
     if (calls > 0) {
       all.put("hitRatio", Math.round(10_000.0 * hits / calls) / 10_000.0);
     }
+    all.put("nearHits", nearHits);
     all.put("loads", loads);
     all.put("loadsAvoided", avoidedLoads);
     all.put("loadsAvoidable", avoidableLoads);

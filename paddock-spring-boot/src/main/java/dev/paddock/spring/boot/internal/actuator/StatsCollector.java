@@ -41,6 +41,7 @@ final class StatsCollector implements PaddockListener {
 
   private static final class Counters {
     private final LongAdder hits = new LongAdder();
+    private final LongAdder nearHits = new LongAdder();
     private final LongAdder misses = new LongAdder();
     private final LongAdder loads = new LongAdder();
     private final LongAdder loadNanos = new LongAdder();
@@ -58,10 +59,11 @@ final class StatsCollector implements PaddockListener {
 
     void count(CacheEvent event) {
       if (event instanceof CacheEvent.Hit
-          || event instanceof CacheEvent.NearHit
           || event instanceof CacheEvent.OutageServed
           || (event instanceof CacheEvent.StaleServed stale && !stale.afterMiss())) {
         hits.increment();
+      } else if (event instanceof CacheEvent.NearHit) {
+        nearHits.increment();
       } else if (event instanceof CacheEvent.Miss) {
         misses.increment();
       } else if (event instanceof CacheEvent.LoadStarted) {
@@ -90,13 +92,15 @@ final class StatsCollector implements PaddockListener {
     }
 
     ReportStats stats() {
-      long found = hits.sum();
+      long foundNear = nearHits.sum();
+      long found = hits.sum() + foundNear;
       long waited = waits.sum();
       // Also infer misses from loads, because a failed read is not reported as a miss.
       long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoidedLoads.sum());
       return new ReportStats(
           found + missed,
           found,
+          foundNear,
           loads.sum(),
           loadNanos.sum(),
           avoidedLoads.sum(),

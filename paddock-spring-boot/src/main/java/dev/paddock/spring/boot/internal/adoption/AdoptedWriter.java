@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.writer.WriterBinding;
 import dev.paddock.spring.boot.internal.writer.WriterDispatcher;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -96,9 +97,15 @@ public final class AdoptedWriter implements MethodInterceptor {
   }
 
   static boolean allowsDirectAccess(RedisCacheWriter writer) {
+    WriterBinding binding = bindingOf(writer);
+    return binding != null && binding.allowsDirectAccess();
+  }
+
+  /** Returns null if the writer is not adopted. */
+  static @Nullable WriterBinding bindingOf(RedisCacheWriter writer) {
     AdoptedWriter interceptor = interceptorOf(writer);
     WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
-    return known != null && known.writer().allowsDirectAccess();
+    return known == null ? null : known.writer();
   }
 
   RedisCacheWriter target() {

@@ -5,8 +5,10 @@
 package dev.paddock.spring.boot.internal.adoption;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.writer.WriterBinding;
 import dev.paddock.spring.boot.internal.writer.WriterKey;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -24,11 +27,14 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Determines the TTL of an adopted cache from the application's and Paddock's settings. */
+/** Determines the TTL of an adopted cache, and whether the features that follow it can work. */
 public final class CacheExpiry {
   /** The getter of a cache's TTL function, or null before Spring Data Redis 3.2. */
   private static final @Nullable Method TTL_FUNCTION_GETTER =
       ClassUtils.getMethodIfAvailable(RedisCacheConfiguration.class, "getTtlFunction");
+
+  private static final String CUSTOM_WRITER_OBSTACLE =
+      "its values pass through a custom cache writer or connection factory";
 
   private CacheExpiry() {}
 
@@ -75,23 +81,47 @@ public final class CacheExpiry {
 
   public static @Nullable String whyNoEarlyRefresh(
       List<?> managers, String name, AdoptedOptions options) {
-    // The cache may belong to any of the Redis managers. Return a reason only if all of them rule
-    // out early refresh.
+    return commonObstacle(managers, graph -> whyNoEarlyRefresh(graph, name, options));
+  }
+
+  public static @Nullable String whyNoNearCache(List<?> managers, String name) {
+    return commonObstacle(managers, graph -> whyNoNearCache(graph, name));
+  }
+
+  /** Returns an obstacle only if all Redis managers have one, as the cache may belong to any. */
+  private static @Nullable String commonObstacle(
+      List<?> managers, Function<CacheGraph, @Nullable String> findObstacle) {
     List<@Nullable String> obstacles = new ArrayList<>();
     for (Object manager : managers) {
       CacheGraph graph = new CacheGraph(manager);
       if (!graph.writerFields().isEmpty()) {
-        obstacles.add(whyNoEarlyRefresh(graph, name, options));
+        obstacles.add(findObstacle.apply(graph));
       }
     }
     return obstacles.isEmpty() || obstacles.contains(null) ? null : obstacles.get(0);
+  }
+
+  private static @Nullable String whyNoNearCache(CacheGraph graph, String name) {
+    WriterBinding writer =
+        graph.writerFields().stream()
+            .map(field -> AdoptedWriter.bindingOf(field.writer()))
+            .filter(binding -> binding != null && binding.allowsDirectAccess())
+            .findAny()
+            .orElse(null);
+    if (writer == null) {
+      return CUSTOM_WRITER_OBSTACLE;
+    }
+    RedisCacheConfiguration configuration = configuration(graph, name);
+    return configuration != null && hasTimeToIdle(configuration)
+        ? "the cache has time-to-idle, so every read must reach Redis"
+        : KeyTracker.whyUnsupported(writer.store().route());
   }
 
   private static @Nullable String whyNoEarlyRefresh(
       CacheGraph graph, String name, AdoptedOptions options) {
     if (graph.writerFields().stream()
         .noneMatch(f -> AdoptedWriter.allowsDirectAccess(f.writer()))) {
-      return "its values pass through a custom cache writer or connection factory";
+      return CUSTOM_WRITER_OBSTACLE;
     }
     RedisCacheConfiguration configuration = configuration(graph, name);
     if (configuration == null) {

@@ -15,6 +15,7 @@
  *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
  *       on a factory's connections. {@code PrimaryCommand} supports older versions of Lettuce.
+ *   <li>{@code KeyTracker} receives Redis's reports of changed keys, for near caches.
  *   <li>{@code AddressChangeDetector} stops Paddock's own manager from caching when its factory's
  *       server changes, and {@code AddressFollowingStore} sends its writes to the new server.
  * </ul>

@@ -10,9 +10,16 @@ import dev.paddock.internal.claim.WriteSequencer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** An adopted cache's name, options and load engine. Several caches may share an engine. */
+/**
+ * An adopted cache's name, options and load engine. Several caches may share an engine.
+ *
+ * @param nearCopies null if the cache has no near cache
+ */
 public record AdoptedCache(
-    String name, dev.paddock.Cache<Object, Object> engine, AdoptedOptions options) {
+    String name,
+    dev.paddock.Cache<Object, Object> engine,
+    AdoptedOptions options,
+    @Nullable NearCopies nearCopies) {
   /** Returns the TTL to store a key with, after applying Paddock's TTL and jitter properties. */
   public @Nullable Duration timeToLive(byte[] key, @Nullable Duration requested) {
     Duration own = options.timeToLive();

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.ConfirmLoads;
@@ -23,8 +25,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties that apply to an adopted cache. TTL, jitter and early refresh must be set for the
- * cache by name, so that {@code paddock.defaults} never changes an application's entries.
+ * The properties that apply to an adopted cache. TTL, jitter, early refresh and the near cache must
+ * be set for the cache by name, so that {@code paddock.defaults} never changes an application's
+ * entries or makes its reads lag.
  */
 public final class AdoptedOptions {
   public static final Set<String> INHERITED_PROPERTIES =
@@ -46,7 +49,16 @@ public final class AdoptedOptions {
           "return-when-queued");
 
   public static final Set<String> NON_INHERITED_PROPERTIES =
-      Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
+      Set.of(
+          "time-to-live",
+          "jitter",
+          "early-refresh",
+          "early-refresh-at",
+          "near-max-entries",
+          "near-time-to-live");
+
+  /** The properties of {@link NearCopies}. The engine's own near cache stays off. */
+  public static final Set<String> NEAR_PROPERTIES = Set.of("near-max-entries", "near-time-to-live");
 
   public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
@@ -59,6 +71,7 @@ public final class AdoptedOptions {
       Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
   private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_NEAR_TIME_TO_LIVE = Duration.ofMinutes(1);
 
   private final String name;
   private final PaddockProperties properties;
@@ -122,6 +135,32 @@ public final class AdoptedOptions {
     return part != null && part < 1;
   }
 
+  boolean hasNearCache() {
+    return whyNoNearCache() == null;
+  }
+
+  /** Returns why these properties describe no near cache, or null if they describe one. */
+  public @Nullable String whyNoNearCache() {
+    if (nearMaxEntries() < 1) {
+      return "a near cache needs "
+          + CacheOptions.propertyName(name, "near-max-entries")
+          + " of 1 or more";
+    }
+    Duration time = nearTimeToLive();
+    return time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(1)) > 0
+        ? "near-time-to-live must be from 1 ms to 1 day"
+        : null;
+  }
+
+  long nearMaxEntries() {
+    return requireNonNullElse(perCacheSetting(CacheSettings::getNearMaxEntries), 0L);
+  }
+
+  Duration nearTimeToLive() {
+    return requireNonNullElse(
+        perCacheSetting(CacheSettings::getNearTimeToLive), DEFAULT_NEAR_TIME_TO_LIVE);
+  }
+
   public List<String> conflictWarnings() {
     List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflictWarnings());
     if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
@@ -138,7 +177,10 @@ public final class AdoptedOptions {
    * if that property replaces the application's TTL.
    */
   public Map<String, Object> effectiveSettings(
-      CacheConfiguration<?, ?> engine, boolean coordinated, boolean mayRefresh) {
+      CacheConfiguration<?, ?> engine,
+      boolean coordinated,
+      boolean mayRefresh,
+      boolean hasNearCache) {
     Map<String, Object> settings = CacheOptions.effectiveSettings(engine);
     settings
         .keySet()
@@ -161,6 +203,11 @@ public final class AdoptedOptions {
     if (coordinated || timeToLive() == null) {
       settings.remove("time-to-live");
     }
+    settings.keySet().removeAll(NEAR_PROPERTIES);
+    if (hasNearCache) {
+      settings.put("near-max-entries", nearMaxEntries());
+      settings.put("near-time-to-live", nearTimeToLive().toString());
+    }
     return settings;
   }
 
@@ -177,6 +224,7 @@ public final class AdoptedOptions {
     }
     CacheOptions.applyToBuilder(name, properties, builder, common);
     Set<String> own = new HashSet<>(NON_INHERITED_PROPERTIES);
+    own.removeAll(NEAR_PROPERTIES);
     if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
       own.remove("early-refresh");
     }

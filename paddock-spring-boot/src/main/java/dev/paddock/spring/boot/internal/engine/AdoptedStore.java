@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import dev.paddock.spring.boot.internal.connection.ReplicaReads;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
@@ -61,6 +62,7 @@ public final class AdoptedStore {
   private final Map<String, Set<CacheUsage>> usagesByCache = new ConcurrentHashMap<>();
   private final LazyStoreFactory storeFactory;
   private final Paddock paddock;
+  private final NearCaches nearCaches;
   private final boolean mayBeCluster;
   private final boolean hasDataSource;
   private final String timeoutAdvice;
@@ -92,6 +94,11 @@ public final class AdoptedStore {
     this.paddock =
         new AdoptedWording.StoreWording(timeoutAdvice)
             .applyWhileBuilding(builder.store(storeFactory)::build);
+    this.nearCaches =
+        new NearCaches(
+            () -> KeyTracker.of(route),
+            paddock.invalidator().environment(),
+            NearCaches.FREE_HEAP_BYTES);
     try {
       CacheOptions.cacheNames(properties)
           .forEach(
@@ -126,6 +133,16 @@ public final class AdoptedStore {
 
   public Paddock paddock() {
     return paddock;
+  }
+
+  public NearCaches nearCaches() {
+    return nearCaches;
+  }
+
+  /** Releases Paddock's extra connections while the application is stopped. */
+  public void setPaused(boolean paused) {
+    nearCaches.setPaused(paused);
+    route.setPaused(paused);
   }
 
   public FactoryRoute route() {
@@ -189,7 +206,7 @@ public final class AdoptedStore {
   private static @Nullable AdoptedCache withName(String name, @Nullable AdoptedCache cache) {
     return cache == null || cache.name().equals(name)
         ? cache
-        : new AdoptedCache(name, cache.engine(), cache.options());
+        : new AdoptedCache(name, cache.engine(), cache.options(), cache.nearCopies());
   }
 
   private @Nullable AdoptedCache getOrOpen(
@@ -237,7 +254,11 @@ public final class AdoptedStore {
           new AdoptedCache(
               name,
               wording.applyWhileBuilding(() -> RawValues.build(builder, options.confirmLoads())),
-              options);
+              options,
+              options.hasNearCache() && KeyTracker.whyUnsupported(route) == null
+                  ? nearCaches.add(name, options.nearMaxEntries(), options.nearTimeToLive())
+                  : null);
+      cache.writeSequencer().setWriteListener(nearCaches::drop);
       cache
           .coordinator()
           .configureOverload(
@@ -272,12 +293,14 @@ public final class AdoptedStore {
   public void closeInBackground() {
     if (!closed) {
       closed = true;
+      nearCaches.close();
       var unused = paddock.closeAsync().whenComplete((done, failure) -> route.close());
     }
   }
 
   public void close() {
     closed = true;
+    nearCaches.close();
     paddock.close();
     route.close();
   }

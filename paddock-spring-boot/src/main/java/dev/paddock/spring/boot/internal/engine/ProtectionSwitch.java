@@ -308,5 +308,8 @@ public final class ProtectionSwitch
             ? null
             : new BypassMode(
                 mode == ProtectionMode.OBSERVE ? engine.observeModeStats() : null, revokes));
+    if (mode != ProtectionMode.ON) {
+      store.nearCaches().dropCache(cache);
+    }
   }
 }

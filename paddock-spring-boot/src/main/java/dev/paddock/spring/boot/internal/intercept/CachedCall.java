@@ -109,11 +109,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             ? invoker
             : () -> new EvictingMethod(method, revocations).invoke(invoker);
     Runnable leave = CURRENT.setUntilRestored(null);
+    Runnable endRun = RUNNING.setUntilRestored(this);
     try {
       return observedLoad.isEmpty()
           ? body.invoke()
           : observedLoad.runAndCount(body, ReturnKind.of(method));
     } finally {
+      endRun.run();
       leave.run();
     }
   }

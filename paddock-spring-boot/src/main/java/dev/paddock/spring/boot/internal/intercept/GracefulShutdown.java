@@ -53,7 +53,7 @@ public final class GracefulShutdown implements SmartLifecycle {
   @Override
   public void start() {
     running = true;
-    ProtectionContext.adoptedStores(beans).forEach(store -> store.route().setPaused(false));
+    ProtectionContext.adoptedStores(beans).forEach(store -> store.setPaused(false));
     ProtectionContext.adoptedStores(beans).forEach(AdoptedStore::awaitConnection);
   }
 
@@ -65,7 +65,7 @@ public final class GracefulShutdown implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
-    ProtectionContext.adoptedStores(beans).forEach(store -> store.route().setPaused(true));
+    ProtectionContext.adoptedStores(beans).forEach(store -> store.setPaused(true));
     CompletableFuture<?>[] replays =
         ProtectionContext.engines(beans).stream()
             .map(engine -> ThreadUtils.callOrFailedFuture(() -> flushQueuedWrites(engine)))

@@ -103,6 +103,7 @@ final class IneffectiveProperties {
           verdicts.getOrDefault(name, cacheAsideNames.contains(name) ? Verdict.ADOPTED : null);
       checkSettingsSupported(own, verdict, false);
       checkEarlyRefresh(name, own, verdicts.get(name));
+      checkNearCache(name, own, verdicts.get(name));
       checkFirstCacheProperties(own, firstCacheByName.getOrDefault(name, name));
       warnings.addAll(new AdoptedOptions(name, properties).conflictWarnings());
     }
@@ -112,6 +113,7 @@ final class IneffectiveProperties {
           && CacheSettingsMap.environmentVariables(name, properties).stream()
               .noneMatch(each -> each.normalizedCacheName().equals(name))) {
         checkUnknownCacheName(name, known);
+        checkNearCache(name, perCacheSettings(name), null);
       }
     }
     for (EnvironmentVariable variable : CacheSettingsMap.environmentVariables(properties)) {
@@ -158,11 +160,7 @@ final class IneffectiveProperties {
 
   private void checkSettingsSupported(
       List<Setting> settings, @Nullable Verdict verdict, boolean defaults) {
-    boolean unknown =
-        verdict == null
-            || verdict.equals(Verdict.UNKNOWN)
-            || verdict.equals(Verdict.ADOPTED_OR_COORDINATED);
-    if (Verdict.NATIVE.equals(verdict) || (unknown && hasNativeManager)) {
+    if (Verdict.NATIVE.equals(verdict) || (isUnknown(verdict) && hasNativeManager)) {
       settings.stream()
           .filter(setting -> setting.value == PaddockProperties.Otherwise.RUN_METHOD)
           .forEach(setting -> warnings.add(setting.nameAsWritten + RUN_METHOD_MESSAGE));
@@ -172,7 +170,7 @@ final class IneffectiveProperties {
             !ON_OFF_PROPERTIES.contains(name)
                 && !name.equals("protection")
                 && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
-    if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasNativeManager)) {
+    if (mayBeAdopted(verdict)) {
       addWarnings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
       addWarnings(
           settings,
@@ -197,7 +195,7 @@ final class IneffectiveProperties {
           settings,
           Set.of("adopt", "protection", CONFIRM_LOADS_PROPERTY)::contains,
           "the cache belongs to Paddock's own manager");
-    } else if (verdict != null && !unknown) {
+    } else if (verdict != null && !isUnknown(verdict)) {
       addWarnings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
     }
   }
@@ -247,6 +245,36 @@ final class IneffectiveProperties {
     if (obstacle != null) {
       addWarnings(settings, property -> property.startsWith("early-refresh"), obstacle);
     }
+  }
+
+  private void checkNearCache(String name, List<Setting> settings, @Nullable Verdict verdict) {
+    if (settings.stream()
+        .noneMatch(each -> AdoptedOptions.NEAR_PROPERTIES.contains(each.property))) {
+      return;
+    }
+    String obstacle = null;
+    if (verdict == null && cacheAsideNames.contains(name)) {
+      obstacle = "a cache-aside always reads Redis";
+    } else if (mayBeAdopted(verdict)) {
+      obstacle = new AdoptedOptions(name, properties).whyNoNearCache();
+      if (obstacle == null) {
+        obstacle =
+            CacheExpiry.whyNoNearCache(Beans.existingSingletons(beans, CacheManager.class), name);
+      }
+    }
+    if (obstacle != null) {
+      addWarnings(settings, AdoptedOptions.NEAR_PROPERTIES::contains, obstacle);
+    }
+  }
+
+  private boolean mayBeAdopted(@Nullable Verdict verdict) {
+    return Verdict.ADOPTED.equals(verdict) || (isUnknown(verdict) && !hasNativeManager);
+  }
+
+  private static boolean isUnknown(@Nullable Verdict verdict) {
+    return verdict == null
+        || verdict.equals(Verdict.UNKNOWN)
+        || verdict.equals(Verdict.ADOPTED_OR_COORDINATED);
   }
 
   private void addWarnings(List<Setting> settings, Predicate<String> isIgnored, String reason) {

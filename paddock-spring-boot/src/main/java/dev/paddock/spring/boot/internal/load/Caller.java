@@ -23,6 +23,9 @@ public final class Caller {
     /** The call that the interceptor is serving on this thread, or null while the method runs. */
     ScopedThreadLocal<InterceptedCall> CURRENT = new ScopedThreadLocal<>();
 
+    /** The innermost call whose method is running on this thread, whatever kind of cache it has. */
+    ScopedThreadLocal<InterceptedCall> RUNNING = new ScopedThreadLocal<>();
+
     Caller caller();
   }
 

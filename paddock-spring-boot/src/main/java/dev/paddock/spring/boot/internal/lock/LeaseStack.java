@@ -30,6 +30,11 @@ public final class LeaseStack {
     return Optional.empty();
   }
 
+  /** Returns whether this thread runs under {@code @Leased}, a lock adapter or a lease's work. */
+  public static boolean isAnyLeaseHeld() {
+    return LeaseScope.isActive() || current().isPresent();
+  }
+
   /** Returns the leases that a call on this thread may share. */
   static List<SharedLease> heldLeases() {
     List<SharedLease> held =

@@ -73,9 +73,18 @@ final class MainDeliveryRoute implements DeliveryRoute {
 
   @Override
   public CompletionStage<?> send(Invalidation invalidation) {
-    return scriptlessDelivery != null && scriptlessDelivery.areScriptsRefused()
-        ? scriptlessDelivery.evict(invalidation.subject())
-        : invalidator().send(invalidation);
+    return thenDropNearCopies(
+        invalidation,
+        scriptlessDelivery != null && scriptlessDelivery.areScriptsRefused()
+            ? scriptlessDelivery.evict(invalidation.subject())
+            : invalidator().send(invalidation));
+  }
+
+  private CompletionStage<?> thenDropNearCopies(Invalidation key, CompletionStage<?> eviction) {
+    AdoptedStore store = adoptedStore;
+    return store == null
+        ? eviction
+        : eviction.whenComplete((done, failure) -> store.nearCaches().drop(key.subject()));
   }
 
   @Override
@@ -86,7 +95,8 @@ final class MainDeliveryRoute implements DeliveryRoute {
 
   @Override
   public CompletionStage<?> sendAfterLogging(Invalidation invalidation) {
-    return changeLog.sendInvalidation(invalidation, () -> send(invalidation));
+    return thenDropNearCopies(
+        invalidation, changeLog.sendInvalidation(invalidation, () -> send(invalidation)));
   }
 
   @Override
@@ -95,10 +105,14 @@ final class MainDeliveryRoute implements DeliveryRoute {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
     AdoptedRow row = AdoptedRow.fromPayload(payload);
-    if (relayRoute == null) {
-      row.deliverAgain(adoptedStore);
-    } else {
-      row.deliver(adoptedStore);
+    try {
+      if (relayRoute == null) {
+        row.deliverAgain(adoptedStore);
+      } else {
+        row.deliver(adoptedStore);
+      }
+    } finally {
+      adoptedStore.nearCaches().drop(row.range());
     }
   }
 

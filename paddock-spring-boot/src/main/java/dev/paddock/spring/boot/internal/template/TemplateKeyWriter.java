@@ -94,6 +94,7 @@ record TemplateKeyWriter<K, V>(
     if (holder == null && revoker().plainTemplateAndFactory()) {
       return false;
     }
+    revoker().store().nearCaches().suspendForUnseenWrite(revoker().cache().name(), ranges);
     if (!revokes) {
       return true;
     }

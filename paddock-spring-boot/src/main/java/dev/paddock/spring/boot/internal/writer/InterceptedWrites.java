@@ -92,7 +92,11 @@ final class InterceptedWrites {
                 // putIfAbsent cannot return the old value.
                 writes.evictAndConfirm(KeyRange.key(key));
               }
-              return call.proceed();
+              try {
+                return call.proceed();
+              } finally {
+                writer.store().nearCaches().drop(key);
+              }
             });
   }
 

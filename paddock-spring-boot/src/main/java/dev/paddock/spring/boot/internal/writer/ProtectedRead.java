@@ -38,7 +38,8 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
  * Serves one read of a protected cache. It sends the application's own read command, and reports
- * the reply to the lookup's {@link ReadObserver}. A hit usually needs no other command.
+ * the reply to the lookup's {@link ReadObserver}. A hit usually needs no other command, and a hit
+ * in the near cache needs none.
  */
 final class ProtectedRead {
   private final WriterBinding writer;
@@ -73,15 +74,40 @@ final class ProtectedRead {
     if (ActiveLoad.isReloadingKey(writerKey::id)) {
       return recordReply(observer, newReply(null, true));
     }
-    byte[] value =
-        recordReply(
-            observer,
-            newGuardedRead(observer, false)
-                .read(() -> readAfterPendingWrites(() -> (byte[]) proceedUnchecked(call))));
+    ReadObserver.Reply reply =
+        read(observer, false, hasTimeToIdle(call), () -> (byte[]) proceedUnchecked(call));
+    if (observer != null) {
+      observer.onReply(reply);
+    }
+    byte[] value = reply.trustedValue();
     if (value == null) {
       reportDeferredWrite(observer);
     }
     return value;
+  }
+
+  private static boolean hasTimeToIdle(MethodInvocation read) {
+    return read.getArguments().length > 2 && read.getArguments()[2] != null;
+  }
+
+  /** Reads the near cache or else Redis, and counts the read. */
+  private ReadObserver.Reply read(
+      @Nullable ReadObserver observer,
+      boolean sync,
+      boolean timeToIdle,
+      Supplier<byte @Nullable []> command) {
+    NearRead near = NearRead.start(writerKey, timeToIdle);
+    byte[] copy = near == null ? null : near.takeCopy();
+    if (copy != null) {
+      return newReply(copy, true);
+    }
+    ReadObserver.Reply reply =
+        newGuardedRead(observer, sync).read(() -> readAfterPendingWrites(command));
+    byte[] value = recordReply(null, reply);
+    if (near != null) {
+      near.onReply(value);
+    }
+    return reply;
   }
 
   private void reportDeferredWrite(@Nullable ReadObserver observer) {
@@ -129,7 +155,19 @@ final class ProtectedRead {
       return CompletableFuture.<byte @Nullable []>completedFuture(
           recordReply(observer, newReply(null, true)));
     }
-    return newGuardedRead(observer, false).readAsync(() -> retrieve(observer, call));
+    NearRead near = NearRead.start(writerKey, hasTimeToIdle(call));
+    byte[] copy = near == null ? null : near.takeCopy();
+    if (copy != null) {
+      if (observer != null) {
+        observer.onReply(newReply(copy, true));
+      }
+      return completedFuture(copy);
+    }
+    CompletableFuture<?> reply =
+        newGuardedRead(observer, false).readAsync(() -> retrieve(observer, call));
+    return near == null
+        ? reply
+        : reply.whenComplete((value, failure) -> near.onReply((byte[]) value));
   }
 
   private CompletableFuture<?> retrieve(@Nullable ReadObserver observer, MethodInvocation call) {
@@ -160,7 +198,7 @@ final class ProtectedRead {
 
   /** Records a reply and returns its value. If the value may be stale, returns null instead. */
   private byte @Nullable [] recordReply(@Nullable ReadObserver observer, ReadObserver.Reply reply) {
-    byte[] value = reply.outcome() == ReadOutcome.SUCCEEDED ? reply.value() : null;
+    byte[] value = reply.trustedValue();
     cache.coordinator().onRead(key, value != null);
     if (observer != null) {
       observer.onReply(reply);
@@ -181,8 +219,8 @@ final class ProtectedRead {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      miss = newGuardedRead(observer, true).read(() -> readAfterPendingWrites(command));
-      if (recordReply(null, miss) != null) {
+      miss = read(observer, true, timeToIdle, command);
+      if (miss.trustedValue() != null) {
         if (observer != null) {
           observer.recordSyncReply(miss);
         }

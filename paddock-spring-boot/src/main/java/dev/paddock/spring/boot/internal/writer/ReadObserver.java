@@ -36,6 +36,11 @@ public final class ReadObserver {
   /** The outcome of one read from Redis. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey writerKey, byte @Nullable [] value, ReadOutcome outcome) {
+    /** Returns the value, or null if it may be stale. */
+    byte @Nullable [] trustedValue() {
+      return outcome == ReadOutcome.SUCCEEDED ? value : null;
+    }
+
     /**
      * If this read failed, tells the circuit breaker that the caller ignored the error and is
      * loading the value. The breaker then knows that it can safely make later reads fail fast.

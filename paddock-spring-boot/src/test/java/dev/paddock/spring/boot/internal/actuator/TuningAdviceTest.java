@@ -33,6 +33,7 @@ final class TuningAdviceTest {
             new ReportStats(
                 10_000,
                 9_000,
+                0,
                 100,
                 100 * loadTime.toNanos(),
                 avoided,

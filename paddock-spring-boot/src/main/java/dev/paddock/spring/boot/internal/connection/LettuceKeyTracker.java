@@ -1,0 +1,146 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.TrackingArgs;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.push.PushMessage;
+import io.lettuce.core.codec.ByteArrayCodec;
+import io.lettuce.core.protocol.ProtocolVersion;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStringCommands.SetOption;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.types.Expiration;
+import org.springframework.data.redis.util.ByteUtils;
+
+/** Tracks keys through the application's Lettuce client, with its address, login and TLS. */
+final class LettuceKeyTracker implements KeyTracker {
+  private static final Expiration ECHO_EXPIRATION = Expiration.seconds(60);
+
+  private final FactoryRoute route;
+  private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
+  private volatile Runnable closeConnection = () -> {};
+  private volatile boolean closed;
+
+  LettuceKeyTracker(FactoryRoute route) {
+    this.route = route;
+  }
+
+  static boolean isLimitedToResp2(RedisConnectionFactory factory) {
+    return unwrap(factory)
+        .getClientConfiguration()
+        .getClientOptions()
+        .filter(options -> options.getConfiguredProtocolVersion() == ProtocolVersion.RESP2)
+        .isPresent();
+  }
+
+  private static LettuceConnectionFactory unwrap(RedisConnectionFactory factory) {
+    return (LettuceConnectionFactory) SpringInternals.unwrapProxy(factory);
+  }
+
+  @Override
+  public CompletableFuture<?> open(Consumer<KeyRange> onChange, Runnable onDisconnect) {
+    return route.submitTask(() -> connect(onChange, onDisconnect));
+  }
+
+  private void connect(Consumer<KeyRange> onChange, Runnable onDisconnect) {
+    RedisClient client = (RedisClient) unwrap(route.factory()).getRequiredNativeClient();
+    StatefulRedisConnection<byte[], byte[]> opened;
+    try {
+      opened = client.connect(ByteArrayCodec.INSTANCE);
+    } catch (RedisException e) {
+      // Leave out the message, because a server's reply to a login can repeat the password.
+      throw new IllegalStateException("could not connect (" + e.getClass().getSimpleName() + ")");
+    }
+    DisconnectListener listener = new DisconnectListener(opened, onDisconnect);
+    client.addListener(listener);
+    opened.addListener(message -> reportChanges(message, onChange));
+    connection = opened;
+    closeConnection =
+        () -> {
+          client.removeListener(listener);
+          if (!((RedisChannelHandler<?, ?>) opened).isClosed()) {
+            var unused = opened.closeAsync();
+          }
+        };
+    if (closed) {
+      close();
+    }
+    try {
+      opened.sync().clientTracking(TrackingArgs.Builder.enabled());
+    } catch (RedisCommandExecutionException e) {
+      throw new IllegalStateException("Redis refused CLIENT TRACKING (" + e.getMessage() + ")");
+    }
+  }
+
+  private static void reportChanges(PushMessage message, Consumer<KeyRange> onChange) {
+    if (!message.getType().equals("invalidate")) {
+      return;
+    }
+    if (message.getContent().get(1) instanceof List<?> keys && !keys.isEmpty()) {
+      keys.forEach(key -> onChange.accept(KeyRange.key(ByteUtils.getBytes((ByteBuffer) key))));
+    } else {
+      onChange.accept(KeyRange.ALL);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Long> watch(KeyRange key) {
+    try {
+      return requireNonNull(connection).async().pttl(key.bytes()).toCompletableFuture();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  @Override
+  @SuppressWarnings({"deprecation", "removal"}) // Only this SET exists in every supported version.
+  public CompletableFuture<?> writeEcho(KeyRange key) {
+    return route.submitTask(
+        () -> {
+          try (RedisConnection shared = route.factory().getConnection()) {
+            shared
+                .stringCommands()
+                .set(key.bytes(), new byte[0], ECHO_EXPIRATION, SetOption.upsert());
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    closeConnection.run();
+  }
+
+  /** Listens on the client, because old versions of Lettuce have no listener per connection. */
+  private record DisconnectListener(Object connection, Runnable onDisconnect)
+      implements RedisConnectionStateListener {
+    @Override
+    public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
+      if (connection.equals(handler)) {
+        onDisconnect.run();
+      }
+    }
+
+    @Override
+    public void onRedisExceptionCaught(RedisChannelHandler<?, ?> handler, Throwable cause) {}
+  }
+}

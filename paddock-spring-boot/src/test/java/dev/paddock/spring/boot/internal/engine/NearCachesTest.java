@@ -1,0 +1,380 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+
+package dev.paddock.spring.boot.internal.engine;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.connection.KeyTracker;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** The near cache's timing and limits, in virtual time against a model of client tracking. */
+final class NearCachesTest {
+  private static final long BUDGET_BYTES = 10_000;
+  private static final KeyRange KEY = key("a");
+
+  private final VirtualEnvironment environment = new VirtualEnvironment(1);
+  private final AtomicLong freeBytes = new AtomicLong(BUDGET_BYTES);
+  private final List<Connection> connections = new ArrayList<>();
+  private final Map<KeyRange, String> values = new HashMap<>();
+  private final Map<KeyRange, Long> expiryNanos = new HashMap<>();
+  private final NearCaches caches = new NearCaches(Connection::new, environment, freeBytes);
+  private final NearCopies copies = caches.add("books", 3, ofMinutes(1));
+  private boolean refusesTracking;
+  private boolean applicationConnectionHangs;
+  private int echoWrites;
+  private int redisReads;
+
+  /** Delivers replies and reports in order, after a delay. */
+  private final class Connection implements KeyTracker {
+    final Set<KeyRange> watched = new HashSet<>();
+    Consumer<KeyRange> onChange;
+    Runnable onDisconnect;
+    long delayNanos = 1_000;
+    long lastDeliveryNanos = environment.nanoTime();
+    boolean silent;
+    boolean closed;
+
+    @Override
+    public CompletableFuture<?> open(Consumer<KeyRange> onChange, Runnable onDisconnect) {
+      this.onChange = onChange;
+      this.onDisconnect = onDisconnect;
+      connections.add(this);
+      return refusesTracking
+          ? CompletableFuture.failedFuture(new IllegalStateException("refused"))
+          : CompletableFuture.completedFuture(true);
+    }
+
+    void deliver(Runnable message) {
+      long now = environment.nanoTime();
+      long nanos = Math.max(delayNanos, lastDeliveryNanos - now + 1);
+      lastDeliveryNanos = now + nanos;
+      if (!silent && !closed) {
+        environment.schedule(message, nanos);
+      }
+    }
+
+    @Override
+    public CompletableFuture<Long> watch(KeyRange key) {
+      watched.add(key);
+      long millisLeft =
+          get(key) == null
+              ? -2
+              : expiryNanos.containsKey(key)
+                  ? (expiryNanos.get(key) - environment.nanoTime()) / 1_000_000
+                  : -1;
+      CompletableFuture<Long> reply = new CompletableFuture<>();
+      deliver(() -> reply.complete(millisLeft));
+      return reply;
+    }
+
+    @Override
+    public CompletableFuture<?> writeEcho(KeyRange key) {
+      echoWrites++;
+      if (applicationConnectionHangs) {
+        return new CompletableFuture<>();
+      }
+      set(key, "");
+      return CompletableFuture.completedFuture(true);
+    }
+
+    @Override
+    public void close() {
+      closed = true;
+    }
+  }
+
+  private static KeyRange key(String text) {
+    return new KeyRange(text, false);
+  }
+
+  private Connection connection() {
+    return connections.get(connections.size() - 1);
+  }
+
+  /** Expires keys without a report, as a busy Redis does for minutes. */
+  private String get(KeyRange key) {
+    Long expiry = expiryNanos.get(key);
+    return expiry != null && environment.nanoTime() - expiry >= 0 ? null : values.get(key);
+  }
+
+  private void set(KeyRange key, String value) {
+    values.put(key, value);
+    expiryNanos.remove(key);
+    for (Connection each : connections) {
+      if (each.watched.remove(key)) {
+        each.deliver(() -> each.onChange.accept(key));
+      }
+    }
+  }
+
+  private void flush() {
+    values.clear();
+    for (Connection each : connections) {
+      each.watched.clear();
+      each.deliver(() -> each.onChange.accept(KeyRange.ALL));
+    }
+  }
+
+  private String read(KeyRange key) {
+    return read(key, 0);
+  }
+
+  /** Reads a key. The near cache gets a reply from Redis only after the given delay. */
+  private String read(KeyRange key, long replyDelayNanos) {
+    NearCopies.Entry entry = copies.find(key);
+    if (entry != null && entry.value() != null) {
+      return new String(entry.value(), UTF_8);
+    }
+    redisReads++;
+    String value = get(key);
+    if (value != null) {
+      environment.schedule(
+          () -> copies.onHitInRedis(key, entry, value.getBytes(UTF_8)), replyDelayNanos);
+    }
+    return value;
+  }
+
+  private void keepReading(Duration time, KeyRange... keys) {
+    for (long millis = 0; millis < time.toMillis(); millis += 10) {
+      List.of(keys).forEach(this::read);
+      environment.advance(ofMillis(10));
+    }
+  }
+
+  private void warmUp(KeyRange... keys) {
+    List.of(keys).forEach(key -> set(key, "old"));
+    keepReading(ofMillis(50), keys);
+  }
+
+  private boolean isCopied(KeyRange key) {
+    int before = redisReads;
+    read(key);
+    return redisReads == before;
+  }
+
+  @Test
+  void echoes_areSentFourTimesASecondAndOnlyWhileReadsCome() {
+    environment.advance(ofMinutes(1));
+    assertThat(connections).isEmpty();
+
+    set(KEY, "old");
+    keepReading(ofSeconds(10), KEY);
+    environment.advance(ofSeconds(30));
+
+    assertThat(echoWrites).isEqualTo(40);
+    assertThat(redisReads).as("before the echo, to watch, and to copy").isEqualTo(3);
+    assertThat(isCopied(KEY)).as("served without a recent echo").isFalse();
+    environment.advance(ofMillis(1));
+    assertThat(isCopied(KEY)).isTrue();
+    assertThat(connections).hasSize(1);
+  }
+
+  @Test
+  void silentConnection_servesForOneSecondAndIsReplacedAfterFive() {
+    warmUp(KEY);
+    connection().silent = true;
+    set(KEY, "new");
+
+    keepReading(ofMillis(900), KEY);
+    assertThat(read(KEY)).isEqualTo("old");
+    keepReading(ofMillis(100), KEY);
+    assertThat(read(KEY)).isEqualTo("new");
+
+    keepReading(ofSeconds(5), KEY);
+    assertThat(connections).extracting(each -> each.closed).containsExactly(true, false);
+    assertThat(isCopied(KEY)).isTrue();
+    assertThat(read(KEY)).isEqualTo("new");
+  }
+
+  @Test
+  void refusedTracking_backsOffToThirtySecondsAndKeepsNoCopy() {
+    refusesTracking = true;
+    set(KEY, "old");
+
+    keepReading(ofMinutes(5), KEY);
+
+    assertThat(redisReads).isEqualTo(30_000);
+    assertThat(connections).hasSizeBetween(15, 26).allMatch(each -> each.closed);
+    refusesTracking = false;
+    keepReading(ofSeconds(31), KEY);
+    assertThat(isCopied(KEY)).isTrue();
+  }
+
+  @Test
+  void hungApplicationConnection_getsNoSecondEcho() {
+    warmUp(KEY);
+    applicationConnectionHangs = true;
+    echoWrites = 0;
+
+    keepReading(ofMinutes(1), KEY);
+
+    assertThat(echoWrites).isEqualTo(1);
+    assertThat(isCopied(KEY)).isFalse();
+  }
+
+  @Test
+  void flushDuringAnEcho_keepsTheConnection() {
+    warmUp(KEY);
+    connection().delayNanos = ofMillis(100).toNanos();
+    environment.advance(ofMillis(250));
+    read(KEY);
+    environment.advance(ofMillis(50));
+    flush();
+    set(KEY, "new");
+
+    keepReading(ofSeconds(10), KEY);
+
+    assertThat(connections).hasSize(1);
+    assertThat(isCopied(KEY)).isTrue();
+  }
+
+  @Test
+  void copy_endsWithItsKeyOrAfterTheNearTimeToLive() {
+    KeyRange expiring = key("b");
+    set(KEY, "old");
+    set(expiring, "old");
+    expiryNanos.put(expiring, environment.nanoTime() + ofSeconds(10).toNanos());
+
+    keepReading(ofMillis(9_990), KEY, expiring);
+    assertThat(isCopied(expiring)).isTrue();
+    environment.advance(ofMillis(10));
+    assertThat(read(expiring)).isNull();
+
+    values.put(KEY, "changed without a report");
+    keepReading(ofSeconds(49), KEY);
+    assertThat(read(KEY)).isEqualTo("old");
+    keepReading(ofSeconds(2), KEY);
+    assertThat(read(KEY)).isEqualTo("changed without a report");
+  }
+
+  @Test
+  void fullMap_takesNoNewKeyUntilCopiesExpire() {
+    KeyRange fourth = key("d");
+    warmUp(KEY, key("b"), key("c"), fourth);
+    assertThat(isCopied(KEY)).isTrue();
+    assertThat(isCopied(fourth)).isFalse();
+
+    keepReading(ofSeconds(62), fourth);
+
+    assertThat(isCopied(fourth)).isTrue();
+  }
+
+  @Test
+  void heapBudget_refusesALargeValueAndIsReturnedAtClose() {
+    KeyRange large = key("b");
+    set(KEY, "x".repeat(6_000));
+    set(large, "x".repeat(6_000));
+    keepReading(ofMillis(50), KEY, large);
+    assertThat(isCopied(KEY)).isTrue();
+    assertThat(isCopied(large)).isFalse();
+
+    caches.close();
+    keepReading(ofSeconds(1), KEY);
+
+    assertThat(freeBytes).hasValue(BUDGET_BYTES);
+    assertThat(connections).singleElement().matches(each -> each.closed);
+  }
+
+  @Test
+  void pause_closesTheConnectionUntilResumed() {
+    warmUp(KEY);
+
+    caches.setPaused(true);
+    keepReading(ofSeconds(1), KEY);
+    assertThat(connections).singleElement().matches(each -> each.closed);
+    assertThat(isCopied(KEY)).isFalse();
+
+    caches.setPaused(false);
+    keepReading(ofMillis(50), KEY);
+    assertThat(isCopied(KEY)).isTrue();
+  }
+
+  @Test
+  void writeWhoseEndIsUnseen_suspendsOnlyTheCacheOfItsKeyForAMinute() {
+    warmUp(KEY);
+    caches.suspendForUnseenWrite("users", List.of(key("other")));
+    assertThat(isCopied(KEY)).isTrue();
+
+    caches.suspendForUnseenWrite("users", List.of(KEY));
+    keepReading(ofSeconds(59), KEY);
+    assertThat(isCopied(KEY)).isFalse();
+    keepReading(ofSeconds(2), KEY);
+    assertThat(isCopied(KEY)).isTrue();
+  }
+
+  @Test
+  void randomFaults_noReadIsOlderThanASecondOrThanAnOwnWrite() {
+    long seed = Long.getLong("paddock.near.seed", 1);
+    Random random = new Random(seed);
+    Map<KeyRange, String> current = new HashMap<>();
+    Map<String, Long> servableUntil = new HashMap<>();
+    long second = ofSeconds(1).toNanos();
+    int reads = 0;
+    warmUp(KEY);
+    flush();
+    servableUntil.put("old", environment.nanoTime() + second);
+    for (int step = 0; step < 300_000; step++) {
+      KeyRange key = key("k" + random.nextInt(4));
+      long now = environment.nanoTime();
+      int action = random.nextInt(10_000);
+      if (action < 300) {
+        String value = key.text() + " version " + step;
+        servableUntil.merge(String.valueOf(current.put(key, value)), now + second, Math::min);
+        set(key, value);
+        if (action < 100) {
+          caches.drop(key);
+          servableUntil.replaceAll((old, until) -> old.startsWith(key.text()) ? now : until);
+          servableUntil.values().removeIf(until -> until - now <= 0);
+        } else if (action < 150) {
+          long expiry = now + random.nextLong(2 * second);
+          expiryNanos.put(key, expiry);
+          servableUntil.put(value, expiry);
+        }
+      } else if (action < 310) {
+        current.values().forEach(value -> servableUntil.merge(value, now + second, Math::min));
+        current.clear();
+        flush();
+      } else if (action < 313) {
+        connection().silent = true;
+      } else if (action < 316) {
+        connection().onDisconnect.run();
+      } else if (action < 340) {
+        connection().delayNanos = random.nextInt(5) == 0 ? random.nextLong(3 * second) : 1_000;
+      } else {
+        reads++;
+        String value = read(key, random.nextLong(second / 10));
+        if (value != null && !value.equals(get(key))) {
+          assertThat(servableUntil.getOrDefault(value, now) - now)
+              .as("time left for %s at step %s of seed %s", value, step, seed)
+              .isPositive();
+        }
+      }
+      environment.advance(Duration.ofNanos(random.nextLong(second / 100)));
+    }
+
+    assertThat(redisReads).as("reads that reached Redis").isLessThan(reads * 9 / 10);
+    caches.close();
+    environment.advance(ofSeconds(10));
+    assertThat(freeBytes).hasValue(BUDGET_BYTES);
+  }
+}
