@@ -92,9 +92,9 @@ final class AnnotatedReader implements StoringReader {
     this(uri, ttl, options, withPaddock ? List.of(PaddockAutoConfiguration.class) : List.of());
   }
 
-  static AnnotatedReader withProtection(String uri, String mode) {
+  static AnnotatedReader withOption(String uri, String name, String value) {
     return new AnnotatedReader(
-        uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of("protection", mode));
+        uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of(name, value));
   }
 
   static AnnotatedReader withMinimalWriter(String uri) {

@@ -60,6 +60,8 @@ enum Benchmark {
       "spring-cost",
       "CPU and allocation per call, puts, evictions, misses against a minimal writer"),
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
+  SPRING_NEAR(
+      "spring-near", "hits and CPU-bound traffic with a near cache, against RedisCacheManager"),
   SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often"),
   SPRING_DELETE("spring-delete", "old values that stay after deletes by another client"),
   /** Measures the hits and 1 ms misses of {@link SpringMisses} on unprotected caches. */
@@ -137,6 +139,7 @@ enum Benchmark {
       case SPRING -> SpringAdoption.measure(testbed);
       case SPRING_MISS, SPRING_COST -> testbed.springCostResults(this);
       case SPRING_MIX -> SpringMix.measure(testbed);
+      case SPRING_NEAR -> SpringMix.measureWithNearCache(testbed);
       case SPRING_CLEAR -> SpringClears.measure(testbed);
       case SPRING_DELETE -> SpringDeletes.measure(testbed);
       case SPRING_OBSERVE -> SpringMisses.measureUnprotected(testbed);

@@ -37,6 +37,8 @@ enum Contender {
   ADOPTED,
   /** Like {@link #ADOPTED}, with early refresh. */
   ADOPTED_REFRESHING,
+  /** Like {@link #ADOPTED}, with {@code near-max-entries=10000}. */
+  ADOPTED_NEAR,
   /** Like {@link #ADOPTED}, with {@code protection=observe}. */
   OBSERVED,
   /** Like {@link #ADOPTED}, with {@code protection=off}. */

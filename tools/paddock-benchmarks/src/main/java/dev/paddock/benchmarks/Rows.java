@@ -139,6 +139,10 @@ final class Rows {
       registerRow(Benchmark.SPRING_MIX, "CPU-bound, CPU per call", "us", null);
   static final Row MIX_ADDED_CPU =
       registerRow(Benchmark.SPRING_MIX, "CPU-bound, added CPU per call", "us", null);
+  static final Row NEAR_HIT =
+      registerRow(Benchmark.SPRING_NEAR, "hit, 16 threads", "/s", ratioAtLeast(4));
+  static final Row NEAR_MIX =
+      registerRow(Benchmark.SPRING_NEAR, "CPU-bound, kept warm", "/s", ratioAtLeast(1.1));
   static final Row OBSERVED_HIT =
       registerRow(Benchmark.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
   static final Row UNPROTECTED_HIT =

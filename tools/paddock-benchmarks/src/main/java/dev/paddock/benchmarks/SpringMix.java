@@ -41,6 +41,41 @@ final class SpringMix {
     }
   }
 
+  static List<ResultLine> measureWithNearCache(Testbed testbed)
+      throws IOException, InterruptedException {
+    try (WorkerProcess worker = testbed.startWorker()) {
+      SpringAdoption.warmUp(testbed, worker, Contender.ADOPTED_NEAR);
+      Pairs hits =
+          Throughput.compare(
+              testbed, worker, Contender.ADOPTED_NEAR, Contender.PLAIN_SPRING, 16, false);
+      SpringMix run = new SpringMix(testbed, worker);
+      run.resetCache();
+      run.compareKeptWarm(3 * testbed.scale().fillPairs());
+      Pairs mix = run.compareKeptWarm(testbed.scale().samples() * testbed.scale().fillPairs());
+      return List.of(Rows.NEAR_HIT.of(hits), Rows.NEAR_MIX.of(mix));
+    } finally {
+      testbed.server().console().command("FLUSHALL");
+    }
+  }
+
+  /**
+   * Leaves the cache as it is between samples, because a reset would drop the near cache's copies.
+   * Each sample has its own seed, so that it does not find the other side's new keys cached.
+   */
+  private Pairs compareKeptWarm(int pairs) throws InterruptedException {
+    Pairs rates = new Pairs();
+    for (int i = 0; i < pairs; i++) {
+      double ours = rateWithNewSeed(Contender.ADOPTED_NEAR);
+      rates.add(ours, rateWithNewSeed(Contender.PLAIN_SPRING));
+    }
+    return rates;
+  }
+
+  private double rateWithNewSeed(Contender contender) throws InterruptedException {
+    seed++;
+    return calls * 1e9 / runCalls(Mix.CPU_BOUND, contender).nanos();
+  }
+
   private List<ResultLine> compare(Mix mix, int pairs) throws InterruptedException {
     testbed.log("  " + mix.label());
     Pairs rates = new Pairs();
@@ -66,6 +101,10 @@ final class SpringMix {
 
   private Reply.MixResult sample(Mix mix, Contender contender) throws InterruptedException {
     resetCache();
+    return runCalls(mix, contender);
+  }
+
+  private Reply.MixResult runCalls(Mix mix, Contender contender) throws InterruptedException {
     worker.send(new Request.MixedCalls(contender, mix, calls, seed));
     return worker.await(Reply.MixResult.class, Testbed.TIMEOUT);
   }

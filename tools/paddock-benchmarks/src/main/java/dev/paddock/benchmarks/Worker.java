@@ -103,8 +103,9 @@ final class Worker implements AutoCloseable {
               true,
               Duration.ofMillis(LuaScript.TTL_MILLIS),
               SpringRefresh.REFRESH_NEAR_EXPIRY);
-      case OBSERVED -> AnnotatedReader.withProtection(uri, "observe");
-      case UNPROTECTED -> AnnotatedReader.withProtection(uri, "off");
+      case ADOPTED_NEAR -> AnnotatedReader.withOption(uri, "near-max-entries", "10000");
+      case OBSERVED -> AnnotatedReader.withOption(uri, "protection", "observe");
+      case UNPROTECTED -> AnnotatedReader.withOption(uri, "protection", "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);
       case REDISSON -> new RedissonReader(uri);
       case REDISSON_NEAR -> new RedissonNearReader(uri);

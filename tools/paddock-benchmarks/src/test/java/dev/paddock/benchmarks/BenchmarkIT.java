@@ -204,6 +204,15 @@ final class BenchmarkIT {
   }
 
   @Test
+  void springNear_measuresHitsAndTheMix() {
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_NEAR));
+
+    for (String row : List.of("hit, 16 threads", "CPU-bound, kept warm")) {
+      assertThat(line(report, "spring-near", row).get("ratio").asDouble()).isPositive().isFinite();
+    }
+  }
+
+  @Test
   void springMix_findsItsKeysCached_andMeasuresEveryVariant() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MIX));
 
