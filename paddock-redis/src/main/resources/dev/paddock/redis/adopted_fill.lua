@@ -8,29 +8,32 @@
 -- ARGV[1]    The owner, epoch and seq that GET_OR_ACQUIRE gave this load (see common.lua).
 -- ARGV[2]    The value.
 -- ARGV[3]    The value's TTL in ms, without leading zeros. 0 means no expiry, and "-" deletes the
---            key.
+--            cached value instead of storing one.
 -- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
--- ARGV[5]    Optional. A letter that says what to leave in the lease key (see RECEIPT below),
---            followed by its TTL in ms, without leading zeros.
--- Reply      The status and the server time, as in fill.lua.
+-- ARGV[5]    Optional. The letter R, W or U, followed by a TTL in ms without leading zeros. They
+--            say what replaces the lease record afterwards, and for how long (see RECEIPT below).
+-- Reply      The status and the server time, as in fill.lua. The status is also INVALIDATED if a
+--            client without Paddock has written or deleted the value during the load.
 -- Invariant  The value is stored only if the lease record still has this load's epoch, and it
 --            replaces only the value whose SHA-1 is in the record. It never replaces a value from a
 --            later load of the same epoch. Once the lease holder's load has evicted or written the
 --            key itself, no other load may store. If the record expects a value that has been
 --            deleted, nothing is stored. An early refresh does not replace a value whose expiry has
 --            been changed. An unconfirmed value is never published.
+-- Fields     Names such as GRANT.first are not globals. The client replaces them with positions in
+--            the lease record (see lease_record.lua).
 --
 -- The life of a receipt
 --
--- 1. The lease holder stores the value and replaces the lease record with a receipt: a single digit
---    that expires before the value.
+-- 1. The lease holder stores the value. If ARGV[5] asks for it, the lease record is replaced with a
+--    receipt: a single digit that expires before the value.
 -- 2. An eviction through Paddock deletes both keys. Any other delete leaves the receipt behind, so
 --    GET_OR_ACQUIRE finds it without the value, and notes that the next load follows a delete.
 -- 3. A second delete during that load would leave no trace, because the value is already missing.
 --    So the result is stored as unconfirmed: the record keeps its SHA-1, and no waiting client gets
 --    it.
--- 4. A client that has missed asks again, and is granted a confirming load. The value exists during
---    that load, so a delete would be noticed.
+-- 4. A client that has had a cache miss calls GET_OR_ACQUIRE, and is granted a lease to confirm the
+--    value by loading it again. The value exists during that load, so a delete would be noticed.
 -- 5. If the value is still there, the confirming load replaces it and leaves a receipt, as in step
 --    1. Otherwise its result is refused, and it leaves a receipt without a value, as in step 2.
 --
@@ -52,16 +55,17 @@ local deletes, unconfirmed = ttl == '-', leave_kind == UNCONFIRMED
 local record_text = redis.pcall('GET', lease_key)
 
 -- If Paddock cannot write the application's key itself, it leases a stand-in, called a signal key.
--- Several tenants can share one signal key while each loads its own value. This is true if another
--- of their loads may be running, which must still be allowed to finish.
+-- Several tenants of an application can share one signal key while each loads its own value. This
+-- flag is true for a signal key on which another tenant's load may be running. That load must still
+-- be allowed to finish.
 local is_shared_signal = sub(value_key, 1, 19) == 'pdk:adopted:signal:'
   and type(record_text) == 'string'
   and (sub(record_text, SEQ.first, SEQ.last) ~= '0000000001'
     or sub(record_text, AWAITED.first, AWAITED.last) == '1')
 
 -- Fast path: this load still holds the lease, nobody is waiting, and SET NX finds no value. The
--- length check excludes early refreshes and keys that have had a receipt, whose records have more
--- fields.
+-- length check excludes records that have an EXPIRY field, such as those of early refreshes and of
+-- keys that have had a receipt.
 if type(record_text) == 'string' and sub(record_text, GRANT.first, GRANT.last) == grant
   and sub(record_text, AWAITED.first, AWAITED.last) == '0'
   and #record_text < EXPIRY.last and not (deletes or is_shared_signal or unconfirmed) then
@@ -82,7 +86,7 @@ end
 
 --#include rules.lua
 
--- These are the other two values of the record's DOUBT field. doubt_of in rules.lua explains them.
+-- Besides UNCONFIRMED, the record's DOUBT field can have these values (see doubt_of in rules.lua).
 local AFTER_DELETE, NO_DOUBT = 'D', '-'
 
 local owner, epoch = sub(grant, OWNER.first, OWNER.last), sub(grant, EPOCH.first, EPOCH.last)
@@ -101,8 +105,8 @@ local confirms = parse_number(sub(record.text, CONFIRMS.first, CONFIRMS.last)) o
 -- 0.
 local leave_ttl = parse_number(leave_ttl_digits) or 0
 
--- Returns the count of consecutive confirming loads to record with a value that needs no
--- confirming.
+-- Returns the count of consecutive confirming loads that goes into the receipt or the lease record
+-- when the stored value does not have to be confirmed.
 local function confirms_to_keep()
   if doubt == NO_DOUBT then
     -- The count is already up to date: either GET_OR_ACQUIRE has reset it, or an earlier load has
@@ -117,8 +121,9 @@ local function confirms_to_keep()
 end
 
 -- Deletes the lease record, so that no running load can store its result, and notifies waiting
--- clients. A non-empty replacement is written to the lease key, and must expire before the value
--- does. If millis_left is not given, the value's remaining time is taken from the record.
+-- clients. If the replacement is not empty and ARGV[5] has a TTL, the replacement is written to the
+-- lease key. It expires after that TTL or after millis_left, whichever is shorter, so that it does
+-- not outlive the value. millis_left defaults to the time until the record's EXPIRY.
 local function end_epoch(replacement, millis_left)
   -- Delete first: a full Redis can refuse only a script's first write, and never refuses a DEL.
   write('DEL', lease_key)

@@ -8,11 +8,13 @@
 -- ARGV[1]    The owner ID of that load.
 -- ARGV[2]    The SHA-1 of the value that the load is writing, or empty for an eviction.
 -- ARGV[3]    The epoch of that load (see common.lua).
--- Reply      KEPT if the lease record still exists, and otherwise DELETED.
--- Invariant  A record that is kept is marked as exclusive, so it accepts only this owner's result.
---            That stops clients that load under this lease's epoch and seq without holding it.
---            Older Paddock versions ignore the mark, so the record is kept only if this was its
---            first lease.
+-- Reply      KEPT if the record has this epoch and seq 1, and now accepts only this load's result.
+--            Otherwise DELETED: the record is gone, and no running load can store its result.
+-- Invariant  A record that is kept is marked as exclusive. The mark stops clients that did not wait
+--            for the lease, and are loading with the holder's epoch and seq. Older Paddock versions
+--            ignore the mark, so a record is never kept once a second load was granted.
+-- Fields     Names such as EPOCH.first are not globals. The client replaces them with positions in
+--            the lease record (see lease_record.lua).
 
 -- These are placeholders for the lease record's optional fields, from DIGEST to TALLY.
 local EMPTY_FIELDS = ' ---------------------------------------- 0000000000'

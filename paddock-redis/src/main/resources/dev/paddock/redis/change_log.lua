@@ -10,15 +10,17 @@
 --                        failover.
 --            checked     When those IDs were last compared with INFO.
 --            process     The ID from process.lua if INFO is denied, and otherwise empty.
---            SUBJECT     The time of the subject's last change, its writer, and the time of the
---                        last change by a different writer.
+--            SUBJECT     One field per subject, named by its ID: the time of its last change, the
+--                        writer of that change, and the time of the last change by another writer.
 --            #N          Slot N of a ring buffer that lists the changes in order.
 --            position    The slot that was written last.
--- ARGV[i]    One request each: R to record a change or Q to query, then the subject and the writer.
---            A writer of all zeros is anonymous. Recording a subject of all zeros changes all
---            subjects.
--- Reply      The server time and then one time for each request, in 16 digits each. No other writer
---            had recorded a change of the request's subject after that time.
+-- ARGV[i]    One request each, without spaces: R to record a change or Q to query, then the subject
+--            and the writer. A writer of all zeros is anonymous, and never counts as the same
+--            writer as before. Recording a subject of all zeros counts as a change of every
+--            subject.
+-- Reply      One string of 16-digit numbers, without a status or spaces: the server time, and then
+--            one time for each request. That is the latest time at which another writer may have
+--            changed the request's subject, so it is never earlier than "since".
 -- Invariant  Every change that the log has lost or dropped happened no later than "since". The log
 --            holds a bounded number of subjects. The script also works when Redis is out of memory.
 
@@ -32,7 +34,8 @@ local CAPACITY, TTL_MILLIS, CHECK_INTERVAL_MICROS = 16384, 3600000, 250000
 local ZERO = '0000000000000000'
 local now_micros = clock[1] * 1000000 + clock[2]
 
--- In this script, sub(x, 1) returns x unchanged. It shows ScriptLint that x is a string.
+-- In this script, sub(x, 1) returns x unchanged. The call is there for the test class ScriptLint,
+-- which otherwise cannot tell that x is a string and not a number.
 local function read_number(field)
   return parse_number(read('HGET', log_key, sub(field, 1)))
 end

@@ -10,7 +10,7 @@ local function parse_number(text)
   return nil
 end
 
--- Formats a number without leading zeros, which Redis commands would reject.
+-- Formats a number without leading zeros, because Redis commands reject numbers that have them.
 local function to_digits(n)
   local text = zero_pad(n, 16)
   return sub(text, find(text, '[1-9]') or 16)

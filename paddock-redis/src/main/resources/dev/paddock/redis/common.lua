@@ -9,15 +9,17 @@
 --
 --   owner    A random ID that a client draws for each attempt to get a lease.
 --   fill     The write that stores a loaded value.
---   epoch    An ID shared by all leases on a key until its value is stored or invalidated. A load
---            may store its result only while the lease record still has that load's epoch.
---   seq      The sequence number of a lease within its epoch, starting at 1.
+--   epoch    An ID shared by consecutive leases on a key. It ends at the latest when the lease
+--            record is deleted, for example by an invalidation or by the lease holder's fill. A
+--            load may store its result only while the lease record still has that load's epoch.
+--   seq      The sequence number of a load within its epoch, starting at 1.
 --   grant    The owner, epoch and seq of one lease, separated by spaces.
 --   adopted  Describes a value in the application's own format, without Paddock's header. Clients
 --            that know nothing about leases may write or delete such a value.
 --
--- Defining the functions of rules.lua takes longer than the common case itself, so the busiest
--- scripts try a fast path first and include rules.lua only after it. This file must stay small.
+-- Defining the functions of rules.lua takes longer than handling a typical request, so the busiest
+-- scripts try a fast path first and include rules.lua only after it. This file runs before every
+-- fast path, so it must stay small.
 --
 -- Unless a script says otherwise, the following holds. Times are milliseconds on the server's
 -- clock. Numbers are padded with zeros, to 16 digits for times and 10 for a seq. A reply is one

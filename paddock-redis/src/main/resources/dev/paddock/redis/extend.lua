@@ -5,14 +5,23 @@
 -- ARGV[1]    The owner ID of the load.
 -- ARGV[2]    The epoch of the load (see common.lua).
 -- ARGV[3]    The duration of the lease in ms.
--- ARGV[4]    The minimum TTL of the lease record in ms.
--- ARGV[5]    Optional. N and a new note of 16 digits, which tells waiting clients how the load is
---            going.
--- ARGV[6]    Sent with a note. P to notify waiting clients with PUBLISH, or S for SPUBLISH.
--- Reply      The status and the server time. The status is EXTENDED, LOST if the lease was released
---            or has a new owner, or INVALIDATED if the record is gone or has another epoch.
+-- ARGV[4]    The minimum TTL of the lease record in ms. The record outlives the lease, so that a
+--            slow load can still store its result.
+-- ARGV[5]    Optional. The letter N followed by a note: 16 digits that tell waiting clients how the
+--            load is going. It replaces the record's note, and is ignored if the record has no NOTE
+--            field.
+-- ARGV[6]    Sent only with a note. P to notify waiting clients of the new note with PUBLISH, or S
+--            for SPUBLISH.
+-- Reply      The status and the server time. The status is one of:
+--            EXTENDED     The lease now lasts at least its full duration, even if it had expired.
+--            LOST         The record still has this epoch, but has another owner or none.
+--            INVALIDATED  The record is gone or has another epoch, so the load cannot store its
+--                         result. An invalidation, a put, a fill or a release may have deleted the
+--                         record.
 -- Invariant  Only the owner can renew a lease. The script never shortens a lease or recreates a
 --            deleted one, and it also works when Redis is out of memory.
+-- Fields     Names such as DEADLINE.offset are not globals. The client replaces them with positions
+--            in the lease record (see lease_record.lua).
 
 --#include common.lua
 --#include rules.lua

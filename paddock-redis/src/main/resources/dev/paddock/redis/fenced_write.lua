@@ -8,11 +8,17 @@
 --            o is the unique ID of the lease that sent it.
 -- ARGV[1]    The writer's fencing token, in 19 digits. Tokens are compared as fixed-width strings,
 --            because Lua numbers would lose digits.
--- ARGV[2]    The unique ID of the writer's lease.
--- ARGV[3]    The operation: SET, DEL, or FLOOR to update only the fence.
--- ARGV[4]    The value to set.
--- ARGV[5]    The value's TTL in ms, or 0 for no expiry.
--- Reply      ACCEPTED or REJECTED, and the token that the fence now holds.
+-- ARGV[2]    The unique ID of the writer's lease, or "-" for a FLOOR that belongs to no lease. Such
+--            a FLOOR makes the fence reject every lease whose token is ARGV[1] or lower.
+-- ARGV[3]    The operation: SET, DEL, or FLOOR. FLOOR updates only the fence, which shuts out
+--            earlier holders without changing the value.
+-- ARGV[4]    For SET, the value.
+-- ARGV[5]    For SET, the value's TTL in ms, or 0 for no expiry.
+-- Reply      An array of the status and the token that the fence now holds. The status is one of:
+--            ACCEPTED  The fence is updated and the operation is done.
+--            REJECTED  Nothing changed, because the fence has a greater token, or has the same
+--                      token with another ID. A FLOOR with the ID "-" is rejected only by a greater
+--                      token.
 -- Invariant  The token in the fence never decreases.
 
 local value_key, fence_key = KEYS[1], KEYS[2]

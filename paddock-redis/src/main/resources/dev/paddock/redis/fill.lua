@@ -7,15 +7,18 @@
 -- ARGV[3]    The value's TTL in ms, without leading zeros.
 -- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
 -- Reply      The status and the server time. The status is one of:
---            STORED       The value is stored.
+--            STORED       The value is stored and the lease is released. A request also gets this
+--                         status if a value with its epoch and seq is already stored.
 --            STORED_LATE  The value is stored, although this client does not hold the lease.
---            SUPERSEDED   A later load has already stored its value.
---            INVALIDATED  The key was invalidated or written during the load, or its record is
---                         gone.
---            REFUSED      Redis is out of memory.
+--            SUPERSEDED   Nothing is stored, because a later load has already stored its value.
+--            INVALIDATED  Nothing is stored, because the key was invalidated or written during the
+--                         load, or its lease record is gone.
+--            REFUSED      Redis is out of memory. Nothing is stored, and the lease is not released.
 -- Invariant  The value is stored only if the lease record still has this load's epoch. Every
 --            invalidation, put and fill by the lease holder ends the epoch. A value never replaces
 --            one from a later load of the same epoch, and another client's lease is never released.
+-- Fields     Names such as GRANT.first are not globals. The client replaces them with positions in
+--            the lease record (see lease_record.lua).
 
 --#include common.lua
 

@@ -2,9 +2,10 @@
 --
 -- KEYS[1]    Any key. It only routes the script to the right server.
 -- ARGV[1]    Optional. If it is present, the nodes of a cluster are listed too.
--- Reply      The "server" and "replication" sections of INFO. If INFO is denied, the reply has
---            "process:" and the ID from process.lua instead. The output of CLUSTER NODES follows if
---            it was requested and is permitted.
+-- Reply      One string with the "server" and "replication" sections of INFO. If INFO is denied, it
+--            has "process:" and the ID from process.lua instead. The output of CLUSTER NODES
+--            follows if it was requested, the server is a cluster node, and the command is
+--            permitted.
 -- Invariant  The script writes nothing.
 
 --#include process.lua

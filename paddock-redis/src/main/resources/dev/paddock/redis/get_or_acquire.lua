@@ -2,40 +2,61 @@
 --
 -- KEYS[1]    The cached value.
 -- KEYS[2]    Its lease record. common.lua explains the terms owner, epoch, seq, grant and adopted.
--- ARGV[1]    The proposed grant: the owner, 64 random bits for a new epoch, and seq 1.
+-- ARGV[1]    The proposed grant: the owner, 16 random hexadecimal digits from which a new epoch is
+--            derived if one is needed, and seq 1.
 -- ARGV[2]    The duration of the lease in ms.
--- ARGV[3]    The minimum TTL of the lease record in ms, without leading zeros.
+-- ARGV[3]    The minimum TTL of the lease record in ms, without leading zeros. The record outlives
+--            the lease, so that a slow load can still store its result.
 -- ARGV[4]    The client's deadline in server time. A request that arrives later does nothing.
--- ARGV[5]    The mode. NORMAL accepts any fresh value, and FORCED accepts none. REPLACE_STALE
---            treats the value in ARGV[7] as stale, and REPLACE_BROKEN treats it as missing.
+-- ARGV[5]    The mode. NORMAL accepts any fresh value, and FORCED treats every value as stale.
+--            REPLACE_STALE treats the value that ARGV[7] identifies as stale, and REPLACE_BROKEN
+--            treats that value as missing.
 -- ARGV[6]    1 if the client has waited too long and asks to load beside the lease holder, which is
 --            called a degraded load. Otherwise 0.
--- ARGV[7]    Identifies the value that the client has seen, or is empty. It is bytes 15 to 97 of
---            the header, or the SHA-1 of an adopted value. To refresh an adopted value before it
---            expires, the client sends "<", a minimum and a maximum TTL instead, which match any
---            value whose remaining TTL is in that range.
+-- ARGV[7]    Identifies the value that the client has seen, or is empty. It is the header's bytes
+--            at offsets 15 to 97, or the SHA-1 of an adopted value. For an early refresh, which
+--            reloads an adopted value before it expires, it is "<" followed by a minimum and a
+--            maximum TTL. That matches any value whose remaining TTL is in this range.
 -- ARGV[8]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
--- ARGV[9]    Optional. A if the value is adopted.
--- ARGV[10]   Optional. N and a note of 16 digits, which tells waiting clients how the load is
---            going. To take over a lease that has not expired, the client appends its epoch and
---            seq.
--- Reply      The status, the server time, the epoch, the seq, the ms left, the flags, and the value
---            if there is one. docs/internals/protocol.md lists the statuses. An adopted value is
---            prefixed with "=", because it may be empty. An early refresh gets only the "=", and if
---            the status is HIT, the ms left are the value's TTL (0 if it has none).
+-- ARGV[9]    Optional. The letter A if the value is adopted, and otherwise empty.
+-- ARGV[10]   Optional. The letter N followed by a note: 16 digits that tell waiting clients how the
+--            load is going. To take over a lease that has not expired, the client appends that
+--            lease's epoch and seq.
+-- Reply      The status, the server time, the epoch, the seq, the ms left, the flags, and the
+--            stored value if there is a usable one. Numbers that do not apply are zeros. The status
+--            is one of:
+--            HIT            The value is fresh and the mode accepts it, so no load is needed.
+--            GRANTED        The client has the lease, and there is no usable value.
+--            STALE_GRANTED  The client has the lease, and gets the value that it will replace.
+--            MINE           This owner already holds the lease, because the request was repeated.
+--            DEGRADED       The client may load beside the lease holder. It gets no value.
+--            FRESH          No lease is available yet, but the value is still fresh.
+--            STALE          Another client is loading, and the value is stale.
+--            WAIT           Another client is loading, and there is no usable value.
+--            COOLDOWN       A load has failed, and new leases are paused (see release.lua).
+--            HOLDOFF        An invalidation has paused new leases (see invalidate.lua).
+--            NO_LEASE       Redis is out of memory and cannot store a lease.
+--            TOO_LATE       The deadline in ARGV[4] has passed.
+--            The ms left are those of the existing lease or pause. An adopted value is prefixed
+--            with "=", because it may be empty. An early refresh gets only the "=", and if its
+--            status is HIT, the ms left are the value's TTL (0 if it has none).
 --            The flags are written without spaces, in this order:
 --            1. U if the stored value is unreadable, and otherwise "-".
 --            2. For WAIT and STALE, the holder's note and its age in ms, if both clients sent a
 --               note.
---            3. T and the count of loads that stored nothing (see tally_of), unless it is 0.
+--            3. T and the tally of loads that stored nothing (see tally_of in rules.lua), unless
+--               the tally is 0.
 --            4. For an adopted value, the reason for the load, if there is a special one: D after a
 --               delete by another client, X if such deletes have reached the limit of confirming
 --               loads, or C if this load confirms the stored value (see adopted_fill.lua).
--- Invariant  A key has at most one unexpired lease, and each lease allows one degraded load. Only a
---            request that names that lease can take it over. Each grant has its own seq within the
---            epoch. A repeated request finds the lease that it was granted, and cannot bring back
---            an epoch that has ended. A value that still needs confirming is never returned,
---            although an early refresh treats it as present.
+-- Invariant  A key has at most one unexpired lease, and each lease allows one degraded load.
+--            Another owner can replace that lease only by naming it in ARGV[10], or after an
+--            adopted value was deleted before its expected expiry. Each grant has its own seq
+--            within the epoch. A repeated request finds the lease that it was granted, and cannot
+--            bring back an epoch that has ended. A value that still needs confirming is never
+--            returned, although an early refresh treats it as present.
+-- Fields     Names such as EPOCH.first are not globals. The client replaces them with positions in
+--            the lease record (see lease_record.lua).
 
 --#include common.lua
 
@@ -144,9 +165,9 @@ if not stored and (receipt or doubt == 'D' or should_still_exist(record)) then
   doubt, reason = 'D', confirms < MAX_CONFIRMS and 'D' or 'X'
 elseif doubt == 'U' and usable and not refresh_max_ttl
   and seq_that_stored(record, redis.sha1hex(stored)) then
-  -- The stored value may be outdated: a second delete during its load would have left no trace.
-  -- This client may have missed after such a delete, so treat the value as missing and load it
-  -- again.
+  -- The stored value replaced a deleted one, and may be outdated: a second delete during its load
+  -- would have left no trace. This client's cache miss may have come after that second delete, so
+  -- treat the value as missing and load it again.
   digest, usable, reply_value, reason = redis.sha1hex(stored), nil, '', 'C'
   ttl_left = read('PTTL', value_key)
   confirms = confirms < MAX_CONFIRMS and confirms + 1 or confirms
@@ -225,8 +246,9 @@ if record.live and not takes_over then
 end
 
 -- Grant the lease. It normally keeps the record's epoch, so that an earlier, slow load can still
--- store its result. But if the stored value's SHA-1 is not in the record, another client has
--- written that value, and a new epoch keeps earlier loads from overwriting it.
+-- store its result. A new epoch begins if the record has none, has run out of sequence numbers, or
+-- accepts only its previous owner's result. One also begins if the lease will replace an adopted
+-- value whose SHA-1 is not in the record, so that earlier loads cannot overwrite that value.
 local epoch, seq = record.epoch, record.seq + 1
 if epoch == NO_EPOCH or seq > MAX_SEQ or is_exclusive(record)
   or (digest ~= '' and not seq_that_stored(record, digest)) then

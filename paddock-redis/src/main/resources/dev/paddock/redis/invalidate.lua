@@ -2,11 +2,13 @@
 --
 -- KEYS[1]    The cached value.
 -- KEYS[2]    Its lease record.
--- ARGV[1]    HARD to delete the value, or SOFT to mark it as stale.
+-- ARGV[1]    HARD to delete the value, or SOFT to mark it as stale. SOFT also deletes a value that
+--            has no valid header.
 -- ARGV[2]    The hold-off: for how many ms no new lease is granted. It may be 0.
 -- ARGV[3]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
 -- ARGV[4]    The channel that notifies the clients' in-memory (near) caches, or empty.
--- Reply      DONE and the server time.
+-- Reply      DONE and the server time. If PUBLISH to ARGV[4] fails, the reply is an array of that
+--            string, the channel and the message, and the client publishes the message itself.
 -- Invariant  No load that got its lease before this script can store its result afterwards. An
 --            existing hold-off is never shortened. The script also works when Redis is out of
 --            memory.

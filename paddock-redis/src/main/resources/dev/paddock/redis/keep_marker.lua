@@ -2,11 +2,14 @@
 --
 -- KEYS[1]    The marker: the key that records when a tag or a cache was last invalidated.
 -- KEYS[2]    The log of tag invalidations (see marker_rules.lua).
--- ARGV[1]    How many ms to add to the current time, if an invalidation time has to be set.
--- ARGV[2]    The minimum TTL in ms.
--- ARGV[3]    The entry to add to the log, or empty.
--- Reply      DONE, the server time, the marker's version and invalidation time, the number of
---            entries logged so far, and the marker's TTL in ms.
+-- ARGV[1]    Used only if KEYS[1] holds something other than a marker, which counts as an
+--            invalidation. The invalidation time is then set this many ms ahead of the server's
+--            clock, to allow for clock skew between servers.
+-- ARGV[2]    The minimum TTL of the marker in ms, and of the log if an entry is added.
+-- ARGV[3]    The entry to add to the log, or empty. It is a hash of the invalidated tag, in 8
+--            hexadecimal digits.
+-- Reply      DONE, the server time, the marker's version (see marker_rules.lua), its invalidation
+--            time or zeros, the number of entries logged so far, and the marker's TTL in ms.
 -- Invariant  A newly created marker gets a new version. An existing marker keeps its version and
 --            its invalidation time.
 

@@ -5,23 +5,29 @@
 -- ARGV[1]    The owner ID of this attempt.
 -- ARGV[2]    The duration of the lease in ms, without leading zeros.
 -- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
--- ARGV[4]    Who in the requesting process will wait for the lock: NOBODY, the REQUESTER if it is
---            refused, or OTHERS, who will wait even if the requester gets the lock.
--- ARGV[5]    The requesting process's entry for the queue of waiting processes.
--- ARGV[6]    If a release has told the process that it is next, the published queue from its own
---            entry onward. Otherwise empty.
+-- ARGV[4]    Which callers in the requesting process will wait for the lock. NOBODY means none.
+--            REQUESTER means this caller, if it is refused. OTHERS means that further callers will
+--            wait even if this one gets the lock. A process that will wait joins the lock's queue.
+-- ARGV[5]    The requesting process's entry for that queue: its ID and a comma.
+-- ARGV[6]    The queue that the last release published, from this process's entry onward, if that
+--            release told the process that it is next. Otherwise empty.
 -- ARGV[7]    A label that describes the holder.
 -- ARGV[8]    The owner ID of a holder that is done and hands the lock to this attempt, or empty.
--- ARGV[9]    The lowest token that the client accepts, in 19 digits.
--- Reply      GRANTED, HELD or TOO_LATE, the server time, a token and the ms left. HELD comes with
---            the current holder's token and remaining time. Parts that do not apply are zeros. A
---            fifth part, HANDED_OVER, says that the lease of the holder in ARGV[8] was replaced.
+--            Only the fast path hands over a lock. Otherwise that holder keeps it.
+-- ARGV[9]    The lowest acceptable token, in 19 digits: one more than any that the client has seen.
+-- Reply      The status, the server time, a token and the ms left. Parts that do not apply are
+--            zeros. The status is one of:
+--            GRANTED   This owner holds the lock with the returned token. A fifth part,
+--                      HANDED_OVER, follows if this call replaced the lease of the holder in
+--                      ARGV[8].
+--            HELD      Another owner holds the lock. The token and the ms left are that owner's.
+--            TOO_LATE  The deadline in ARGV[3] has passed.
 -- Invariant  A new token is greater than all earlier tokens from the same counter. It is also at
---            least ARGV[9] and the server's time in microseconds. So if the counter is lost, tokens
---            resume above all that this client has seen, and above all others unless the server's
---            clock is behind the last of them. A repeated request gets the same token. The counter
---            is written first, so if Redis is out of memory, the script fails without granting
---            anything.
+--            least ARGV[9] and at least the server's time in microseconds. So even if the counter
+--            is lost, a new token exceeds every token that this client has seen. It exceeds all
+--            other earlier tokens too, provided that the server's clock is ahead of them. A
+--            repeated request gets the same token. The counter is written first, so if Redis is out
+--            of memory, the script fails without granting anything.
 
 --#include lease_start.lua
 
@@ -83,7 +89,7 @@ if now > not_after then
 end
 
 local QUEUE_ENTRY_BYTES = 9
--- The queue holds up to 100 processes. Any others can still get the lock, but they try last.
+-- The queue holds about 100 processes. Any others can still get the lock, but they try last.
 local MAX_QUEUE_BYTES = 900
 
 -- Appends the entries of the second queue to the first, skipping duplicates and any that do not
@@ -105,9 +111,9 @@ if lease.owner == owner then
 end
 if read('PTTL', lease_key) ~= -2 then
   if who_waits ~= 'NOBODY' then
-    -- If the requester was next but another process took the lock first, put the queue that it
-    -- brought back in front. If the requester is already in the lease's queue, it keeps its
-    -- position there.
+    -- Add the requester to the lease's queue. If it was next but another process took the lock
+    -- first, it has sent the earlier queue in ARGV[6], and those processes go to the front. If the
+    -- requester is already in the lease's queue, that order stays, and they go to the end instead.
     local new_queue = find(lease.queue, own_entry, 1, true)
       and merge_queues(lease.queue, notified_queue)
       or merge_queues(merge_queues(notified_queue, lease.queue), own_entry)

@@ -17,7 +17,8 @@
 -- lock's bucket, and has no TTL. Tokens are always handled as fixed-width strings, because they can
 -- exceed 2^53, above which Lua numbers lose digits.
 --
--- A reply is an array of strings. It begins with a status and the server time in ms.
+-- Unless a script says otherwise, its reply is an array of strings that begins with a status and
+-- the server time in ms.
 
 -- While a cluster slot is migrating, Redis refuses a script with two keys unless both exist. The
 -- client then passes the counter key as the last argument instead.
@@ -72,9 +73,10 @@ local function read_lease()
   }
 end
 
--- Returns the lease's remaining time in ms. In its last millisecond that is 1, because the client
--- reads 0 as unknown. Paddock never writes a lease without a TTL, but one would block the lock
--- forever, so such a lease is given the default TTL here.
+-- Returns the lease's remaining time in ms, or 0 if there is no lease. A PTTL of 0 is returned as
+-- 1, because the client takes 0 to mean unknown. A lease without a TTL would block the lock
+-- forever. Paddock never writes such a lease, but if this function finds one, it sets the TTL to
+-- the argument default_ttl and returns that.
 local function remaining_millis(default_ttl)
   local ttl = read('PTTL', lease_key)
   if ttl == -1 then

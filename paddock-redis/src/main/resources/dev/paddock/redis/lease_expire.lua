@@ -7,8 +7,10 @@
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    The new TTL in ms, without leading zeros.
 -- ARGV[3]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
--- Reply      RELEASED, the server time and the fencing token, or NOT_OWNER, the server time and
---            zeros.
+-- Reply      The status, the server time and a fencing token. The status is one of:
+--            RELEASED   The TTL is set, and the token is the lease's. Despite the name, the lock
+--                       stays held until that TTL runs out or the holder releases it.
+--            NOT_OWNER  This owner does not hold the lock. Nothing changed, and the token is zeros.
 -- Invariant  Only the owner can change the TTL, and nothing else changes. The script also works
 --            when Redis is out of memory.
 

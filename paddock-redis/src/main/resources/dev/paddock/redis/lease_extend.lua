@@ -3,7 +3,8 @@
 -- KEYS[1]    The lock's lease (see lease_common.lua).
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    The duration of the lease in ms.
--- Reply      EXTENDED, or LOST if this owner no longer holds the lock, and the server time.
+-- Reply      The status and the server time. The status is EXTENDED if the lease was renewed, or
+--            LOST if this owner no longer holds the lock.
 -- Invariant  Only the owner can renew a lease. The script never shortens a lease, recreates a
 --            deleted one or changes its fencing token. It also works when Redis is out of memory.
 

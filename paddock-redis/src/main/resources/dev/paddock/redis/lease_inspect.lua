@@ -2,7 +2,8 @@
 --
 -- KEYS[1]    The lock's lease (see lease_common.lua).
 -- Reply      FREE or HELD, the server time, the owner ID, the fencing token, the ms left and the
---            holder's label. The ms left are at least 1, unless the lock is free or has no TTL.
+--            holder's label. For FREE, the last four are empty or zeros. For HELD, the ms left are
+--            at least 1, or 0 if the lease has no TTL.
 -- Invariant  The script writes nothing.
 
 --#include lease_common.lua

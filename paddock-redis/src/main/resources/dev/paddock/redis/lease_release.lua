@@ -3,7 +3,8 @@
 -- KEYS[1]    The lock's lease (see lease_common.lua).
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
--- Reply      RELEASED or NOT_OWNER. The server time is left out, which saves a call to TIME.
+-- Reply      An array with only the status: RELEASED if the lease was deleted, or NOT_OWNER if this
+--            owner does not hold the lock. The server time is left out, which saves a call to TIME.
 -- Invariant  Only the owner can release a lock, and the counter of fencing tokens is kept. The
 --            script also works when Redis is out of memory.
 

@@ -1,6 +1,8 @@
 -- This file reads a marker for keep_marker.lua and read_marker.lua. A marker is a key that records
--- when a tag or a whole cache was last invalidated. Its version changes whenever it is invalidated
--- or created again, so readers notice if Redis has evicted it.
+-- when a tag or a whole cache was last invalidated. It also has a version: the server time in
+-- microseconds at which it was created or last invalidated. A cached value can store the versions
+-- of its markers, so that a reader notices if Redis has evicted a marker since the value was
+-- loaded.
 --
 -- A cache's marker comes with a second key, which logs recent tag invalidations in a ring buffer of
 -- fixed-width entries. The marker counts those entries, so readers also notice if the log is lost.

@@ -9,21 +9,28 @@
 --            number, for how many ms the report is valid, the size of the limit, the permits that
 --            it holds, those it needs for foreground loads, those it needs in total, and a list of
 --            what its callers are waiting for (see BlockedCalls.java).
--- ARGV[2]    The number of processes that it last saw, or 0 if it is joining.
--- ARGV[3]    For how many ms it should count as a member, or 0 if it is leaving.
+-- ARGV[2]    The number of processes in the last reply or notification that it got, or 0 if it is
+--            joining. If the record was lost, this tells the script how many reports to wait for.
+-- ARGV[3]    For how many ms it should be counted as a member (a process that shares the limit), or
+--            0 if it is leaving.
 -- ARGV[4]    P to notify other processes with PUBLISH, or S for SPUBLISH.
--- Record     The first line is "PDL1 created expected rejoined roster". The three numbers track the
---            recovery from a lost record, and the roster has "id:expiry," for each member, oldest
---            first. Then comes one line for each process that holds or needs permits, holders
---            first. It has the process's report, when that arrived, when its turn began, the
---            permits that it holds, and a code for the answer that it was last given.
+-- Record     The first line is "PDL1 created expected rejoined roster". The three numbers serve the
+--            recovery from a lost record: when this record was created, how many processes should
+--            report again, and how many have. The roster has "id:expiry," for each member, with the
+--            latest to report last. Then comes one line for each process that holds permits, needs
+--            some or has waiting callers, holders first. A line has the process's report, the time
+--            of that report, the start of its turn (see turn_millis below), the permits that it
+--            holds, and a code for its latest answer.
 -- Reply      PERMITS, the server time, the number of permits that the process may use, the size of
---            the limit, the number of processes, the ms until it should report again, whether
---            others lack permits (F for foreground loads, R for other reasons, N if not), and what
---            their callers are waiting for.
--- Invariant  A process gets only permits that no other process holds. It loses them only by
---            reporting so, or when its report expires. The script also works when Redis is out of
---            memory.
+--            the limit, the number of processes, the ms until it should report again, a letter, and
+--            what the callers in other processes are waiting for. The numbers are not padded. The
+--            letter is one of:
+--            F  Another process lacks permits for foreground loads.
+--            R  Another process lacks permits for refreshes, or this one must give up a permit.
+--            N  Neither is the case.
+-- Invariant  A process gets only permits that no other process holds according to the record. It
+--            keeps them until it reports that it holds fewer, or its report expires. The script
+--            also works when Redis is out of memory.
 
 --#include common.lua
 --#include rules.lua
@@ -79,12 +86,13 @@ if exists then
   created, expected, rejoined = created + 0, expected + 0, rejoined + 0
 else
   -- The record may have been flushed or evicted while processes still hold permits. Their
-  -- subscriptions survive that, so ask all subscribers to report, and expect as many reports as
-  -- there are of them.
+  -- subscriptions survive that, so publish "0 *", which asks every process to report, and expect
+  -- one report from each subscriber.
   record, parsed_to, created, expected, rejoined, old_roster = '', 0, now, publish('0 *'), 0, ''
 end
 
--- Drop expired members from the front of the roster, and move the requester to its end.
+-- Drop expired members from the front of the roster. Then move the requester to the end, or remove
+-- it if it is leaving.
 local first_unexpired = 1
 while first_unexpired < #old_roster
   and sub(old_roster, first_unexpired + 17, first_unexpired + 32) + 0 <= now do
@@ -98,7 +106,8 @@ elseif known_processes > 0 then
   expected, rejoined = max(expected, known_processes), rejoined + 1
 end
 if membership_millis > 0 then
-  -- In this script, sub(x, 1) returns x unchanged. It shows ScriptLint that x is a string.
+  -- In this script, sub(x, 1) returns x unchanged. The call is there for the test class ScriptLint,
+  -- which otherwise cannot tell that x is a string and not a number.
   roster = sub(roster, 1) .. requester.id .. ':' .. zero_pad(now + membership_millis, 16) .. ','
 end
 
@@ -137,17 +146,23 @@ if previous_is_valid and previous.seq >= requester.seq then
   -- report would give back permits that have been granted since.
   requester = previous
 end
--- The record's lines form a queue. A process that gives back a permit moves to the end of it.
+-- The order of the record's lines decides who gets a free permit first. The requester keeps its
+-- position and its turn, unless it gives back a permit or has no unexpired report. In those cases
+-- it comes last among the processes that this call considers. Its line is then written after the
+-- other holders if it holds a permit. If it holds none, the line goes to the end of the record, or
+-- keeps its position if that is in the part that is not parsed below.
 local keeps_position = previous_is_valid and requester.held >= previous.held
 requester.turn_start = keeps_position and previous.turn_start or now
 local has_new_waits = requester.waits ~= ''
   and not (previous_is_valid and previous.waits == requester.waits)
--- A wait that starts with N or B means that a load is blocked while it holds a permit.
+-- Each item in the list of waits begins with a letter. N and B mean that a load is blocked while it
+-- holds a permit (see BlockedCalls.java).
 local holder_is_blocked = has_new_waits and find(requester.waits, '[NB]')
 
--- Parse the queue only until more processes are waiting than there are permits. Those further back
--- cannot get one, so skipping them keeps the script fast with many processes. If a permit holder is
--- blocked, parse everything, because any process may be the one that it is waiting for.
+-- Parse the queue only until more processes are waiting for their first foreground permit than the
+-- limit has permits. Those further back cannot get one, so skipping them keeps the script fast with
+-- many processes. If the requester has just reported a blocked permit holder, parse everything,
+-- because that holder may be waiting for any process.
 local processes, requester_is_placed, waiting_count = {}, false, 0
 while holder_is_blocked or waiting_count <= requester.size do
   local process = parse_line(parsed_to + 1)
@@ -176,7 +191,8 @@ if not requester_is_placed then
   processes[#processes + 1] = requester
 end
 
--- If the processes are configured with different sizes for the limit, the smallest one applies.
+-- If the processes are configured with different sizes for the limit, the smallest size among the
+-- requester and the parsed lines applies.
 local size = requester.size
 for i = 1, #processes do
   size = min(size, processes[i].size)
@@ -201,9 +217,9 @@ local function permits_to_reach(share, demand, level)
 end
 
 -- Distributes permits by raising the smallest shares first (max-min fairness), and returns how many
--- are left. Permits that do not divide evenly go to the processes at the front of the queue. With
--- round_up, every process that could have received one of those gets one, so the result can be
--- negative.
+-- are left. If the last permits do not divide evenly, they go to the processes at the front of the
+-- queue. With round_up, every process that competes for those last permits gets one, so the result
+-- can be negative.
 local function distribute(permits, share, demand, round_up)
   if permits <= 0 then
     return 0
@@ -269,8 +285,9 @@ local others = {waits = '', ids_to_notify = ''}
 for i = 1, #processes do
   local process = processes[i]
   process.allowed = min(process.obtainable, process.fair_share)
-  -- When its turn is over, a process must give up one permit if a process with fewer needs more. It
-  -- must also give one up if more permits are held than the limit allows.
+  -- When its turn is over, a process must give up one permit if another process has fewer permits
+  -- and lacks some. If it needs all its permits for foreground loads, only a lack for foreground
+  -- loads counts. Every holder must also give one up if more are held than the limit allows.
   local owes_permit = pause_left <= 0
     and (process.held > process.foreground and fewest or foreground_fewest) < process.held
   if free < 0 or (owes_permit and now - process.turn_start >= turn_millis) then
@@ -286,8 +303,9 @@ for i = 1, #processes do
     or process.allowed < process.held then
     process.contention = 2
   end
-  -- Encode the answer that this process would get as one number. If that differs from the stored
-  -- number, the process is notified, so that it reports again and receives the new answer.
+  -- Encode the answer that this process would get as one number. Another process is notified if its
+  -- number has changed, or if the requester has new waits that may concern it. It then reports
+  -- again and receives its answer.
   local answer = process.allowed * 8 + (process.held > 0 and process.contention or 0)
     + (owes_permit and 4 or 0)
   if process ~= requester then

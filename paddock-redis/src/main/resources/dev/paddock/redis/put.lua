@@ -2,13 +2,16 @@
 --
 -- KEYS[1]    The cached value.
 -- KEYS[2]    Its lease record.
--- ARGV[1]    The bytes to store. If they begin with Paddock's header, its epoch is all zeros.
+-- ARGV[1]    The bytes to store. If they begin with Paddock's header, the client has set its epoch
+--            to zeros, so that no load mistakes the value for a result from its own epoch.
 -- ARGV[2]    The value's TTL in ms, without leading zeros, or 0 for no expiry.
 -- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
 -- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
 -- ARGV[5]    The channel that notifies the clients' in-memory (near) caches, or empty.
 -- Reply      The status and the server time. The status is STORED, TOO_LATE if the deadline has
---            passed, or REFUSED if Redis is out of memory.
+--            passed, or REFUSED if Redis is out of memory. The last two change nothing. If PUBLISH
+--            to ARGV[5] fails, the reply is an array of that string, the channel and the message,
+--            and the client publishes the message itself.
 -- Invariant  Once the value is stored, no load that got its lease earlier can store its result. If
 --            an invalidation has paused new leases (a hold-off), that pause continues.
 

@@ -5,13 +5,18 @@
 --
 -- KEYS[1]    The marker: the key that holds the invalidation time (see marker_rules.lua).
 -- KEYS[2]    Not used.
--- ARGV[1]    How many ms to add to the current time.
--- ARGV[2]    The marker's TTL in ms.
--- ARGV[3]    The channel on which other clients are notified, or empty.
--- ARGV[4]    What is being invalidated: "a" for the whole cache, or "t" followed by the tag.
--- Reply      RAISED, the server time, and the new invalidation time in ms.
--- Invariant  The invalidation time never decreases, and the marker's TTL is never shortened. The
---            marker gets a new version each time.
+-- ARGV[1]    How many ms ahead of this server's clock to set the invalidation time. This allows for
+--            clock skew, because the values may be on other servers.
+-- ARGV[2]    The marker's minimum TTL in ms.
+-- ARGV[3]    The channel on which other clients are notified, or empty to notify nobody.
+-- ARGV[4]    What that notification names as invalidated: "a" for the whole cache, or "t" followed
+--            by the tag.
+-- Reply      RAISED, the server time, and the resulting invalidation time in ms. If PUBLISH to
+--            ARGV[3] fails, the reply is an array of that string, the channel and the message, and
+--            the client publishes the message itself.
+-- Invariant  The invalidation time never decreases, and the marker's TTL is never shortened. Each
+--            call sets the marker's version to the server time in microseconds. Readers compare it
+--            with the version stored in a value, to notice that the marker has changed.
 
 --#include common.lua
 --#include rules.lua

@@ -6,6 +6,7 @@
 -- KEYS[1]    The marker: the key that holds the invalidation time (see marker_rules.lua).
 -- KEYS[2]    Not used.
 -- Reply      RAISED, the server time, and the invalidation time in ms, or zeros if there is none.
+--            The status is always RAISED, so that the reply has the same form as RAISE_BARRIER's.
 -- Invariant  The script writes nothing.
 
 --#include common.lua

@@ -2,9 +2,10 @@
 --
 -- KEYS[1]    The marker: the key that records when a tag or a cache was last invalidated.
 -- KEYS[2]    The log of tag invalidations (see marker_rules.lua).
--- ARGV[1]    How many log entries to skip, or empty to read none.
--- Reply      The same as in keep_marker.lua, followed by the requested log entries. No entries are
---            returned if the log has already overwritten some of them.
+-- ARGV[1]    How many log entries to skip, counted from the first that was logged for this marker.
+--            All later entries are returned. If it is empty, none are.
+-- Reply      The same as in keep_marker.lua, with zeros if there is no marker. The requested log
+--            entries follow as one part, which is empty if the log has overwritten any of them.
 -- Invariant  The script writes nothing.
 
 --#include common.lua

@@ -4,14 +4,22 @@
 -- ARGV[1]    The owner ID of this attempt.
 -- ARGV[2]    The duration of the lease in ms, without leading zeros.
 -- ARGV[3]    The client's deadline in server time. A request that arrives later does nothing.
--- ARGV[4]    Who in the requesting process will wait for the lock: NOBODY, the REQUESTER if it is
---            refused, or OTHERS, who will wait even if the requester gets the lock.
+-- ARGV[4]    Which callers in the requesting process will wait for the lock. NOBODY means none.
+--            REQUESTER means this caller, if it is refused. OTHERS means that further callers will
+--            wait even if this one gets the lock. If any will wait, the release is published.
 -- ARGV[5]    The bucket of the lock's name, which selects its token counter.
--- ARGV[6]    The fingerprint of the client's server group.
+-- ARGV[6]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
 -- ARGV[7]    A label that describes the holder.
--- Reply      The status, the server time, a token, the ms left and an owner ID. GRANTED comes with
---            the token that this server proposes, and HELD with the holder's remaining time and ID.
---            The other statuses are TOO_LATE, and AMNESIA or FOREIGN if this server may not vote.
+-- Reply      The status, the server time, a token, the ms left and an owner ID. Parts that do not
+--            apply are zeros or empty. The status is one of:
+--            GRANTED   This owner has the lease here. The token is this server's proposal for the
+--                      final one (see redlock_commit.lua).
+--            HELD      Another owner has the lease here. The ms left and the ID are that owner's.
+--            TOO_LATE  The deadline in ARGV[3] has passed.
+--            AMNESIA   This server grants nothing, because it may have lost data and has not been
+--                      readmitted yet.
+--            FOREIGN   This server grants nothing, because it has another fingerprint.
 -- Invariant  As long as this server keeps its data, a new token is greater than all that it has
 --            granted or committed in the same bucket. A missing counter starts at the server's time
 --            in microseconds. A repeated request gets the same token and never shortens the lease.

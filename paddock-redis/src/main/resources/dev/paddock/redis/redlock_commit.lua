@@ -6,14 +6,18 @@
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    The final token.
 -- ARGV[3]    The bucket of the lock's name, which selects its token counter.
--- ARGV[4]    The fingerprint of the client's server group.
--- Reply      The status, the server time and the lease's token on this server. The status is OK, or
---            BEHIND if this server proposed a greater token. Otherwise the token is zeros, and the
---            status is LOST if the owner has no lease here, or AMNESIA or FOREIGN if it may not
---            vote.
+-- ARGV[4]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
+-- Reply      The status, the server time and the lease's token on this server. The token is zeros
+--            unless the status is OK or BEHIND. The status is one of:
+--            OK       The lease has the final token, and the counter is at least as high.
+--            BEHIND   Nothing changed, because the lease has a greater token on this server.
+--            LOST     This owner has no lease on this server.
+--            AMNESIA  This server may have lost data, and has not been readmitted yet.
+--            FOREIGN  This server has another fingerprint.
 -- Invariant  A token is stored only while its owner holds the lease here, and neither the lease's
---            token nor the counter ever decreases. So any lease that this server grants afterwards
---            has a greater token.
+--            token nor the counter ever decreases. So any lease that this server later grants in
+--            the same bucket has a greater token.
 
 --#include redlock_start.lua
 

@@ -14,10 +14,12 @@
 -- The counter key is a hash without a TTL. It maps each bucket of lock names to its last fencing
 -- token, without leading zeros.
 --
--- The voter key is a hash without a TTL. The server may vote if r is current and f matches the
--- client's.
+-- The voter key is a hash without a TTL. The server may vote if the field r equals its current run
+-- ID, and the field f equals the fingerprint that the client sends.
 --   r  The server's run ID from INFO, which changes at every restart.
---   f  The group's fingerprint: a hash of the server names and the longest allowed lease.
+--   f  The fingerprint of the server's group, which is the set of servers that vote together. It is
+--      a hash of their configured names and the longest allowed lease. All clients must agree on
+--      those.
 --   w  When the server began to wait for readmission, in ms.
 
 --#include lease_common.lua

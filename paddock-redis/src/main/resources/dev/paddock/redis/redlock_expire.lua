@@ -4,9 +4,15 @@
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    The new TTL in ms, without leading zeros.
 -- ARGV[3]    P to notify waiting processes with PUBLISH, or S for SPUBLISH.
--- ARGV[4]    The fingerprint of the client's server group.
--- Reply      RELEASED, the server time and the fencing token, or NOT_OWNER, the server time and
---            zeros.
+-- ARGV[4]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
+-- Reply      The status, the server time and a fencing token. The status is one of:
+--            RELEASED   The TTL is set, and the token is the lease's. Despite the name, the lock
+--                       stays held until that TTL runs out or the holder releases it.
+--            NOT_OWNER  This server does not count toward the majority, and the token is zeros.
+--                       Either this owner has no lease here and nothing changed, or the TTL is set
+--                       but the lease is a copy (see redlock_restore.lua) on a server that may not
+--                       vote.
 -- Invariant  Only the owner can change the TTL, and nothing else changes. The script also works
 --            when Redis is out of memory.
 

@@ -3,8 +3,13 @@
 -- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
 -- ARGV[1]    The holder's owner ID.
 -- ARGV[2]    The duration of the lease in ms.
--- ARGV[3]    The fingerprint of the client's server group.
--- Reply      EXTENDED or LOST, and the server time.
+-- ARGV[3]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
+-- Reply      The status and the server time. The status is one of:
+--            EXTENDED  The lease is renewed on this server.
+--            LOST      This server does not count toward the majority. Either this owner has no
+--                      lease here, or the lease is renewed but is a copy (see redlock_restore.lua)
+--                      on a server that may not vote.
 -- Invariant  Only the owner can renew a lease. The script never shortens a lease or recreates a
 --            deleted one, and it also works when Redis is out of memory.
 

@@ -1,8 +1,11 @@
 -- REDLOCK_INSPECT: Returns who holds a lock on this server, and whether the server may vote.
 --
 -- KEYS[1..3] The lock's lease, the token counters and the voter key (see redlock_common.lua).
--- ARGV[1]    The fingerprint of the client's server group.
--- Reply      The same as in lease_inspect.lua, followed by VOTING, AMNESIA or FOREIGN.
+-- ARGV[1]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
+-- Reply      The same as in lease_inspect.lua, followed by the voting status. The voting status is
+--            VOTING if this server may vote, AMNESIA if it may have lost data and has not been
+--            readmitted yet, or FOREIGN if it has another fingerprint.
 -- Invariant  The script writes nothing.
 
 --#include redlock_start.lua

@@ -5,18 +5,29 @@
 -- call.
 --
 -- KEYS[1..3] The voter key, the token counters and the voter key again (see redlock_common.lua).
--- ARGV[1]    The fingerprint of the client's server group.
--- ARGV[2]    For how many ms the server must have granted no locks.
--- ARGV[3]    The step. ASK only checks the wait, and REPAIR also stores the counters and readmits
---            the server. FOUND_ASK and FOUND do the same when a group is set up, and accept a
---            server from another group. NEW skips the wait, for servers that have never granted a
---            lock.
--- ARGV[4]    The run ID that this server had before the counters were collected, or empty when
---            asking.
+--            The first is only a placeholder for the lease key of the other Redlock scripts.
+-- ARGV[1]    The client's fingerprint: a hash of its Redlock settings, which identifies the group
+--            of servers. It is stored when the server is readmitted.
+-- ARGV[2]    The required wait: for how many ms the server must have granted no locks, so that all
+--            leases that it may have forgotten have expired.
+-- ARGV[3]    The step, which is one of:
+--            ASK        Checks the wait, and starts it if necessary.
+--            REPAIR     Does the same. If the wait is over, it also raises the counters and
+--                       readmits the server.
+--            FOUND_ASK  Like ASK, but for setting up (founding) a group. It also takes a server out
+--                       of another group.
+--            FOUND      Like REPAIR, with the same difference.
+--            NEW        Like REPAIR, but without the wait, for a server that never granted a lock.
+-- ARGV[4]    The run ID that this server had before the counters were collected, which reveals a
+--            restart since then. It is empty for ASK and FOUND_ASK.
 -- ARGV[5..]  Pairs of a bucket and the lowest value that its counter must have.
--- Reply      The status, the server time, the run ID, and the ms still to wait. The status is
---            VOTING, WAITING, READY for the counters, OTHER_RUN if the run ID is unknown or has
---            changed, or FOREIGN if the server belongs to another group.
+-- Reply      The status, the server time, the run ID, and the ms still to wait. The status is one
+--            of:
+--            VOTING     The server may vote.
+--            WAITING    The wait is not over yet.
+--            READY      The wait is over, so the client can collect and send the counters.
+--            OTHER_RUN  INFO reports no run ID, or one that differs from ARGV[4].
+--            FOREIGN    The server belongs to another group, and the step does not take it over.
 -- Invariant  The voter key is completed last. So once the server may vote, every lease that it has
 --            forgotten has expired, and every counter is at least as high as the client asked.
 
@@ -42,7 +53,8 @@ end
 
 -- Returns for how many ms this server has certainly granted no locks. After a restart, that is its
 -- uptime. If the voter key is missing, as after FLUSHALL, or belongs to another group, the server
--- may have granted one a moment ago, so this function records that the wait starts now.
+-- may have granted a lock a moment ago. This function then records that the wait starts now, and
+-- later calls count from that time.
 local function millis_waited()
   local from, to = find(server_info, 'uptime_in_seconds:[0-9]+')
   -- Subtract a second, because Redis computes its uptime from whole seconds and may round it up.

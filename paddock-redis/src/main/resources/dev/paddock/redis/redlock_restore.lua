@@ -6,7 +6,9 @@
 -- ARGV[3]    The lease's fencing token.
 -- ARGV[4]    The client's deadline in server time. A request that arrives later does nothing.
 -- ARGV[5]    A label that describes the holder.
--- Reply      EXTENDED if the lease was copied, and otherwise LOST, followed by the server time.
+-- Reply      The status and the server time. The status is EXTENDED if the lease was copied, or
+--            LOST if the deadline has passed or this server already has a lease for the lock, even
+--            this owner's.
 -- Invariant  The script never replaces an existing lease, and never issues a new token. It sets the
 --            field r, so that other scripts can tell the copy from a lease that this server
 --            granted.

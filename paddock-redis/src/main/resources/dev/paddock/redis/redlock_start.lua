@@ -13,8 +13,9 @@ local find = string.find
 local server_info = redis.pcall('INFO', 'server')
 local voter = redis.pcall('HMGET', voter_key, 'r', 'f', 'w')
 
--- This is the fingerprint of the server group in which this server may vote. It is false or nil if
--- the server may not vote, or if this quick check cannot tell. The stored run ID must have all 40
--- digits, because find would also match a prefix.
+-- voting_group is the fingerprint stored in the voter key: a hash of the Redlock settings that a
+-- client must have for this server to grant it locks. It is false or nil if the server has no
+-- fingerprint, has restarted since it was admitted, or if this quick check cannot tell. The stored
+-- run ID must have all 40 digits, because find would also match a prefix.
 local voting_group = time_millis ~= '' and type(server_info) == 'string' and voter[1]
   and #voter[1] == 40 and find(server_info, '\nrun_id:' .. voter[1], 1, true) and voter[2]

@@ -1,10 +1,13 @@
 -- REDLOCK_STATUS: Returns what a client checks before it relies on this server for locks.
 --
 -- KEYS[1..3] The voter key, the token counters and the voter key again (see redlock_common.lua).
--- ARGV[1]    The fingerprint of the client's server group.
--- Reply      Whether this server may vote (VOTING, AMNESIA or FOREIGN), the server time, the run
---            ID, the server's mode and its maxmemory policy. The last two are empty if INFO omits
---            them.
+--            The first is only a placeholder for the lease key of the other Redlock scripts.
+-- ARGV[1]    The client's fingerprint: a hash of its Redlock settings. This server may vote (grant
+--            locks) only if it has the same fingerprint.
+-- Reply      The voting status, the server time, the run ID, the server's mode (such as standalone)
+--            and its maxmemory policy. The last three are empty if INFO omits them. The voting
+--            status is VOTING if this server may vote, AMNESIA if it may have lost data and has not
+--            been readmitted yet, or FOREIGN if it has another fingerprint.
 -- Invariant  The script writes nothing.
 
 --#include redlock_start.lua

@@ -3,18 +3,20 @@
 -- KEYS[1]    The cached value, which is not used.
 -- KEYS[2]    Its lease record.
 -- ARGV[1]    The owner ID of the load.
--- ARGV[2]    The cool-down: for how many ms no new lease is granted after a failed load. It may be
---            0.
--- ARGV[3]    The minimum TTL of the lease record in ms.
+-- ARGV[2]    The cool-down: for how many ms no new lease is granted after a failed load, or 0.
+-- ARGV[3]    The minimum TTL of the lease record in ms, if the record is kept.
 -- ARGV[4]    P to notify waiting clients with PUBLISH, or S for SPUBLISH.
--- ARGV[5]    Optional. 1 if the load is still running and may store its result later. Or T and a
---            number to add to the record's tally, which tells waiting clients why nothing was
---            stored.
--- Reply      RELEASED or NOT_OWNER, and the server time.
+-- ARGV[5]    Optional. Either 1, if the load is still running and may store its result later, or
+--            the letter T followed by a number to add to the record's tally. The tally tells
+--            waiting clients why nothing was stored (see tally_of in rules.lua).
+-- Reply      The status and the server time. The status is RELEASED if this call ended the lease,
+--            or NOT_OWNER if the record is gone, has another owner or has none.
 -- Invariant  Only the owner can release a lease, but a load that has lost its lease still adds to
 --            the tally. The record keeps its epoch and seq, so that a slow, earlier load can still
 --            store its result. It is deleted only if no other load can need it. The script also
 --            works when Redis is out of memory.
+-- Fields     Names such as OWNER.first are not globals. The client replaces them with positions in
+--            the lease record (see lease_record.lua).
 
 --#include common.lua
 
@@ -56,8 +58,8 @@ if not is_owned_by(record, owner) then
     add_to_tally()
   end
   if sub(lease_key, 1, 12) == 'pdk:adopted:' then
-    -- Evicting one of the application's own keys removes its lease record with a plain DEL, which
-    -- notifies nobody. Clients may still be waiting for this load, so always notify them here.
+    -- Evicting an adopted value removes its lease record with a plain DEL, which notifies nobody.
+    -- Clients may still be waiting for this load, so always notify them here.
     notify_waiters({awaited = '1'}, publish_mode)
   elseif tally_increment then
     notify_waiters(record, publish_mode)
@@ -68,8 +70,8 @@ end
 -- PEXPIRE.
 write('PEXPIRE', lease_key,
   to_digits(ttl_at_least(min_record_ttl > cool_down_millis and min_record_ttl or cool_down_millis)))
--- An exclusive record accepts a value only from its owner. If the load is still running, keep its
--- owner ID in such a record, so that it can store its result after the lease has ended.
+-- An exclusive record accepts a value only from its owner (see adopted_revoke.lua). If the load is
+-- still running, keep its owner ID in such a record, so that the load can store its result later.
 local next_owner = outcome == '1' and is_exclusive(record) and owner or NO_OWNER
 -- Use SETRANGE instead of SET, to keep the record's TTL and its optional fields.
 write('SETRANGE', lease_key, REQUIRED.offset,

@@ -1,5 +1,6 @@
 -- These functions read and write a cached value's header and its lease record. A script includes
--- this file after common.lua, which explains the terms.
+-- this file after common.lua, which explains the terms. Names such as DIGEST.first are not globals:
+-- the client replaces them with positions in the lease record (see lease_record.lua).
 
 local find = string.find
 
@@ -11,9 +12,9 @@ local NO_MILLIS = NO_EPOCH
 local MAX_SEQ = 9999999999
 local MAX_SCHEMA_VERSION = 2147483647
 
--- After another client deletes a key, the next value is confirmed by loading it again (see
--- adopted_fill.lua). This limits such reloads in a row, because a method that deletes its own key
--- would otherwise cause them forever.
+-- After a client without Paddock deletes a value, the next value is confirmed by loading it again
+-- (see adopted_fill.lua). This is the maximum number of such reloads in a row. Without a limit, a
+-- loader that deletes its own key would be run again forever.
 local MAX_CONFIRMS = 3
 
 local HEADER_PATTERN =
@@ -120,7 +121,8 @@ local function parse_record(text)
   }
 end
 
--- Builds the required fields of a lease record from strings, and leaves the DEGRADED field empty.
+-- Builds the required fields of a lease record from strings. The last one, DEGRADED, names the
+-- owner of an extra load beside the lease holder's, and is set to NO_OWNER.
 local function format_record(grant, deadline_digits, duration_digits, hold_off_digits, awaited_flag)
   return grant .. ' ' .. deadline_digits .. ' ' .. duration_digits .. ' ' .. hold_off_digits .. ' '
     .. awaited_flag .. ' ' .. NO_OWNER
@@ -146,8 +148,9 @@ local function should_still_exist(record)
   return now < expected_expiry(record)
 end
 
--- Returns the tally: one number that counts the loads that ended without storing a value, by cause.
--- Waiting clients compare two tallies to learn how the loads that they waited for have ended.
+-- Returns the tally, which counts the loads that ended without storing a value. It has five digits
+-- for each cause: a timeout or connection failure, another failure, and a result that is not
+-- cached. Waiting clients compare two tallies to learn how the loads that they waited for ended.
 local function tally_of(record)
   return parse_number(sub(record.text, TALLY.first, TALLY.last)) or 0
 end
@@ -215,9 +218,10 @@ local function notify_waiters(record, publish_mode)
   end
 end
 
--- Publishes a change to the clients' in-memory (near) caches, and returns the script's reply. Some
--- servers refuse PUBLISH to a channel in another slot. If it fails, the channel and the message are
--- added to the reply, and the client publishes the message itself.
+-- Publishes a change to the clients' in-memory (near) caches, unless the channel is empty, and
+-- returns the script's reply. Some servers refuse PUBLISH to a channel in another slot. If PUBLISH
+-- fails, the result is an array of the reply, the channel and the message, and the client publishes
+-- the message itself.
 local function notify_near_caches(reply, change_channel, message)
   if change_channel ~= '' and is_error(redis.pcall('PUBLISH', change_channel, message)) then
     return {reply, change_channel, message}

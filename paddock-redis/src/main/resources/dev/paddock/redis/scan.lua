@@ -2,7 +2,7 @@
 --
 -- KEYS[1]    Any key. It only routes the script to the right server.
 -- ARGV[1..5] The arguments of SCAN: the cursor, MATCH and a pattern, and COUNT and a number.
--- Reply      The next cursor, followed by the keys that were found.
+-- Reply      A flat array: the next cursor, followed by the keys that were found.
 -- Invariant  The script writes nothing.
 
 local cursor, match_option, pattern, count_option, count =
