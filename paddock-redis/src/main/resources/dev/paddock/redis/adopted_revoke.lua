@@ -1,8 +1,8 @@
 -- ADOPTED_REVOKE: Lets a load evict or write its own key, and stops all other loads from storing.
 --
--- An eviction normally deletes the lease record, so that no running load can store its result. This
--- script runs instead when the load that made the eviction or put should still store its own
--- result.
+-- Evicting or writing a key normally deletes its lease record, so that no running load can store
+-- its result. If a load evicts or writes its own key and must still store its result afterwards,
+-- the client runs this script instead of deleting the record.
 --
 -- KEYS[1]    The lease record.
 -- ARGV[1]    The owner ID of that load.

@@ -21,8 +21,9 @@
 -- Reply      One string of 16-digit numbers, without a status or spaces: the server time, and then
 --            one time for each request. That is the latest time at which another writer may have
 --            changed the request's subject, so it is never earlier than "since".
--- Invariant  Every change that the log has lost or dropped happened no later than "since". The log
---            holds a bounded number of subjects. The script also works when Redis is out of memory.
+-- Invariant  Every change that the log has lost or dropped happened no later than "since", unless
+--            a restart or failover went unnoticed because INFO is denied. The log holds a bounded
+--            number of subjects. The script also works when Redis is out of memory.
 
 --#include common.lua
 --#include rules.lua

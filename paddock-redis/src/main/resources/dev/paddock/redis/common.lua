@@ -35,7 +35,7 @@ local value_key, lease_key = KEYS[1], KEYS[2] or ARGV[#ARGV]
 local format, sub = string.format, string.sub
 local floor = math.floor
 
--- A stored value up to this size is published to waiting clients, which saves them a read.
+-- The size limit for a loaded value that a fill publishes to waiting clients, to save them a read.
 local MAX_PUBLISHED_BYTES = 4096
 
 local function is_error(reply)

@@ -148,8 +148,9 @@ elseif stored then
 end
 local record = parse_record(record_text)
 -- If the value was deleted before its expiry, the running load will not be allowed to store its
--- result, so ignore its lease instead of waiting for it. The last condition excludes a value that
--- is still in Redis and that only this client has rejected.
+-- result, so ignore its lease instead of waiting for it. REPLACE_BROKEN also treats a value as
+-- missing, although it is still in Redis. If the record has that value's SHA-1, the running load
+-- can still replace it, so its lease stays valid.
 if not usable and should_still_exist(record) and not seq_that_stored(record, digest) then
   record.epoch, record.owner, record.live = NO_EPOCH, NO_OWNER, false
 end

@@ -16,7 +16,7 @@
 --                       readmits the server.
 --            FOUND_ASK  Like ASK, but for setting up (founding) a group. It also takes a server out
 --                       of another group.
---            FOUND      Like REPAIR, with the same difference.
+--            FOUND      Like REPAIR, but also takes a server out of another group.
 --            NEW        Like REPAIR, but without the wait, for a server that never granted a lock.
 -- ARGV[4]    The run ID that this server had before the counters were collected, which reveals a
 --            restart since then. It is empty for ASK and FOUND_ASK.
@@ -28,8 +28,9 @@
 --            READY      The wait is over, so the client can collect and send the counters.
 --            OTHER_RUN  INFO reports no run ID, or one that differs from ARGV[4].
 --            FOREIGN    The server belongs to another group, and the step does not take it over.
--- Invariant  The voter key is completed last. So once the server may vote, every lease that it has
---            forgotten has expired, and every counter is at least as high as the client asked.
+-- Invariant  The fingerprint, which lets the server vote, is stored only after the counters have
+--            been raised. So once the server may vote, every lease that it has forgotten has
+--            expired, and every counter is at least as high as the client asked.
 
 --#include redlock_start.lua
 --#include redlock_common.lua

@@ -1,4 +1,4 @@
--- These functions read and write a cached value's header and its lease record. A script includes
+-- These functions read and write a cached value and its lease record. A script includes
 -- this file after common.lua, which explains the terms. Names such as DIGEST.first are not globals:
 -- the client replaces them with positions in the lease record (see lease_record.lua).
 
@@ -202,7 +202,7 @@ local function is_owned_by(record, owner)
   return owner ~= NO_OWNER and record.owner == owner
 end
 
--- This is the message for waiting clients. A script that stores a small value puts the value here.
+-- This is the message for waiting clients. A fill can put a small value here.
 local notification = ''
 
 -- Publishes the notification if a client is waiting for this key. Errors are ignored, because
