@@ -26,7 +26,7 @@ final class Screenshots {
   private record Shot(String name, String settings, int width, int height) {}
 
   private static final List<Shot> SHOTS =
-      List.of(new Shot("lab", "a=unprotected&b=paddock-wait&na=5&nb=5", 1280, 1100));
+      List.of(new Shot("lab", "a=unprotected&b=paddock-wait&na=5&nb=5", 1280, 1110));
 
   private Screenshots() {}
 
