@@ -244,7 +244,17 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         operation,
         name,
         client -> client.getLeaseClient().grant(KeyLeaseTracker.ceilSeconds(millis)),
-        surplus -> revokeInBackground(surplus.getID()));
+        this::revokeSurplus);
+  }
+
+  /**
+   * Revokes a duplicate or late grant with a single request, because these come in bursts when etcd
+   * is already slow. No key uses the lease, so it may as well expire.
+   */
+  private void revokeSurplus(LeaseGrantResponse grant) {
+    if (!closed.get()) {
+      var unused = clients.client(clients.preferredIndex()).getLeaseClient().revoke(grant.getID());
+    }
   }
 
   /** Schedules the attempt to be removed from memory once its lease has expired. */
