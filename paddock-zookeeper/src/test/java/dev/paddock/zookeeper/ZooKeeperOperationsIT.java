@@ -133,7 +133,7 @@ final class ZooKeeperOperationsIT {
     try (LeaseLock lock = lock(ZooKeeperLeases.connect(uri() + "/denied")).build()) {
       admin.setACL().withACL(ZooDefs.Ids.READ_ACL_UNSAFE).forPath("/denied/paddock/leases");
 
-      assertThat(lock.tryAcquireAsync("job", OPTIONS.waitTime(Duration.ofHours(1))))
+      assertThat(lock.tryAcquireAsync("job", LeaseOptions.defaults().waitTime(Duration.ofHours(1))))
           .failsWithin(LIMIT)
           .withThrowableOfType(ExecutionException.class)
           .withMessageContaining("NoAuth");
