@@ -58,13 +58,14 @@ public final class FactoryStores {
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
     if (target == null) {
-      return OwnLettuceStores.cacheStoreFactory(null);
+      throw noOwnConnections(null);
     }
     StoreFactory borrowing =
         (environment, options) ->
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
     boolean borrows = usesFactoryConnections(target, interception);
-    StoreFactory usual = borrows ? borrowing : OwnLettuceStores.cacheStoreFactory(target);
+    StoreFactory usual =
+        borrows ? borrowing : OwnLettuceStores.cacheStoreFactory(requireReadableLettuce(target));
     if (!forManager || interception.areOwnCachesDisabled()) {
       return usual;
     }
@@ -90,7 +91,28 @@ public final class FactoryStores {
     return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
-        : OwnLettuceStores.leaseStoreFactory(target);
+        : OwnLettuceStores.leaseStoreFactory(requireReadableLettuce(target));
+  }
+
+  /** This check cannot be in {@link OwnLettuceStores}, which does not load on Spring Boot 2.7. */
+  private static RedisConnectionFactory requireReadableLettuce(
+      @Nullable RedisConnectionFactory factory) {
+    if (factory == null || !SpringFeatures.EXPOSES_LETTUCE_SETTINGS || !isLettuce(factory)) {
+      throw noOwnConnections(factory);
+    }
+    return factory;
+  }
+
+  private static IllegalStateException noOwnConnections(@Nullable RedisConnectionFactory factory) {
+    return new IllegalStateException(
+        factory == null
+            ? "Paddock found no RedisConnectionFactory, or several: set "
+                + TimeoutAdvice.REDIS_PROPERTY_PREFIX
+                + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
+            : "Paddock cannot derive its own connections from a "
+                + factory.getClass().getName()
+                + ". For caches, set spring.cache.type=redis or define a bean of type"
+                + " dev.paddock.spi.StoreFactory. For locks, set paddock.leases.uri");
   }
 
   private static @Nullable RedisConnectionFactory unwrapAndCheckInterception(

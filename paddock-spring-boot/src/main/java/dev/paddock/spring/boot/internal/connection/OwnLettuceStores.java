@@ -7,7 +7,6 @@ package dev.paddock.spring.boot.internal.connection;
 import dev.paddock.redis.lettuce.LettuceClients;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
-import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
@@ -37,8 +36,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 final class OwnLettuceStores {
   private OwnLettuceStores() {}
 
-  static StoreFactory cacheStoreFactory(@Nullable RedisConnectionFactory appFactory) {
-    LettuceConnectionFactory factory = requireSupportedLettuce(appFactory);
+  static StoreFactory cacheStoreFactory(RedisConnectionFactory appFactory) {
+    LettuceConnectionFactory factory = (LettuceConnectionFactory) appFactory;
+    rejectUnsupportedTopology(factory);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).connect(clusterNodeUris(factory, configuration))
@@ -48,30 +48,13 @@ final class OwnLettuceStores {
                 configuration.getReadFrom().orElse(ReadFrom.UPSTREAM));
   }
 
-  static LeaseStoreFactory leaseStoreFactory(@Nullable RedisConnectionFactory appFactory) {
-    LettuceConnectionFactory factory = requireSupportedLettuce(appFactory);
+  static LeaseStoreFactory leaseStoreFactory(RedisConnectionFactory appFactory) {
+    LettuceConnectionFactory factory = (LettuceConnectionFactory) appFactory;
+    rejectUnsupportedTopology(factory);
     LettuceClientConfiguration configuration = factory.getClientConfiguration();
     return factory.isClusterAware()
         ? clients(configuration).leases(clusterNodeUris(factory, configuration))
         : clients(configuration).leases(standaloneOrSentinelUri(factory, configuration));
-  }
-
-  private static LettuceConnectionFactory requireSupportedLettuce(
-      @Nullable RedisConnectionFactory appFactory) {
-    if (SpringFeatures.EXPOSES_LETTUCE_SETTINGS
-        && appFactory instanceof LettuceConnectionFactory lettuce) {
-      rejectUnsupportedTopology(lettuce);
-      return lettuce;
-    }
-    throw new IllegalStateException(
-        appFactory == null
-            ? "Paddock found no RedisConnectionFactory, or several: set "
-                + TimeoutAdvice.REDIS_PROPERTY_PREFIX
-                + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
-            : "Paddock cannot derive its own connections from a "
-                + appFactory.getClass().getName()
-                + ". For caches, set spring.cache.type=redis or define a bean of type"
-                + " dev.paddock.spi.StoreFactory. For locks, set paddock.leases.uri");
   }
 
   private static LettuceClients clients(LettuceClientConfiguration configuration) {
