@@ -346,7 +346,7 @@ final class ArchitectureTest {
   }
 
   @Test
-  void importedClasses_areThoseOfCore_withoutTests() {
+  void classesScannedByArchUnit_includeProductionClassesButNotTests() {
     assertThat(MAIN.contain(CacheBuilder.class)).isTrue();
     assertThat(MAIN.contain(SystemEnvironment.class)).isTrue();
     assertThat(MAIN.contain(dev.paddock.spi.FillStore.class)).isTrue();
@@ -355,13 +355,13 @@ final class ArchitectureTest {
 
   @ParameterizedTest
   @EnumSource
-  void core_keepsTheRule(Rule rule) {
+  void coreModule_obeysEachArchitectureRule(Rule rule) {
     rule.rule.check(MAIN);
   }
 
   @ParameterizedTest
   @EnumSource
-  void rule_seesEachWayToBreakIt(Rule rule) throws Exception {
+  void eachRule_detectsEveryViolationInItsBadExample(Rule rule) throws Exception {
     EvaluationResult result = rule.rule.evaluate(example(rule.badExample));
 
     assertThat(result.hasViolation()).isTrue();
@@ -379,13 +379,13 @@ final class ArchitectureTest {
 
   @ParameterizedTest
   @EnumSource
-  void rule_reportsNothingElse(Rule rule) {
+  void eachRule_acceptsTheGoodExample(Rule rule) {
     assertThat(rule.rule.allowEmptyShould(true).evaluate(example(GoodExample.class.getName())))
         .satisfies(result -> assertThat(result.getFailureReport().getDetails()).isEmpty());
   }
 
   @Test
-  void systemEnvironment_isExempt_andNothingElseIs() {
+  void ruleAgainstReadingTheSystemClock_exemptsOnlyTheSystemEnvironmentClass() {
     JavaClasses exempt = new ClassFileImporter().importClasses(SystemEnvironment.class);
     ArchRule withoutExemption =
         noClasses().should(access("read a clock", target -> is(target, System.class, "nanoTime")));
@@ -397,7 +397,7 @@ final class ArchitectureTest {
   }
 
   @Test
-  void loggingOfTheJdk_isALibraryToo() throws ClassNotFoundException {
+  void noLibrariesRule_alsoForbidsJavaUtilLogging() throws ClassNotFoundException {
     // The rule would pass it as part of java.. otherwise; JUnit has a class that uses it.
     EvaluationResult result =
         Rule.NO_LIBRARY.rule.evaluate(
@@ -435,7 +435,7 @@ final class ArchitectureTest {
   }
 
   @Test
-  void synchronizedBlock_isSeen_butNotTheWordAlone() throws IOException {
+  void synchronizedCheck_findsTheKeyword_butNotInCommentsOrStrings() throws IOException {
     assertThat(isSynchronized("void f() { synchronized (this) {} }")).isTrue();
     assertThat(isSynchronized("/* a */ synchronized(lock) { } // b")).isTrue();
     assertThat(isSynchronized("char c = '\"'; synchronized (x) {} String s = \"\";")).isTrue();

@@ -213,13 +213,13 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @EnumSource
-  void duration_unlessSet_hasItsDefault(DurationOption option) {
+  void eachDurationOption_whenNotSet_buildsWithItsDefaultValue(DurationOption option) {
     assertThat(option.get.apply(build(builder -> builder))).isEqualTo(option.standard);
   }
 
   @ParameterizedTest
   @EnumSource
-  void duration_atItsEdges_isAccepted(DurationOption option) {
+  void durationOption_atItsMinimumAndMaximum_isAccepted(DurationOption option) {
     for (Duration edge : List.of(option.min, option.max, MS.multipliedBy(2))) {
       assertThat(option.get.apply(build(builder -> option.setAlone(builder, edge))))
           .isEqualTo(edge);
@@ -228,7 +228,7 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @EnumSource
-  void duration_beyondItsEdges_isRefused_namingOptionAndValue(DurationOption option) {
+  void durationOption_outOfRange_isRejectedNamingOptionAndValue(DurationOption option) {
     for (Duration beyond :
         List.of(
             option.min.minusNanos(1),
@@ -279,7 +279,7 @@ final class CacheBuilderTest {
   // --- the other options
 
   @Test
-  void others_unlessSet_haveTheirDefaults() {
+  void nonDurationOptions_unlessSet_haveTheirDefaults() {
     CacheConfiguration<Long, String> built = build(builder -> builder);
 
     assertThat(built.name()).isEqualTo("name");
@@ -315,14 +315,14 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void keyFormat_set_isUsed() {
+  void customKeyFormat_appearsInTheBuiltConfiguration() {
     KeyFormat<Object> format = key -> new byte[] {1};
 
     assertThat(build(builder -> builder.keyFormat(format)).keyFormat()).isSameAs(format);
   }
 
   @Test
-  void loader_ofEitherKind_isUsed() throws Exception {
+  void loader_withOrWithoutAContextParameter_becomesTheConfiguredLoader() throws Exception {
     Loader<Long, String> loader = (key, context) -> "full";
 
     assertThat(build(builder -> builder.loader(loader)).loader()).isSameAs(loader);
@@ -336,7 +336,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void otherwise_set_isUsed() {
+  void waitTimeoutPolicySetWithOtherwise_appearsInTheBuiltConfiguration() {
     Otherwise<Long, String> choice = Otherwise.loadDegraded();
 
     assertThat(build(builder -> builder.otherwise(choice)).otherwise()).isSameAs(choice);
@@ -349,7 +349,7 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void booleans_areTaken(boolean value) {
+  void leaseRenewalAndEnabledFlags_arePassedToTheBuiltCache(boolean value) {
     assertThat(build(builder -> builder.renewal(value).enabled(value)).renewal()).isEqualTo(value);
     assertThat(opened.switched).containsExactly(value);
   }
@@ -379,7 +379,7 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, Integer.MAX_VALUE})
-  void bytes_inRange_areAccepted(int bytes) {
+  void byteSizeOptions_inRange_areAccepted(int bytes) {
     CacheConfiguration<Long, String> built =
         build(builder -> builder.compressAbove(bytes).maxValueBytes(bytes));
 
@@ -389,7 +389,7 @@ final class CacheBuilderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {-1, Integer.MIN_VALUE})
-  void bytes_negative_areRefused(int bytes) {
+  void byteSizeOptions_negative_areRejected(int bytes) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> builder().compressAbove(bytes))
         .withMessageContaining("compressAbove")
@@ -536,7 +536,7 @@ final class CacheBuilderTest {
 
   @SuppressWarnings("NullAway") // Passes null on purpose.
   @Test
-  void others_null_areRefused() {
+  void nonDurationOptions_null_areRejected() {
     assertThatNullPointerException()
         .isThrownBy(() -> builder().loader((Loader<Long, String>) null));
     assertThatNullPointerException()
@@ -560,7 +560,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void nearCacheAndTags_outOfRange_areRefused() {
+  void nearCacheSizeOrTtlOfZero_andOutOfRangeTagLagOrSkew_areRejectedNamingTheOption() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> builder().nearMaxEntries(0))
         .withMessageContaining("nearMaxEntries");
@@ -579,7 +579,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void nearCacheAndTags_thatContradictEachOther_areRefused() {
+  void conflictingOrIncompleteNearCacheAndTagOptions_areRejectedNamingBothOptions() {
     assertContradiction(
         b -> b.nearMaxEntries(5).nearMaxWeight(6, (k, v) -> 1),
         "nearMaxEntries 5",
@@ -602,7 +602,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void loaders_thatContradictEachOther_areRefused() {
+  void loaderPlusBulkLoader_orBulkWindowWithoutABulkLoader_isRejected() {
     assertContradiction(
         b -> b.loader(k -> "").bulkLoader((k, c) -> Map.of()), "loader", "bulkLoader");
     assertContradiction(
@@ -624,7 +624,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void leaseCap_belowTheDefaultFloor_lowersItUnlessTheLeaseIsFixed() {
+  void maximumLeaseBelowTheDefaultMinimum_lowersTheMinimum_butIsRejectedWithAFixedLeaseTime() {
     Duration cap = Duration.ofMillis(99);
     assertThat(build(b -> b.leaseCap(cap)).leaseFloor()).isEqualTo(cap);
     assertThat(build(b -> b.leaseCap(cap)).leaseTime()).isEqualTo(cap);
@@ -634,7 +634,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void leaseCap_byDefault_followsTheWaitWhereAShorterLeaseHelpsWaiters() {
+  void defaultMaximumLease_scalesWithMaxWait_butIsFiveMinutesForFixedOrUnrenewedLeases() {
     assertThat(build(b -> b.maxWait(Duration.ofSeconds(30))).leaseCap()).hasSeconds(12);
     assertThat(build(b -> b.maxWait(Duration.ofSeconds(2))).leaseCap()).hasSeconds(1);
     assertThat(build(b -> b.leaseFloor(Duration.ofSeconds(3))).leaseCap()).hasSeconds(3);
@@ -645,7 +645,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void lease_isMeasuredUnlessItsLengthIsSet() {
+  void leaseDuration_isAdaptiveUnlessLeaseTimeIsSet() {
     assertThat(build(b -> b).leaseMeasured()).isTrue();
     assertThat(build(b -> b.leaseTime(Duration.ofSeconds(10))).leaseMeasured()).isFalse();
     assertThat(build(b -> b.leaseTime(Duration.ofSeconds(10))).leaseFloor())
@@ -653,7 +653,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void softLoadTimeout_needsSomethingStale_andExcludesAlwaysFresh() {
+  void softLoadTimeout_withoutServeStaleOrFailSafe_orWithAlwaysFresh_isRejected() {
     Duration soft = Duration.ofMillis(100);
     assertContradiction(b -> b.softLoadTimeout(soft), "softLoadTimeout PT0.1S", "failSafeFor");
     assertContradiction(
@@ -668,7 +668,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void hardLoadTimeout_belowTheSoftOne_orAboveMaxLoadTime_isRefused() {
+  void hardLoadTimeout_belowSoftTimeoutOrAboveMaxLoadTime_isRejected() {
     Duration two = Duration.ofSeconds(2);
     assertContradiction(
         b -> b.failSafeFor(DAY).softLoadTimeout(two).hardLoadTimeout(two.minusNanos(1)),
@@ -684,7 +684,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void earlyRefresh_outOfRange_orInTwoWays_isRefused() {
+  void earlyRefresh_outOfRangeOrCombinedWithEarlyRefreshAt_isRejected() {
     for (double beta : new double[] {-0.1, 10.1, Double.NaN}) {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> builder().earlyRefresh(beta))
@@ -729,7 +729,7 @@ final class CacheBuilderTest {
   }
 
   @Test
-  void leaseTime_byDefault_movesIntoFloorAndCap() {
+  void defaultLeaseTime_isClampedToLeaseFloorAndCap() {
     assertThat(build(b -> b.leaseFloor(Duration.ofSeconds(20))).leaseTime())
         .isEqualTo(Duration.ofSeconds(20));
     assertThat(build(b -> b.leaseCap(Duration.ofSeconds(2))).leaseTime())

@@ -34,7 +34,7 @@ final class CallOptionsTest {
   }
 
   @Test
-  void defaults_areThoseOfTheCache() {
+  void defaultOptions_waitFiveSecondsThenFail_allowStaleValues_andOverrideNoTtl() {
     CallOptions<Long, String> options = defaults();
 
     assertThat(options.maxWait()).isEqualTo(Duration.ofSeconds(5));
@@ -46,7 +46,7 @@ final class CallOptionsTest {
   }
 
   @Test
-  void defaults_ofACacheWithItsOwn_areThose() {
+  void defaults_ofACustomizedCache_matchItsSettings() {
     CallOptions<Long, String> options =
         CallOptions.of(
             new CacheBuilderTest.Opened<Long, String>()
@@ -76,7 +76,8 @@ final class CallOptionsTest {
 
   @ParameterizedTest
   @MethodSource("changes")
-  void change_isACopyInWhichOneThingDiffers(UnaryOperator<CallOptions<Long, String>> change) {
+  void eachSetter_returnsACopyWithOnlyThatOptionChanged(
+      UnaryOperator<CallOptions<Long, String>> change) {
     CallOptions<Long, String> before = defaults();
     List<Object> stateBefore = state(before);
 
@@ -95,7 +96,7 @@ final class CallOptionsTest {
 
   @ParameterizedTest
   @MethodSource("changes")
-  void change_afterAllOthers_keepsThem(UnaryOperator<CallOptions<Long, String>> last) {
+  void eachSetter_keepsAllOtherOptions(UnaryOperator<CallOptions<Long, String>> last) {
     CallOptions<Long, String> all = defaults();
     for (UnaryOperator<CallOptions<Long, String>> change : changes().toList()) {
       all = change.apply(all);
@@ -111,7 +112,7 @@ final class CallOptionsTest {
   }
 
   @Test
-  void option_setTwice_isThatOfTheLastCall() {
+  void option_setTwice_lastValueWins() {
     CallOptions<Long, String> options =
         defaults().maxWait(Duration.ofMillis(1)).maxWait(Duration.ofMillis(2));
 
@@ -121,13 +122,13 @@ final class CallOptionsTest {
   }
 
   @Test
-  void maxWait_atItsEdges_isAccepted() {
+  void maxWait_atItsMinimumAndMaximum_isAccepted() {
     assertThat(defaults().maxWait(Duration.ZERO).maxWait()).isZero();
     assertThat(defaults().maxWait(Duration.ofDays(1)).maxWait()).isEqualTo(Duration.ofDays(1));
   }
 
   @Test
-  void maxWait_beyondItsEdges_isRefused() {
+  void maxWait_outOfRange_isRejected() {
     for (Duration beyond :
         List.of(
             Duration.ofNanos(-1),
@@ -142,14 +143,14 @@ final class CallOptionsTest {
   }
 
   @Test
-  void timeToLive_atItsEdges_isAccepted() {
+  void timeToLive_atItsMinimumAndMaximum_isAccepted() {
     for (Duration edge : List.of(Duration.ofMillis(1), Duration.ofDays(3650))) {
       assertThat(defaults().timeToLive(edge).timeToLive()).isEqualTo(edge);
     }
   }
 
   @Test
-  void timeToLive_beyondItsEdges_isRefused() {
+  void timeToLive_outOfRange_isRejected() {
     for (Duration beyond :
         List.of(
             Duration.ZERO,
@@ -166,7 +167,7 @@ final class CallOptionsTest {
 
   @SuppressWarnings("NullAway") // Passes null on purpose.
   @Test
-  void null_isRefused() {
+  void nullMaxWaitOtherwiseOrTimeToLive_throwsNullPointerException() {
     CallOptions<Long, String> options = defaults();
 
     assertThatNullPointerException().isThrownBy(() -> options.maxWait(null));

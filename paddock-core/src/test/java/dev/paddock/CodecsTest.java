@@ -34,7 +34,7 @@ final class CodecsTest {
         "\uDBFF\uDFFF",
         "Grüße \uD83D\uDC18 你好"
       })
-  void string_valid_survivesAsUtf8(String text) {
+  void stringCodec_validText_roundTripsAsUtf8(String text) {
     byte[] payload = STRING.encode(text);
 
     assertThat(payload).isEqualTo(text.getBytes(UTF_8));
@@ -42,7 +42,7 @@ final class CodecsTest {
   }
 
   @Test
-  void string_everyCodePoint_survives() {
+  void stringCodec_everyCodePoint_roundTrips() {
     StringBuilder all = new StringBuilder();
     for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
       if (codePoint < Character.MIN_SURROGATE || codePoint > Character.MAX_SURROGATE) {
@@ -55,14 +55,14 @@ final class CodecsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 1023, 1024, 1025, 65_536})
-  void string_ofAnyLength_hasExactlyItsBytes(int length) {
+  void stringCodec_encodedArray_isExactlyAsLongAsTheUtf8Text(int length) {
     assertThat(STRING.encode("x".repeat(length))).hasSize(length);
     assertThat(STRING.encode("ü".repeat(length))).hasSize(2 * length);
   }
 
   @ParameterizedTest
   @MethodSource("textsWithUnpairedSurrogates")
-  void string_withUnpairedSurrogate_isRefusedWithoutItsText(String text) {
+  void stringCodec_unpairedSurrogate_isRejectedWithoutLeakingTheText(String text) {
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> STRING.encode(text))
         .withMessageContaining("surrogate")
@@ -117,7 +117,7 @@ final class CodecsTest {
   }
 
   @Test
-  void string_payloadGivenOut_isNotShared() {
+  void stringCodec_encode_returnsANewArrayEachTime() {
     byte[] first = STRING.encode("abc");
     first[0] = 'x';
 
@@ -125,7 +125,7 @@ final class CodecsTest {
   }
 
   @Test
-  void bytes_random_survive() {
+  void bytesCodec_randomBytes_roundTrip() {
     Random random = new Random(1);
     for (int length = 0; length < 300; length++) {
       byte[] value = new byte[length];
@@ -156,13 +156,13 @@ final class CodecsTest {
   }
 
   @Test
-  void schemaVersion_isZero() {
+  void stringAndBytesCodecs_haveSchemaVersionZero() {
     assertThat(STRING.schemaVersion()).isZero();
     assertThat(BYTES.schemaVersion()).isZero();
   }
 
   @Test
-  void names_sayHowToGetThem() {
+  void toString_showsTheFactoryMethod() {
     assertThat(STRING).hasToString("Codecs.string()");
     assertThat(BYTES).hasToString("Codecs.bytes()");
   }

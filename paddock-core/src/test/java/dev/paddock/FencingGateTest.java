@@ -23,7 +23,7 @@ final class FencingGateTest {
   }
 
   @Test
-  void pass_greaterToken_isAccepted() {
+  void write_withAGreaterFencingToken_isAcceptedAndRuns() {
     assertThat(pass(33, "a")).isEqualTo(new FenceOutcome.Accepted(33));
     assertThat(pass(34, "b")).isEqualTo(new FenceOutcome.Accepted(34));
     assertThat(written).containsExactly("33a", "34b");
@@ -53,13 +53,13 @@ final class FencingGateTest {
   }
 
   @Test
-  void pass_otherResource_hasAFenceOfItsOwn() {
+  void pass_differentResources_trackTokensIndependently() {
     pass(34, "b");
     assertThat(gate.pass("other", 1, "a", () -> {}).accepted()).isTrue();
   }
 
   @Test
-  void pass_writeThatFails_leavesTheTokenAccepted() {
+  void writeThatThrows_stillRecordsItsToken_soSmallerTokensAreRejected() {
     assertThatThrownBy(
             () ->
                 gate.pass(
@@ -74,7 +74,7 @@ final class FencingGateTest {
   }
 
   @Test
-  void pass_whileAnotherWrites_waitsAndIsThenJudged() throws Exception {
+  void writeWithASmallerToken_duringAWriteWithAGreaterOne_waitsAndIsRejected() throws Exception {
     CountDownLatch writing = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
     CompletableFuture<FenceOutcome> accepted = new CompletableFuture<>();
@@ -114,7 +114,7 @@ final class FencingGateTest {
   }
 
   @Test
-  void raiseFloor_refusesUpToItAndNeverLowers() {
+  void raiseFloor_rejectsTokensUpToThatValue_andIgnoresALaterLowerValue() {
     gate.raiseFloor("r", 50);
     gate.raiseFloor("r", 40);
 

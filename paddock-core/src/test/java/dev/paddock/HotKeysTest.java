@@ -32,7 +32,7 @@ final class HotKeysTest {
   }
 
   @Test
-  void eachList_hasItsOwnOrder_andOnlyWhatHappened() {
+  void eachRanking_isSortedByItsOwnMetric_andOmitsKeysWithoutEvents() {
     for (CacheEvent event :
         List.of(
             loaded("a", 5),
@@ -56,14 +56,14 @@ final class HotKeysTest {
   }
 
   @Test
-  void keysOfTheSameName_inTwoCaches_areTwo() {
+  void sameKey_inTwoCaches_isTrackedSeparately() {
     hotKeys.onEvent(new CacheEvent.LeaseContended("one", "k", Duration.ZERO));
     hotKeys.onEvent(new CacheEvent.LeaseContended("two", "k", Duration.ZERO));
     assertThat(hotKeys.mostContended(5)).extracting(HotKey::cache).containsExactly("one", "two");
   }
 
   @Test
-  void hotKeysAmongManyMoreThanItFollows_areFound() {
+  void hotKeys_amongFarMoreKeysThanAreTracked_areFound() {
     HotKeys small = HotKeys.create(500);
     SplittableRandom random = new SplittableRandom(1);
     List<String> hot = new ArrayList<>();
@@ -90,7 +90,7 @@ final class HotKeysTest {
   }
 
   @Test
-  void longKeys_areShortened_andCountedApart() {
+  void longKeysDifferingOnlyAtTheEnd_areTruncatedButCountedSeparately() {
     String beginning = "x" + "🐎".repeat(4_000);
     hotKeys.onEvent(loaded(beginning + "Aa", 1));
     hotKeys.onEvent(loaded(beginning + "Aa", 1));
@@ -111,7 +111,7 @@ final class HotKeysTest {
   }
 
   @Test
-  void reset_forgetsEverything() {
+  void reset_clearsTheRankingAndRestartsLoadCountsFromZero() {
     hotKeys.onEvent(loaded("a", 5));
     hotKeys.reset();
     assertThat(hotKeys.mostLoaded(1)).isEmpty();
@@ -120,7 +120,7 @@ final class HotKeysTest {
   }
 
   @Test
-  void numbersOutOfRange_areRefused() {
+  void zeroTrackedKeysOrZeroRankingSize_throwsIllegalArgumentException() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> HotKeys.create(0))
         .withMessageContaining("trackedKeys")

@@ -79,12 +79,12 @@ final class KeyFormatsTest {
 
   @ParameterizedTest
   @MethodSource("keysAndTheirForms")
-  void standard_followsItsRule(Object key, String form) {
+  void standardFormat_supportedKeyTypes_produceTheExpectedBytes(Object key, String form) {
     assertThat(STANDARD.format(key)).isEqualTo(form.getBytes(UTF_8));
   }
 
   @Test
-  void standard_inAnotherLocale_isTheSame() {
+  void standardFormat_isIndependentOfTheLocale() {
     Locale before = Locale.getDefault();
     try {
       // Use locales that have other digits or a dotless i.
@@ -102,7 +102,7 @@ final class KeyFormatsTest {
 
   @ParameterizedTest
   @MethodSource("keysWithoutAStandardForm")
-  void standard_ofAnotherType_isRefused_namingTypeAndRemedy_butNotTheKey(Object key) {
+  void standardFormat_unsupportedType_isRejectedNamingTheTypeButNotTheKey(Object key) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> STANDARD.format(key))
         .withMessageContaining(key.getClass().getName())
@@ -130,7 +130,7 @@ final class KeyFormatsTest {
   }
 
   @Test
-  void standard_ofNull_isRefused() {
+  void standardFormat_nullKey_isRejected() {
     assertThatNullPointerException().isThrownBy(() -> formatNull(STANDARD));
   }
 
@@ -141,7 +141,7 @@ final class KeyFormatsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"\uD800", "\uDC00", "a\uD83D", "\uDC18a", "\uDC18\uD83D"})
-  void unpairedSurrogate_isRefusedWithoutTheText(String text) {
+  void unpairedSurrogate_isRejectedWithoutLeakingTheText(String text) {
     for (Object key : new Object[] {text, CharBuffer.wrap(text)}) {
       assertThatIllegalArgumentException()
           .isThrownBy(() -> STANDARD.format(key))
@@ -158,7 +158,7 @@ final class KeyFormatsTest {
   }
 
   @Test
-  void bytes_areTakenAsTheyAre_andCopied() {
+  void byteArrayKey_isCopiedUnchanged() {
     byte[] key = {0, -1, 127, -128, 'a'};
 
     byte[] form = STANDARD.format(key);
@@ -168,12 +168,12 @@ final class KeyFormatsTest {
   }
 
   @Test
-  void bytes_empty_areAKey() {
+  void emptyByteArray_isAValidKey() {
     assertThat(STANDARD.format(new byte[0])).isEmpty();
   }
 
   @Test
-  void differentTexts_haveDifferentForms() {
+  void differentStrings_produceDifferentKeyBytes() {
     Random random = new Random(7);
     Set<String> texts = new HashSet<>();
     Set<String> forms = new HashSet<>();
@@ -192,7 +192,7 @@ final class KeyFormatsTest {
   }
 
   @Test
-  void ownFormat_fromTheDocumentation_works() {
+  void documentedCustomKeyFormatExample_formatsARouteAsUtf8Text() {
     KeyFormat<Route> format = r -> KeyFormats.utf8(r.from() + "/" + r.to());
 
     assertThat(format.format(new Route("a", "ü"))).asString(UTF_8).isEqualTo("a/ü");

@@ -39,7 +39,7 @@ final class LeaseInspectionTest {
         "SPLIT,a,FREE,-,SPLIT",
         "TWO_HOLDERS,a,UNKNOWN,-,TWO_HOLDERS"
       })
-  void beside_twoServers_saysWhatTheyKnowTogether(
+  void combiningInspectionsOfTwoServers_listsBothAndReportsTwoHoldersIfOwnersDiffer(
       Verdict one,
       @Nullable String owner,
       Verdict other,
@@ -51,7 +51,7 @@ final class LeaseInspectionTest {
   }
 
   @Test
-  void beside_anotherLease_isRefused() {
+  void inspectionsOfDifferentLeases_cannotBeCombined() {
     LeaseInspection other = new LeaseInspection("other", Verdict.FREE, List.of());
     assertThatThrownBy(() -> of("n", Verdict.FREE, null).beside(other))
         .isInstanceOf(IllegalArgumentException.class)
@@ -59,7 +59,7 @@ final class LeaseInspectionTest {
   }
 
   @Test
-  void nodes_areCopied() {
+  void changingTheNodeListAfterConstruction_doesNotChangeTheInspection() {
     List<Node> nodes = new ArrayList<>();
     LeaseInspection inspection = new LeaseInspection("job", Verdict.FREE, nodes);
     nodes.add(new Node("n", null, 0, Duration.ZERO, null, null));

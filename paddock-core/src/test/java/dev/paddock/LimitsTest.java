@@ -34,7 +34,7 @@ final class LimitsTest {
   }
 
   @Test
-  void millis_random_areTheLeastNotBelow() {
+  void millisRoundedUp_randomDurations_returnsTheCeiling() {
     Random random = new Random(3);
     for (int i = 0; i < 10_000; i++) {
       Duration duration =
@@ -48,7 +48,7 @@ final class LimitsTest {
   }
 
   @Test
-  void tag_withAnUnpairedSurrogate_isRefused_asATag_andNotRepeated() {
+  void tag_withAnUnpairedSurrogate_isRejectedWithoutLeakingTheText() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Checks.checkTag("author:\uD800"))
         .withMessageContaining("tag of 8 characters")

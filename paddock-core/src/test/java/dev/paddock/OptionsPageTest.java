@@ -86,7 +86,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void everyOption_hasOneRow_andNoRowNamesAnythingElse() throws IOException {
+  void optionsDocTable_listsEveryBuilderOptionOnceAndNothingElse() throws IOException {
     List<String> options = new ArrayList<>();
     for (Class<?> owner : OWNERS) {
       options(owner).map(method -> nameOf(owner) + "." + method.getName()).forEach(options::add);
@@ -99,7 +99,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void everyRow_saysSomethingInEachColumn() throws IOException {
+  void optionsDocTable_givesEachOptionATypeDefaultDescriptionAndUsageAdvice() throws IOException {
     for (Row row : rows()) {
       assertThat(row.type()).as(row.option()).isNotEmpty();
       assertThat(row.standard()).as(row.option()).isNotEmpty();
@@ -112,7 +112,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void types_areThoseOfTheParameters() throws IOException {
+  void documentedTypes_matchTheBuilderParameters() throws IOException {
     for (Row row : rows()) {
       Class<?> owner = OWNERS.stream().filter(o -> nameOf(o).equals(row.owner())).findAny().get();
       List<String> types =
@@ -131,7 +131,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void defaults_ofACache_areThoseOfItsConfiguration() throws Exception {
+  void documentedCacheDefaults_matchTheBuiltConfiguration() throws Exception {
     CacheBuilderTest.Opened<Long, String> opened = new CacheBuilderTest.Opened<>();
     CacheConfiguration<Long, String> built = opened.build(builder -> builder);
     int checked = 0;
@@ -213,7 +213,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void defaults_ofCalls_areThoseOfTheCache() throws IOException {
+  void documentedCallOptionDefaults_matchTheCode() throws IOException {
     CacheConfiguration<Long, String> built =
         new CacheBuilderTest.Opened<Long, String>().build(builder -> builder);
     CallOptions<Long, String> options = CallOptions.of(built);
@@ -240,7 +240,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void defaults_ofTimeOuts_areThoseThatTheStoreIsGiven() throws IOException {
+  void documentedTimeoutDefaults_matchThosePassedToTheStore() throws IOException {
     List<StoreOptions> given = new ArrayList<>();
     assertThatExceptionOfType(StoreException.class)
         .isThrownBy(
@@ -269,7 +269,7 @@ final class OptionsPageTest {
 
   @ParameterizedTest
   @MethodSource("durations")
-  void ranges_ofDurations_areThoseThatAreAccepted(Row row) {
+  void documentedDurationRanges_matchWhatTheBuildersAccept(Row row) {
     Matcher range = Pattern.compile("(.+) to (.+)").matcher(row.range());
     assertThat(range.matches()).as(row.option()).isTrue();
     Duration min = duration(range.group(1));
@@ -297,7 +297,7 @@ final class OptionsPageTest {
   }
 
   @Test
-  void ranges_ofNumbers_areThoseThatAreAccepted() throws IOException {
+  void documentedNumberRanges_matchWhatTheBuildersAccept() throws IOException {
     CacheBuilderTest.Opened<Long, String> opened = new CacheBuilderTest.Opened<>();
     List<Row> rows = rows();
     assertThat(rangeOf(rows, "jitter")).isEqualTo("0 to 0.5");
@@ -334,7 +334,7 @@ final class OptionsPageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1 ms", "100 ms", "10 s", "5 min", "1 h", "1 day", "10 years"})
-  void parser_ofDurations_readsItsUnits(String text) {
+  void docTableDurationParser_convertsTextSuchAs10sOr10YearsToADuration(String text) {
     assertThat(defaultIn(text)).isEqualTo(duration(text));
     assertThat(duration("10 s")).hasSeconds(10);
     assertThat(duration("10 years")).hasDays(3650);

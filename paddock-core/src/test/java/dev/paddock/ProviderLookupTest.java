@@ -14,7 +14,7 @@ final class ProviderLookupTest {
   private static final String URI = "redis://user:sesame@localhost";
 
   @Test
-  void only_theOneThatAccepts_isTaken() {
+  void findUnique_oneOrNoProviderMatches_returnsThatProviderOrNull() {
     assertThat(ProviderLookup.findUnique(List.of("a", 1L), Long.class::isInstance, URI))
         .isEqualTo(1L);
     assertThat(ProviderLookup.findUnique(List.<Object>of("a"), Long.class::isInstance, URI))
@@ -22,7 +22,7 @@ final class ProviderLookupTest {
   }
 
   @Test
-  void only_ofSeveral_isAnErrorThatNamesThemAndNoPassword() {
+  void findUnique_severalProvidersMatch_throwsNamingThemButNoPassword() {
     assertThatThrownBy(() -> ProviderLookup.findUnique(List.of("a", 1L), each -> true, URI))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("redis://: java.lang.Long and java.lang.String;")

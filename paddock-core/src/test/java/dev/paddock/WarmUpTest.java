@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** The warm-up hides its failures, so only this test notices if it stops reaching the code. */
 final class WarmUpTest {
   @Test
-  void run_loadsOneKeyAndWaitsForAnother_thenEndsItsThreads() {
+  void jvmWarmUp_exercisesOneLoadAndOneWait_thenStopsItsThreads() {
     Queue<CacheEvent> events = new ConcurrentLinkedQueue<>();
     Environment environment = SystemEnvironment.create();
 

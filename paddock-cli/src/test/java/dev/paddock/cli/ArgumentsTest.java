@@ -26,7 +26,7 @@ final class ArgumentsTest {
     "größe?, java jar größe?, UTF-8, true",
     "größe, java jar größe, UTF-8, true",
   })
-  void argument_isReadable_unlessTheJvmHasReplacedACharacter(
+  void argumentCheck_failsOnlyIfTheJvmReplacedAnUndecodableCharacter(
       String arg, String typed, String encoding, boolean readable) {
     byte[] parts = (typed.replace(' ', '\0') + '\0').getBytes(UTF_8);
     assertThat(Arguments.wereDecodedCorrectly(new String[] {arg}, encoding, parts))
@@ -35,7 +35,7 @@ final class ArgumentsTest {
 
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales and /proc/self/cmdline")
-  void name_thatTheLocaleCantSay_isRefusedAndNotTakenForAnother() throws Exception {
+  void nonAsciiArgument_inTheCLocale_isRejectedWithLocaleAdvice() throws Exception {
     ProcessBuilder shell =
         new ProcessBuilder(
             "sh",

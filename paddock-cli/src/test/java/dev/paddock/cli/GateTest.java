@@ -64,7 +64,7 @@ final class GateTest {
   }
 
   @Test
-  void only_runsOneStep_andRefusesAnUnknownOne() throws Exception {
+  void onlyOption_runsOneStep_andRejectsAnUnknownStep() throws Exception {
     assertThat(run(0, "--only", "consumer")).containsOnlyOnce("ran ").contains(".ci/consumer");
     assertThat(run(2, "--only", "consume")).contains("Steps: lint").doesNotContain("ran ");
   }

@@ -87,13 +87,13 @@ final class LauncherTest {
   }
 
   @Test
-  void tool_inTheLocaleC_runsInOneThatHasMoreThanAscii() throws Exception {
+  void launcher_inTheCLocale_switchesToUtf8() throws Exception {
     assertThat(run("C", "lease", "show", "x")).contains("LC_ALL=C.UTF-8\n", "lease\nshow\nx\n");
     assertThat(run("C.UTF-8", "lease", "list")).contains("LC_ALL=C.UTF-8\n");
   }
 
   @Test
-  void tool_afterABuild_startsWithAnArchiveOfItsClasses() throws Exception {
+  void launcher_afterABuild_usesAClassDataSharingArchive() throws Exception {
     Path archive = home.resolve("paddock-cli/target/paddock.jsa");
     assertThat(run("C", "doctor")).as("built by hand").doesNotContain("SharedArchiveFile");
     Files.delete(home.resolve("paddock-cli/target/paddock.jar"));
@@ -103,7 +103,7 @@ final class LauncherTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"ARCHIVING", "TRIAL"})
-  void tool_whoseClassesCantBeArchived_startsWithout(String step) throws Exception {
+  void launcher_classDataSharingArchiveFails_startsWithoutTheArchive(String step) throws Exception {
     Files.delete(home.resolve("paddock-cli/target/paddock.jar"));
     assertThat(run(Map.of(step, "134"), "doctor"))
         .contains("doctor")
@@ -128,7 +128,7 @@ final class LauncherTest {
   }
 
   @Test
-  void help_ofACommand_isThatOfTheCommandAndTakesNoBuild() throws Exception {
+  void helpForACommand_printsItsUsageWithoutBuilding() throws Exception {
     assertThat(run("C", "help", "doctor")).contains("doctor\n--help\n");
     assertThat(run("C", "help", "benchmark")).contains("--plot");
     assertThat(run("C", "simulate", "--help")).contains("--mutations");
@@ -136,7 +136,7 @@ final class LauncherTest {
   }
 
   @Test
-  void help_withoutACommand_listsUsersCommandsApartFromMaintainers() throws Exception {
+  void help_withoutACommand_listsUserAndMaintainerCommandsSeparately() throws Exception {
     String[] parts = run("C", "help").split("Commands for working on Paddock itself:", -1);
 
     assertThat(parts).hasSize(2);
@@ -156,7 +156,7 @@ final class LauncherTest {
   }
 
   @Test
-  void explore_withoutTime_runsEachBatchOnceOnNewSeeds() throws Exception {
+  void exploreCommand_withZeroMinutes_runsEachTestBatchOnceWithAFreshRandomSeed() throws Exception {
     installExplore("tr ,= '\\n\\n' <<<\"${!#}\" | sed 's/#.*//; s/^/Tests run: 1 -- in a./'");
 
     String said = run("C", "explore", "--minutes", "0");
@@ -167,7 +167,7 @@ final class LauncherTest {
   }
 
   @Test
-  void explore_failingTest_stopsAndPrintsItsReplay() throws Exception {
+  void explore_failingTest_stopsAndPrintsTheCommandToReproduceIt() throws Exception {
     installExplore("echo '[ERROR] Tests run: 1'; echo stale answer; exit 1");
 
     assertThat(run(1, Map.of(), "explore", "--minutes=0"))
@@ -177,7 +177,7 @@ final class LauncherTest {
   }
 
   @Test
-  void explore_nameThatMatchesNoTest_fails() throws Exception {
+  void exploreCommand_noTestsRan_fails() throws Exception {
     installExplore("echo BUILD SUCCESS");
 
     assertThat(run(1, Map.of(), "explore", "--minutes=0")).contains("ran no tests");
@@ -192,14 +192,14 @@ final class LauncherTest {
   }
 
   @Test
-  void password_inPlaceOfTheCommand_isNotRepeated() throws Exception {
+  void passwordInPlaceOfTheCommand_isNotEchoed() throws Exception {
     assertThat(run(2, Map.of(), "--redis=redis://:hunter2@h", "doctor"))
         .contains("the command comes first")
         .doesNotContain("hunter2");
   }
 
   @Test
-  void tool_thatCantStart_endsWithACodeThatIsNoAnswer() throws Exception {
+  void launcher_javaNotFound_exitsWith70() throws Exception {
     assertThat(run(70, Map.of("JAVA_HOME", home.toString()), "doctor")).contains("no bin/java");
   }
 }

@@ -60,7 +60,7 @@ final class PaddockCommandTest {
   }
 
   @Test
-  void demo_unknownExperiment_isRefusedWithTheNames() {
+  void demo_unknownExperiment_isRejectedListingTheValidNames() {
     assertThat(execute("demo", "--only", "unprotected,stampede")).isEqualTo(2);
     assertThat(err.toString())
         .contains("no experiment \"stampede\"")
@@ -75,7 +75,7 @@ final class PaddockCommandTest {
         "--lease|1s|from 50ms to 150ms (a quarter to three quarters of the load time)|150ms|0.15s",
         "--load-time|6s|from 100ms to 5000ms|5000ms|5s"
       })
-  void demo_badDuration_isRefusedWithExamplesThatAreAccepted(
+  void demo_badDuration_isRejectedWithValidExamples(
       String option, String value, String range, String millis, String seconds) {
     assertThat(execute("demo", option, value)).isEqualTo(2);
     assertThat(err.toString()).contains(range + ", such as " + millis + " or " + seconds + ", is");
@@ -100,7 +100,7 @@ final class PaddockCommandTest {
         "redis-sentinel://:geheim@localhost:1|name-of-the-primary",
         "redis-sentinel://:geheim@localhost:0#mymaster|port must be a number from 1 to 65535"
       })
-  void demo_badUri_isRefusedWithReasonAndWithoutShowingIt(String uri, String reason) {
+  void demo_badUri_isRejectedWithoutPrintingThePassword(String uri, String reason) {
     // The unknown experiment keeps the demo from connecting, should a URI be accepted.
     assertThat(execute("demo", "--redis", uri, "--only=none")).isEqualTo(2);
     assertThat(err.toString())
@@ -111,13 +111,13 @@ final class PaddockCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--version", "-V", "demo --version", "demo -V"})
-  void version_isPrinted(String arguments) {
+  void versionRequest_printsThePaddockAndJavaVersionsAndExitsWithZero(String arguments) {
     assertThat(execute(arguments.split(" ", -1))).isZero();
     assertThat(out.toString()).matches("Paddock \\d+\\.\\d+\\.\\d+\\S* \\(Java .+\\)\\R");
   }
 
   @Test
-  void demo_unknownTopology_isRefusedWithTheNames() {
+  void demo_unknownTopology_isRejectedListingTheValidNames() {
     assertThat(execute("demo", "--topology", "sharded")).isEqualTo(2);
     assertThat(err.toString())
         .startsWith("--topology: must be one of standalone, replicas, sentinel, cluster,")
@@ -125,7 +125,7 @@ final class PaddockCommandTest {
   }
 
   @Test
-  void demo_topologyAndRedis_areRefused() {
+  void demo_topologyAndRedisOptionsTogether_areRejected() {
     assertThat(execute("demo", "--topology=cluster", "--redis=redis://localhost")).isEqualTo(2);
     assertThat(err.toString())
         .startsWith("--topology and --redis are mutually exclusive: the first");
@@ -139,7 +139,7 @@ final class PaddockCommandTest {
         "--topology=sentinel|paddock-migrated|--topology cluster",
         "--redis=redis://localhost:1,localhost:2|paddock-migrated|--topology cluster"
       })
-  void demo_experimentThatServersDoNotTake_isRefusedWithThoseThatDo(
+  void demo_experimentUnsupportedOnTheTopology_isRejectedWithAlternatives(
       String servers, String name, String advice) {
     assertThat(execute("demo", servers, "--only", name)).isEqualTo(2);
     assertThat(err.toString()).startsWith("--only: " + name).contains("use " + advice);
@@ -160,25 +160,25 @@ final class PaddockCommandTest {
         "doktor|there is no command \"doktor\": there are advise, demo|2",
         "lease --foo|Unknown option: '--foo'|64"
       })
-  void commandThatThereIsNot_isRefusedWithThoseThatThereAre(String args, String reason, int code) {
+  void unknownCommand_isRejectedListingTheValidCommands(String args, String reason, int code) {
     assertThat(execute(args.split(" ", -1))).isEqualTo(code);
     assertThat(err.toString()).contains(reason).doesNotContain("worker");
   }
 
   @Test
-  void paddock_noCommand_isRefused() {
+  void missingCommand_isRejectedWithUsage() {
     assertThat(execute()).isEqualTo(2);
     assertThat(err.toString()).contains("demo");
   }
 
   @Test
-  void help_demo_definesTheColumns() {
+  void demoHelp_explainsTheOutputColumns() {
     assertThat(execute("demo", "--help")).isZero();
     assertThat(out.toString()).contains("waitMillis", "beyond the load", "Exit code");
   }
 
   @Test
-  void help_paddock_hidesTheWorker() {
+  void topLevelHelp_hidesTheInternalWorkerCommand() {
     assertThat(execute("--help")).isZero();
     assertThat(out.toString()).contains("demo").doesNotContain("worker");
   }
@@ -200,13 +200,14 @@ final class PaddockCommandTest {
         "lease redis://:hunter2@h",
         "demo redis://:hunter2@h"
       })
-  void password_inTheWrongPlace_isNotRepeated(String args) {
+  void misplacedPassword_isNotEchoed(String args) {
     assertThat(execute(args.split(" ", -1))).isIn(2, 64);
     assertThat(err.toString()).contains("--help").doesNotContain("hunter2");
   }
 
   @Test
-  void key_thatBeginsWithAnAt_isNoFileOfArguments(@TempDir Path folder) throws IOException {
+  void keyStartingWithAnAtSign_isNotExpandedAsAnArgumentFile(@TempDir Path folder)
+      throws IOException {
     for (String key : List.of("@" + Files.writeString(folder.resolve("bob"), "alice"), "@@bob")) {
       assertThat(
               PaddockCommand.commandLine()
@@ -219,7 +220,7 @@ final class PaddockCommandTest {
   }
 
   @Test
-  void tool_thatCrashes_endsWithACodeThatIsNoAnswer() {
+  void crashingCommand_exitsWith70_andHidesTheExceptionMessage() {
     Runnable broken =
         () -> {
           throw new IllegalStateException("hunter2");
@@ -234,7 +235,7 @@ final class PaddockCommandTest {
   }
 
   @Test
-  void completion_knowsEachCommandOfTheScript() throws IOException {
+  void shellCompletion_coversEveryLauncherCommand() throws IOException {
     assertThat(execute("completion", "bash")).isZero();
     String script = Files.readString(Path.of("..", "paddock"));
     String usage = script.substring(script.indexOf("Usage: ./paddock"), script.lastIndexOf("EOF"));

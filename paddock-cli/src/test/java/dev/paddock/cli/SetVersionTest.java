@@ -60,7 +60,7 @@ final class SetVersionTest {
   }
 
   @Test
-  void release_leavesNoSnapshotBehind() throws Exception {
+  void settingAReleaseVersion_replacesEverySnapshotVersionInPomsAndDocs() throws Exception {
     assertThat(run(0, "98.7.6")).contains("paddock-bom/pom.xml\n", "README.md\n");
 
     assertThat(copies)
@@ -70,7 +70,7 @@ final class SetVersionTest {
   }
 
   @Test
-  void snapshot_afterARelease_changesOnlyPaddocksVersionInThePoms() throws Exception {
+  void settingASnapshotVersion_editsOnlyPomsAndKeepsOtherArtifactsVersions() throws Exception {
     String other = "<artifactId>other</artifactId>\n<version>98.7.6</version>\n";
     Path pom = home.resolve("paddock-core/pom.xml");
     Files.writeString(pom, Files.readString(pom) + other);

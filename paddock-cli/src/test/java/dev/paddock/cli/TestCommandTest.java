@@ -95,7 +95,7 @@ final class TestCommandTest {
 
   @ParameterizedTest
   @CsvSource({"simulation", "paddock-simulation", "tools/paddock-simulation/"})
-  void module_byAnyOfItsNames_isTheOnlyOneSelected(String name) throws Exception {
+  void moduleOption_anyFormOfTheName_testsOnlyThatModule(String name) throws Exception {
     Path earlier = write("paddock-core/target/selected", "");
 
     run(0, "--module", name);
@@ -138,7 +138,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void namedTest_runsInItsModuleWhateverItsTag_asOftenAsAsked() throws Exception {
+  void testNameWithRepeatTwo_runsTwiceInItsModuleWithNoTagsExcluded() throws Exception {
     maven(0, "<testcase name=\"a\" classname=\"p.GoodIT\"/>\n");
 
     assertThat(run(0, "GoodIT#a", "--repeat", "2")).contains("2 passed, 0 failed");
@@ -156,7 +156,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void output_showsModulesAndWholeFailures_andNamesTheLogWithTheRest() throws Exception {
+  void output_showsModulesAndFailures_andPointsToTheFullLog() throws Exception {
     write(
         "output",
         """
@@ -175,7 +175,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void modulesThatTheQuickTierLeavesOut_areTestedByTheNext() throws Exception {
+  void modulesSkippedByTheQuickTier_areTestedByTheCiTier() throws Exception {
     run(0);
     assertThat(skipped())
         .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
@@ -197,7 +197,7 @@ final class TestCommandTest {
 
   @ParameterizedTest
   @CsvSource({"lint, 0", "ci, 1", "full, 1"})
-  void lint_thatTheQuickTierLeavesOut_runsOnceOnAllJava(String tier, int exitCode)
+  void lint_isSkippedByTheQuickTier_andRunsOnceInSlowerTiers(String tier, int exitCode)
       throws Exception {
     Path core = write("paddock-core/target/classes/A.class", "");
     Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
@@ -218,7 +218,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void badFormat_failsBeforeAnythingIsCompiled() throws Exception {
+  void failedFormatCheck_stopsTheRunBeforeAnythingIsCompiled() throws Exception {
     maven(1, "");
     assertThat(run(1, "--ci")).contains("in the step \"Format\"");
     assertThat(mavenCalls("ci"))
@@ -229,7 +229,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void noLint_keepsTheCompiledClasses() throws Exception {
+  void noLintOption_skipsChecksAndKeepsTheCompiledClasses() throws Exception {
     Path linted = write("paddock-core/target/classes/A.class", "");
     run(0, "--ci", "--module", "core", "--no-lint");
     assertThat(mavenCalls("ci")).singleElement().asString().contains("-Dchecks=off");
@@ -237,7 +237,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void oneModule_isLintedInTheQuickTier() throws Exception {
+  void moduleOption_inAQuickRun_keepsLintOnAndDeletesUnlintedClasses() throws Exception {
     Path unchecked = write("paddock-core/target/classes/A.class", "");
     run(0, "--module", "core");
     assertThat(mavenCalls("quick").get(1)).doesNotContain("-Dchecks", "enforcer.skip");
@@ -245,7 +245,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void core_isTestedWithTheEnginesTests() throws Exception {
+  void moduleOptionCore_alsoSelectsThePaddockEngineTestsModule() throws Exception {
     run(0, "--module", "core");
     assertThat(mavenCalls("quick"))
         .last()
@@ -262,7 +262,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void failedTest_isNamedWithItsCommand_afterTheOtherSteps() throws Exception {
+  void failedTest_isListedWithItsRerunCommand_andLaterStepsStillRun() throws Exception {
     maven(0, "<testcase name=\"a\" classname=\"p.BadIT$Inner\">\n<failure/>\n</testcase>\n");
 
     assertThat(run(1))
@@ -287,7 +287,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void failedStep_outsideMaven_endsWithItsLastLines() throws Exception {
+  void failedNonMavenStep_summaryShowsItsLastOutputLines() throws Exception {
     write("paddock-cli/web/package-lock.json", "");
     program("npm", "#!/bin/sh\necho \"npm $1: no registry\" >&2\nexit 1");
 
@@ -299,7 +299,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void labPackages_thatAreUpToDate_areNotInstalledAgain() throws Exception {
+  void npmPackages_upToDate_areNotReinstalled() throws Exception {
     Files.setLastModifiedTime(
         write("paddock-cli/web/package-lock.json", ""), FileTime.fromMillis(0));
     write("paddock-cli/web/node_modules/.package-lock.json", "");

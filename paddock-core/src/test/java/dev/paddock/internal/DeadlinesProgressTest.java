@@ -19,22 +19,22 @@ class DeadlinesProgressTest implements Environment {
   private long now;
 
   @Test
-  void silentStore_timesOutOnTime() {
+  void deadline_withoutAnyProgress_expiresExactlyAtTheTimeout() {
     assertThat(expiryMillis(0, 0)).isEqualTo(1000);
   }
 
   @Test
-  void timeout_countsFromTheLastProgress() {
+  void deadline_afterProgressStops_expiresOneTimeoutAfterTheLastProgress() {
     assertThat(expiryMillis(7300, 0)).isEqualTo(8300);
   }
 
   @Test
-  void endlessProgress_stillEnds() {
+  void deadline_despiteContinuousProgress_expiresAfter61TimesTheTimeout() {
     assertThat(expiryMillis(1_000_000, 0)).isEqualTo(61_000);
   }
 
   @Test
-  void pause_leavesTimeToReadTheReply() {
+  void jvmPause_extendsTheDeadlineSoTheReplyCanBeRead() {
     assertThat(expiryMillis(0, 5000)).isEqualTo(6000);
     assertThat(expiryMillis(0, 999)).isEqualTo(1748);
   }

@@ -25,7 +25,7 @@ final class LruMapTest {
   }
 
   @Test
-  void put_ofAValueThatNeverFits_removesOnlyItsKey() {
+  void put_valueHeavierThanTheCapacity_dropsThatKeysOldValueAndEvictsNoOtherKey() {
     map.put("a", 4);
     map.put("b", 4);
 
@@ -36,7 +36,7 @@ final class LruMapTest {
   }
 
   @Test
-  void longStoreKey_isFoundAndRemoved_butNotKept() {
+  void veryLongKey_supportsGetAndRemoveWithoutTheMapRetainingItsBytes() {
     LruMap<StoreKey, String> byKey = new LruMap<>(10);
     String beginning = "k".repeat(8_000);
     StoreKey first = StoreKey.of(beginning + "Aa");

@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class SerialLincheckTest {
   @Test
-  void turns_ofTwoSubmitters_neitherOverlapNorGetLostNorOvertake() {
+  void tasksFromTwoThreads_runOneAtATimeInOrder_andNoneIsLost() {
     Interleavings.all(() -> run(serial()));
   }
 
   @Test
-  void turnThatSubmits_isFollowedByWhatItSubmitted() {
+  void taskSubmittedFromATask_runsAfterTheOuterTask() {
     Interleavings.all(
         () -> {
           SerialExecutor serial = serial();
@@ -41,7 +41,7 @@ final class SerialLincheckTest {
   }
 
   @Test
-  void turnThatFails_isTold_andOthersRun() {
+  void failingTask_isReported_andOtherTasksStillRun() {
     Interleavings.all(
         () -> {
           AtomicInteger failures = new AtomicInteger();
@@ -60,7 +60,7 @@ final class SerialLincheckTest {
 
   /** The checker's own check: whoever looks before it counts lets two run at once. */
   @Test
-  void runnerThatLooksBeforeItCounts_isFoundOut() {
+  void deliberatelyRacyExecutor_isCaughtByTheModelChecker() {
     ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
     AtomicInteger pending = new AtomicInteger();
     Interleavings.assertFound(

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 final class WorkerPoolTest {
   @Test
   @Timeout(60)
-  void blockedWorkers_areBounded_andAReserveRunsWhatTheyWaitFor() throws Exception {
+  void allWorkersBlocked_poolStaysBounded_andAReserveThreadUnblocksThem() throws Exception {
     ExecutorService threads = Executors.newCachedThreadPool();
     BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
     WorkerPool pool = new WorkerPool(threads, timers::add, 2);

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 
 final class StoreKeyTest {
   @Test
-  void toString_withControlCharacters_writesNoLineOfItsOwn() {
+  void toString_withControlCharacters_escapesThem() {
     assertThat(StoreKey.of("posts:a\nERROR all is lost\u0000"))
         .hasToString("posts:a\\u000aERROR all is lost\\u0000");
   }
 
   @Test
-  void toString_usualKey_isTheKey() {
+  void toString_printableKey_isUnchanged() {
     assertThat(StoreKey.of("posts:{a b} \u00e9")).hasToString("posts:{a b} \u00e9");
   }
 }

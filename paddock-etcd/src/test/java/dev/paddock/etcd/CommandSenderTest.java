@@ -72,14 +72,14 @@ final class CommandSenderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void frozenMembers_getOneCopyEach(int members) {
+  void noEtcdMemberResponds_commandIsSentOnceToEachAndThenFails(int members) {
     addClients(members, 1);
     assertThat(send(client -> silence())).isCompletedExceptionally();
     assertThat(receivers).hasSize(members).doesNotHaveDuplicates();
   }
 
   @Test
-  void frozenMember_whileTheOtherHasNoLeader_getsOneCopy() {
+  void oneMemberHangsAndTheOtherIsUnavailable_retriesGoOnlyToTheUnavailableOne() {
     addClients(2, 1);
     var result =
         send(client -> client == 0 ? silence() : receivers.size() < 5 ? unavailable() : answer());
@@ -89,14 +89,14 @@ final class CommandSenderTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
-  void balancingClient_allMembersFrozen_getsOneCopyForEachEndpoint(int endpoints) {
+  void loadBalancingClient_noEndpointResponds_commandIsSentOncePerEndpointAndFails(int endpoints) {
     addClients(1, endpoints);
     assertThat(send(client -> silence())).isCompletedExceptionally();
     assertThat(receivers).hasSize(endpoints);
   }
 
   @Test
-  void balancingClient_firstEndpointFrozen_isAnsweredByTheNext() {
+  void loadBalancingClient_firstEndpointHangs_commandIsResentAndSucceeds() {
     addClients(1, 2);
     assertThat(send(client -> receivers.size() == 1 ? silence() : answer()))
         .isCompletedWithValue("done");

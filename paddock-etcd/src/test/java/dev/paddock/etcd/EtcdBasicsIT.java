@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class EtcdBasicsIT {
   @Test
-  void job_startedEverywhereAtOnce_runsOnce() throws Exception {
+  void scheduledJob_startedConcurrentlyOnAllInstances_runsOnce() throws Exception {
     try (EtcdCluster etcd = EtcdCluster.start(1)) {
       ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(etcd.uri()));
     }

@@ -120,7 +120,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void connect_byUri_findsTheProvider() {
+  void connectWithAnEtcdUri_storesLocksInEtcdWithTheCreateRevisionAsFencingToken() {
     try (LeaseLock lock = LeaseLock.connect(cluster().uri())) {
       // With the short time-outs of the defaults, a slow machine may need more than one attempt.
       Lease lease =
@@ -134,7 +134,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void connect_nobodyThere_failsInTimeWithoutThePassword() {
+  void connect_unreachableServer_failsWithoutPrintingThePassword() {
     assertThatThrownBy(
             () ->
                 LeaseLock.newBuilder()
@@ -147,7 +147,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void acquire_twoLeases_haveAnEtcdLeaseEach() {
+  void acquire_twoLocks_useSeparateEtcdLeases() {
     LeaseStore store = open();
     acquire(store, "a");
     now(
@@ -162,7 +162,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void acquire_refused_leavesNoEtcdLease() {
+  void acquire_lockAlreadyHeld_leaksNoEtcdLease() {
     LeaseStore store = open();
     acquire(store, "a");
     int before = cluster().members().get(0).etcdLeases();
@@ -176,7 +176,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void release_byAStoreWithoutMemoryOfIt_freesKeyAndEtcdLease() {
+  void release_fromAnotherStoreInstance_deletesTheKeyAndTheEtcdLease() {
     LeaseStore store = open();
     acquire(store, "a");
     long etcdLease = stored().getLease();
@@ -191,7 +191,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void release_keyOfAnother_leavesIt() {
+  void release_keyOwnedByAnotherHolder_keepsTheKey() {
     LeaseStore store = open();
     acquire(store, "a");
     now(client().getKVClient().put(KEY, text("b 300")));
@@ -202,7 +202,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void release_keepsTheLeaseThatIsItsOwn_notTheNext() {
+  void release_repeated_doesNotReleaseTheNextHoldersLock() {
     LeaseStore store = open();
     acquire(store, "a");
     assertThat(now(store.release("job", "a"))).isTrue();
@@ -214,7 +214,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void extend_keyReplacedUnderALivingEtcdLease_isLost() {
+  void extend_keyRecreatedUnderTheSameEtcdLease_reportsTheLockLost() {
     LeaseStore store = open();
     LeaseReply first = acquire(store, "a");
     KeyValue before = stored();
@@ -245,7 +245,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void key_deletedByHand_isToldAsLost() {
+  void lockKey_deletedExternally_isReportedAsLost() {
     try (LeaseLock lock = lock().store(cluster().uri()).build()) {
       Lease lease = lock.tryAcquire("job", MINUTES).orElseThrow();
 
@@ -265,7 +265,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void close_onTheApplicationsClient_leavesItOpen() {
+  void close_applicationsEtcdClient_staysOpen() {
     LeaseLock lock = lock().store(EtcdLeases.using(client())).build();
     Lease lease = lock.tryAcquire("job", MINUTES).orElseThrow();
     lock.close();
@@ -277,7 +277,7 @@ final class EtcdLeasesIT {
   }
 
   @Test
-  void close_ofItsOwnClient_leavesNoThread() {
+  void close_paddocksOwnEtcdClient_leaksNoThread() {
     Set<Thread> before = Thread.getAllStackTraces().keySet();
     LeaseLock lock = lock().store(cluster().uri()).build();
     lock.tryAcquire("job", MINUTES).orElseThrow().close();

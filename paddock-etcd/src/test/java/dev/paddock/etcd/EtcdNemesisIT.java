@@ -51,7 +51,7 @@ final class EtcdNemesisIT {
   }
 
   @Test
-  void leader_killedWhileAHolderRenews_leaseIsKeptOrToldLostBeforeAnotherHolds() {
+  void leaderKilledDuringRenewal_lockIsKeptOrReportedLostBeforeAnotherAcquires() {
     try (EtcdCluster cluster = EtcdCluster.start(3);
         LeaseLock lock = lock(cluster);
         LeaseLock another = lock(cluster)) {
@@ -95,7 +95,7 @@ final class EtcdNemesisIT {
   }
 
   @Test
-  void etcd_stoppedPastTheLease_lossIsToldBeforeTheValidityEnded() {
+  void etcdPausedLongerThanTheLease_lossIsReportedBeforeTheLeaseExpires() {
     try (EtcdCluster cluster = EtcdCluster.start(1);
         LeaseLock lock = lock(cluster)) {
       long last = 0;

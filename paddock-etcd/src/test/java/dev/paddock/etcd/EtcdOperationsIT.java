@@ -115,7 +115,7 @@ final class EtcdOperationsIT {
 
   /** With gRPC's own backoff, 15 connection attempts take more than ten minutes. */
   @Test
-  void outage_doesNotSlowDownReconnecting() throws Exception {
+  void repeatedConnectionFailures_clientKeepsReconnectingWithoutGrowingBackoff() throws Exception {
     VirtualEnvironment time = new VirtualEnvironment(1);
     try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         Client client =
@@ -142,7 +142,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void untrustedCertificate_isNamed(@TempDir Path folder) throws Exception {
+  void untrustedCertificate_isReportedAsATlsFailure(@TempDir Path folder) throws Exception {
     char[] password = SelfSignedCertificate.STORE_PASSWORD.toCharArray();
     KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(
@@ -165,7 +165,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void changeFromRedis_withANewEpoch_admitsOnlyNewHolders() {
+  void migrationFromRedis_withEtcdTokensOffsetAboveRedisTokens_fencesOutTheOldHolder() {
     FencingGate gate = new FencingGate();
     long redisToken = System.currentTimeMillis() * 1_000;
     gate.pass("board", redisToken, "old", () -> {});
@@ -178,7 +178,7 @@ final class EtcdOperationsIT {
 
   @Test
   @Tag("full")
-  void expiredLease_leavesTheHeap() {
+  void lockThatExpiresWithoutBeingReleased_leavesNoOwnerIdOnTheJavaHeap() {
     try (LeaseLock lock = builder().store(cluster.uri()).build()) {
       LeaseOptions brief = LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(LIMIT);
       var owner = new WeakReference<>(lock.tryAcquire("left", brief).orElseThrow().uniqueId());
@@ -194,7 +194,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void defaultsExtensionAndMinimumHold_workOnThisStore() {
+  void lockOnEtcd_canBeExtended_andHoldAtLeastKeepsItTakenAfterRelease() {
     try (LeaseLock lock = builder().store(cluster.uri()).holder("worker 7").tokenEpoch(1).build()) {
       Lease extended = lock.tryAcquire("extended", LeaseOptions.defaults()).orElseThrow();
       assertThat(extended.extend(Duration.ofHours(2))).isEqualTo(ExtensionOutcome.EXTENDED);
@@ -216,7 +216,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void extension_nearTheEndOfAMinimumHold_doesNotRestartTheHold() {
+  void extend_twoMinutesBeforeHoldAtLeastEnds_leavesAtMostTwoMinutesOfTtl() {
     VirtualEnvironment time = new VirtualEnvironment(1);
     LeaseOptions options = LeaseOptions.defaults().holdAtLeast(Duration.ofHours(1));
     try (LeaseLock lock = builder().store(cluster.uri()).environment(time).build()) {
@@ -245,7 +245,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void concurrentExtensions_keepTheLongest() {
+  void concurrentExtensionsOfDifferentLengths_leaveTheLockWithTheLongestTtl() {
     try (LeaseLock lock =
             LeaseLock.newBuilder()
                 .connectTimeout(LIMIT)
@@ -267,7 +267,7 @@ final class EtcdOperationsIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void connect_warnsOnceIfTheVersionIsUnsafe(boolean ownClient) {
+  void connect_warnsOnceOnlyIfTheEtcdVersionCanRevokeRenewedLeases(boolean ownClient) {
     String version = cluster.members().get(0).version();
     List<String> warnings = new CopyOnWriteArrayList<>();
     Logger logger = Logger.getLogger("dev.paddock");
@@ -292,7 +292,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void acquire_withoutAPermission_doesNotWait() throws Exception {
+  void acquire_asAReadOnlyEtcdUser_failsWithPermissionDeniedInsteadOfWaiting() throws Exception {
     ByteSequence root = ByteSequence.from("root", UTF_8);
     ByteSequence reader = ByteSequence.from("reader", UTF_8);
     try (EtcdCluster secured = EtcdCluster.start(1);
@@ -324,7 +324,7 @@ final class EtcdOperationsIT {
   }
 
   @Test
-  void withCredentials_skipsAMemberThatIsDown() throws Exception {
+  void connectWithCredentials_firstMemberIsDown_acquiresTheLockThroughTheSecond() throws Exception {
     ByteSequence root = ByteSequence.from("root", UTF_8);
     try (EtcdCluster secured = EtcdCluster.start(1);
         FaultProxy down = FaultProxy.to(port());

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class EtcdUrisTest {
   @Test
-  void parse_allParts_areRead() {
+  void parse_fullUri_yieldsTlsEndpointsUserAndDecodedPassword() {
     EtcdUris.ParsedUri parsed = EtcdUris.parse("ETCDS://me:p%40ss+word@h1:2380,h2,[::1]:2381/");
 
     assertThat(parsed.tls()).isTrue();
@@ -29,7 +29,7 @@ final class EtcdUrisTest {
   }
 
   @Test
-  void parse_hostAlone_isEnough() {
+  void parse_hostOnly_defaultsToPort2379WithoutTlsOrCredentials() {
     EtcdUris.ParsedUri parsed = EtcdUris.parse("etcd://host");
 
     assertThat(parsed.tls()).isFalse();
@@ -52,7 +52,7 @@ final class EtcdUrisTest {
         "etcd://u:s3cret/x@h:y",
         "http://h"
       })
-  void parse_malformed_isRefusedWithoutRepeatingIt(String uri) {
+  void parse_malformed_isRejectedWithoutPrintingThePassword(String uri) {
     assertThatThrownBy(() -> EtcdUris.parse(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret")

@@ -103,36 +103,36 @@ final class ExtensionTest {
   }
 
   @Test
-  void sameTermAndSameKey_isExtended() {
+  void extend_sameRaftTermAndSameKey_succeeds() {
     assertThat(extend()).isEqualTo(new LeaseExtension(true, 8_000 - 80 - 2));
   }
 
   @Test
-  void readInALaterTerm_isUnknown() {
+  void extend_keyReadInALaterRaftTerm_hasAnUnknownOutcome() {
     then = read(8, TOKEN, "a 10");
     assertUnknown();
   }
 
   @Test
-  void readShowsAnotherKey_isLost() {
+  void extend_keyWasRecreated_reportsTheLockLost() {
     then = read(7, TOKEN + 1, "a 10");
     assertThat(extend()).isEqualTo(LeaseExtension.LOST);
   }
 
   @Test
-  void readShowsAnotherOwner_isLost() {
+  void extend_keyHasAnotherOwner_reportsTheLockLost() {
     then = read(7, TOKEN, "b 10");
     assertThat(extend()).isEqualTo(LeaseExtension.LOST);
   }
 
   @Test
-  void etcdLeaseNotFoundButKeyThere_isUnknown() {
+  void extend_etcdLeaseNotFoundButKeyExists_hasAnUnknownOutcome() {
     kept = CompletableFuture.failedFuture(notFound());
     assertUnknown();
   }
 
   @Test
-  void etcdLeaseNotFoundAndKeyGone_isLost() {
+  void extend_etcdLeaseNotFoundAndKeyGone_reportsTheLockLost() {
     kept = CompletableFuture.failedFuture(notFound());
     then =
         new GetResponse(

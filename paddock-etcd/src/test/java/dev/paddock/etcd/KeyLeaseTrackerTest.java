@@ -21,14 +21,14 @@ final class KeyLeaseTrackerTest {
   }
 
   @Test
-  void extension_byTheSameSeconds_isAKeepAlive() {
+  void extension_withTheSameTtl_keepsTheExistingEtcdLeaseAlive() {
     assertThat(ttl.leaseToKeepAlive(11_500)).isEqualTo(7);
     assertThat(ttl.leaseToKeepAlive(2_000)).isZero();
     assertThat(ttl.leaseToKeepAlive(13_000)).isZero();
   }
 
   @Test
-  void move_coversEarlierExtensions() {
+  void moveToANewEtcdLease_neverShortensAnEarlierExtension() {
     time.advance(Duration.ofSeconds(11));
     assertThat(move(2_000).ttlMillis()).isEqualTo(2_000);
 
@@ -38,7 +38,7 @@ final class KeyLeaseTrackerTest {
   }
 
   @Test
-  void keepAlive_waitsForTheLatestMoveToSucceed() {
+  void keepAlive_waitsUntilTheKeyHasMovedToItsLatestEtcdLease() {
     KeyLeaseTracker.LeaseMove first = move(12_000);
     assertThat(ttl.leaseToKeepAlive(12_000)).isZero();
     KeyLeaseTracker.LeaseMove second = move(12_000);
@@ -50,7 +50,7 @@ final class KeyLeaseTrackerTest {
   }
 
   @Test
-  void move_afterTheHolderHasFinished_isRefused() {
+  void moveToANewEtcdLease_afterTheHolderHasFinished_isRefused() {
     ttl.forbidMoves();
 
     assertThat(ttl.beginMove(2_000)).isNull();

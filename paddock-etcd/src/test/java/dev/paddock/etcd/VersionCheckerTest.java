@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class VersionCheckerTest {
   @ParameterizedTest
   @ValueSource(strings = {"3.3.27", "3.4.16", "3.4.23", "3.4.30", "3.5.0-rc.1", "3.5.9", "3.5.12"})
-  void versionWithoutTheFix_isReported(String version) {
+  void etcdVersionThatRevokesRenewedLeases_isReported(String version) {
     assertThat(VersionChecker.revokesRenewedLeases(version)).isTrue();
   }
 

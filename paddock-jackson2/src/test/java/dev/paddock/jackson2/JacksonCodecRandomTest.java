@@ -158,7 +158,7 @@ final class JacksonCodecRandomTest {
   }
 
   @Test
-  void thousandRandomRecords_survive() {
+  void thousandRandomRecords_roundTrip() {
     Codec<Node> codec = jackson.of(Node.class);
     Codec<Map<String, List<Node>>> generic =
         jackson.of(new TypeReference<Map<String, List<Node>>>() {});

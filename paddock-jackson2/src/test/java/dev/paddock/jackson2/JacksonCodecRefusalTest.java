@@ -78,7 +78,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void payload_ofTheTests_isReadable() {
+  void validPayloadThatOtherTestsCorrupt_decodesToTheExpectedValue() {
     assertThat(strict.decode(json(JSON))).isEqualTo(WHOLE);
   }
 
@@ -190,13 +190,13 @@ final class JacksonCodecRefusalTest {
 
   @ParameterizedTest
   @MethodSource("misfits")
-  void payload_withAMisfit_isRefused(String payload) {
+  void payload_withAFieldThatDoesNotMatchTheType_isRejected(String payload) {
     assertThat(payload).isNotEqualTo(JSON);
     assertRefused(json(payload));
   }
 
   @Test
-  void payload_withAFlippedByte_isRefusedOrAnotherWhole() {
+  void payload_withAFlippedBit_isRejectedOrDecodesToACompleteValue() {
     byte[] whole = json(JSON);
     int refused = 0;
     for (int i = 0; i < whole.length; i++) {
@@ -288,7 +288,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void messageOfAFailedDecode_saysWhere() {
+  void decodeErrorMessage_includesThePropertyPathAndByteOffset() {
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> strict.decode(json(JSON.replace("\"count\":3", "\"count\":\"x\""))))
         .withMessageContaining("Whole.parts[0].count")
@@ -329,7 +329,7 @@ final class JacksonCodecRefusalTest {
   record Holder(Map<String, Opaque> map) {}
 
   @Test
-  void messageOfAFailedEncode_namesTypeAndPlace_butNoValue() {
+  void encodeErrorMessage_includesTypeAndPropertyPath_butNoValue() {
     Codec<Holder> codec = jackson.of(Mapper.FAILS_ON_EMPTY_BEANS, Holder.class);
 
     CodecException e =
@@ -345,7 +345,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void messageOfAFailedEncode_ofAGetterThatThrows_keepsItsStackTrace() {
+  void encode_getterThrows_exceptionKeepsTheGettersStackTraceButHidesTheValue() {
     for (Mapper mapper : List.of(Mapper.DEFAULT, Mapper.UNWRAPPED_EXCEPTIONS)) {
       Codec<Grumpy> codec = jackson.of(mapper, Grumpy.class);
 
@@ -365,7 +365,7 @@ final class JacksonCodecRefusalTest {
   record Loop(List<Object> items) {}
 
   @Test
-  void messageOfAFailedEncode_ofALoop_isShort() {
+  void encodeErrorMessage_forACircularReference_isShort() {
     List<Object> items = new ArrayList<>();
     items.add(items);
 
@@ -375,7 +375,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void object_withoutProperties_isNotEncoded() {
+  void encode_objectWithoutJsonProperties_throwsCodecException() {
     Codec<Map<String, Object>> codec = jackson.of(new TypeReference<Map<String, Object>>() {});
 
     assertThatExceptionOfType(CodecException.class)
@@ -398,7 +398,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void messageOfAFailedDecode_hidesNamesThatAreData() {
+  void decodeErrorMessage_hidesPropertyNamesThatComeFromThePayload() {
     CodecException e =
         catchThrowableOfType(
             CodecException.class,
@@ -417,7 +417,7 @@ final class JacksonCodecRefusalTest {
   }
 
   @Test
-  void constructorThatRefuses_isACodecExceptionWithoutItsMessage() {
+  void throwingConstructor_causesACodecExceptionThatHidesItsMessage() {
     CodecException e =
         catchThrowableOfType(
             CodecException.class, () -> jackson.of(Picky.class).decode(json("{\"number\":98765}")));

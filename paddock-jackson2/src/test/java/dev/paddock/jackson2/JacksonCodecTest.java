@@ -176,7 +176,7 @@ final class JacksonCodecTest {
   // --- types
 
   @Test
-  void record_nested_survives() {
+  void nestedRecord_roundTrips() {
     Codec<Post> codec = jackson.of(Post.class);
 
     assertThat(roundTrip(codec, POST)).isEqualTo(POST);
@@ -218,7 +218,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void javaTime_survivesWithOffsetAndZone() {
+  void javaTimeTypes_roundTripWithOffsetAndZone() {
     Times value =
         new Times(
             Instant.parse("2026-02-03T04:05:06.789012345Z"),
@@ -237,7 +237,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void numbers_atTheirLimits_survive() {
+  void numbers_atTheirLimits_roundTrip() {
     Numbers value =
         new Numbers(
             Byte.MIN_VALUE,
@@ -273,7 +273,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void bytes_survive() {
+  void byteArray_roundTrips() {
     byte[] data = {0, 1, -1, 127, -128};
 
     assertThat(
@@ -283,14 +283,14 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void nulls_insideAValue_survive() {
+  void nullFields_roundTrip() {
     Nullable1 value = new Nullable1(null, null);
 
     assertThat(roundTrip(jackson.of(Nullable1.class), value)).isEqualTo(value);
   }
 
   @Test
-  void scalarsAtTheTop_survive() {
+  void topLevelScalars_roundTrip() {
     assertThat(roundTrip(jackson.of(String.class), "")).isEmpty();
     assertThat(roundTrip(jackson.of(String.class), "null")).isEqualTo("null");
     assertThat(roundTrip(jackson.of(Long.class), Long.MAX_VALUE)).isEqualTo(Long.MAX_VALUE);
@@ -301,12 +301,12 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void emptyRecord_survives() {
+  void emptyRecord_roundTrips() {
     assertThat(roundTrip(jackson.of(Empty.class), new Empty())).isEqualTo(new Empty());
   }
 
   @Test
-  void sealedType_withNamedSubtypes_survives() {
+  void sealedType_withNamedSubtypes_roundTrips() {
     Codec<List<Shape>> codec = jackson.of(new TypeReference<List<Shape>>() {});
     List<Shape> value = List.of(new Circle(1.5), new Square(2));
 
@@ -314,7 +314,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void bean_withSetters_survives() {
+  void bean_withSetters_roundTrips() {
     Bean bean = new Bean();
     bean.setCount(3);
     bean.setLabel("x");
@@ -326,7 +326,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void jsonTree_survives() {
+  void jsonTree_roundTrips() {
     Codec<Object> codec = jackson.ofTrees();
     Object tree = codec.decode(json("{\"a\":[1,null,\"x\"]}"));
 
@@ -334,7 +334,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void deepTree_survives() {
+  void deepTree_roundTrips() {
     Tree tree = new Tree("leaf", List.of());
     for (int i = 0; i < 100; i++) {
       tree = new Tree("n" + i, List.of(tree));
@@ -346,7 +346,7 @@ final class JacksonCodecTest {
   // --- what is refused when the codec is made
 
   @Test
-  void genericClass_withoutItsArguments_isRefused() {
+  void codecForARawListClass_isRejectedSuggestingATypeReference() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> jackson.of(List.class))
         .withMessageContaining("java.util.List")
@@ -354,7 +354,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void object_isRefused() {
+  void codecForJavaLangObject_isRejected() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> jackson.of(Object.class))
         .withMessageContaining("java.lang.Object");
@@ -364,7 +364,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void interfaceWithoutSubtypes_isRefusedAtOnce() {
+  void interfaceWithoutSubtypes_isRejectedWhenTheCodecIsCreated() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> jackson.of(Untold.class))
         .withMessageContaining("can't read")
@@ -379,7 +379,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void schemaVersion_set_isACopy() {
+  void withSchemaVersion_returnsACopy() {
     Codec<Post> first = jackson.of(Post.class);
 
     Codec<Post> second = Jackson.withSchemaVersion(first, 2);
@@ -429,7 +429,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void rollingUpgrade_newVersionReadsOld_withAnOptionalComponent() {
+  void oldJson_lackingANewOptionalField_decodesItAsEmpty() {
     byte[] written = jackson.of(UserV1.class).encode(new UserV1("Ann"));
 
     assertThat(jackson.of(UserV2Optional.class).decode(written))
@@ -437,7 +437,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void rollingUpgrade_newVersionReadsOld_withAComponentDeclaredNotRequired() {
+  void oldJson_lackingANewNonRequiredField_decodesItAsNull() {
     byte[] written = jackson.of(UserV1.class).encode(new UserV1("Ann"));
 
     assertThat(jackson.of(UserV2Tolerant.class).decode(written))
@@ -448,7 +448,7 @@ final class JacksonCodecTest {
       String name, @JsonProperty(isRequired = OptBoolean.FALSE) int age) {}
 
   @Test
-  void rollingUpgrade_newVersionReadsOld_withAPrimitiveDeclaredNotRequired() {
+  void oldJson_lackingANewNonRequiredPrimitiveField_decodesItAsZero() {
     byte[] written = jackson.of(UserV1.class).encode(new UserV1("Ann"));
 
     assertThat(jackson.of(UserV2TolerantPrimitive.class).decode(written))
@@ -481,7 +481,7 @@ final class JacksonCodecTest {
   record WithIgnoredPrimitive(String a, @JsonIgnore int b) {}
 
   @Test
-  void primitives_leftOutAsDefaults_areReadBack() {
+  void primitivesOmittedAsDefaults_roundTrip() {
     Codec<SparsePrimitives> codec = jackson.of(SparsePrimitives.class);
     SparsePrimitives zeros = new SparsePrimitives(false, (byte) 0, (short) 0, '\0', 0, 0, 0, 0);
 
@@ -490,7 +490,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void primitive_ignored_isReadAsZero() {
+  void jsonIgnoredPrimitiveField_decodesAsZero() {
     Codec<WithIgnoredPrimitive> codec = jackson.of(WithIgnoredPrimitive.class);
 
     assertThat(codec.decode(codec.encode(new WithIgnoredPrimitive("a", 7))))
@@ -589,7 +589,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void nullsLeftOut_areReadBack() {
+  void recordWhoseNullOrEmptyFieldsAreOmittedFromJson_decodesWithoutError() {
     assertThat(roundTrip(jackson.of(Sparse.class), new Sparse(null, "b")))
         .isEqualTo(new Sparse(null, "b"));
     Codec<SparseComponent> codec = jackson.of(SparseComponent.class);
@@ -599,7 +599,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void componentsIgnored_areNull() {
+  void ignoredComponents_decodeAsNull() {
     assertThat(roundTrip(jackson.of(WithIgnored.class), new WithIgnored("a", "b")))
         .isEqualTo(new WithIgnored("a", null));
     assertThat(roundTrip(jackson.of(WriteOnly.class), new WriteOnly("a", "b")))
@@ -619,40 +619,40 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void componentUnwrapped_survives() {
+  void unwrappedComponent_roundTrips() {
     Unwrapped value = new Unwrapped("a", new Inner(1, Optional.empty()));
 
     assertThat(roundTrip(jackson.of(Unwrapped.class), value)).isEqualTo(value);
   }
 
   @Test
-  void recordAsArray_survives() {
+  void recordSerializedAsAnArray_roundTrips() {
     Tuple value = new Tuple(1, null, Optional.of("c"));
 
     assertThat(roundTrip(jackson.of(Tuple.class), value)).isEqualTo(value);
   }
 
   @Test
-  void namingByAnnotation_survives() {
+  void annotatedNamingStrategy_roundTrips() {
     Kebab value = new Kebab("Ann", Optional.of(7));
 
     assertThat(roundTrip(jackson.of(Kebab.class), value)).isEqualTo(value);
   }
 
   @Test
-  void wrapperOfOneValue_survives() {
+  void singleValueWrapper_roundTrips() {
     assertThat(roundTrip(jackson.of(Wrapped.class), new Wrapped("x"))).isEqualTo(new Wrapped("x"));
   }
 
   @Test
-  void viewsAndInjection_survive() {
+  void recordsWithJsonViewOrJacksonInject_keepTheirNonInjectedFieldsOnRoundTrip() {
     assertThat(roundTrip(jackson.of(Viewed.class), new Viewed("a", "b")))
         .isEqualTo(new Viewed("a", "b"));
     assertThat(roundTrip(jackson.of(Injected.class), new Injected("a", null)).a()).isEqualTo("a");
   }
 
   @Test
-  void classWithAFactory_survives_andMissesNothing() {
+  void classWithAFactoryMethod_roundTrips_andRejectsAMissingProperty() {
     Codec<ByFactory> codec = jackson.of(ByFactory.class);
 
     ByFactory back = roundTrip(codec, ByFactory.of("x", 2));
@@ -664,7 +664,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void componentRenamedByAnnotation_missing_isRefused() {
+  void decode_jsonLacksARecordFieldRenamedWithJsonProperty_throwsCodecException() {
     Codec<Renamed> codec = jackson.of(Renamed.class);
 
     assertThat(roundTrip(codec, new Renamed("1", "2"))).isEqualTo(new Renamed("1", "2"));
@@ -681,7 +681,7 @@ final class JacksonCodecTest {
   record Named(String firstName) {}
 
   @Test
-  void ownMapper_itsSettingsHold() {
+  void customSnakeCaseMapper_writesAndReadsSnakeCaseProperties() {
     Codec<Named> codec = jackson.of(SNAKE_CASE, Named.class);
 
     assertThat(codec.encode(new Named("Ann")))
@@ -696,7 +696,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void ownMapper_thatAcceptsTrailingTokens_refusesThemHere() {
+  void customMapperAllowingTrailingTokens_codecStillRejectsThem() {
     Mapper lenient = Mapper.ALLOWS_TRAILING_TOKENS;
     Codec<Named> codec = jackson.of(lenient, Named.class);
 
@@ -719,7 +719,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void otherValueThatWouldBeNull_isRefusedWhenEncoded() {
+  void encode_nestedEmptyOptionalOrNullNode_throwsCodecException() {
     Codec<Optional<Optional<String>>> codec =
         jackson.of(new TypeReference<Optional<Optional<String>>>() {});
 
@@ -746,7 +746,7 @@ final class JacksonCodecTest {
   // --- threads
 
   @Test
-  void codec_usedByManyThreadsFromItsFirstUseOn_isCorrect() throws Exception {
+  void newCodec_usedByEightThreadsConcurrently_roundTripsEveryValue() throws Exception {
     int threads = 8;
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
@@ -791,7 +791,7 @@ final class JacksonCodecTest {
   }
 
   @Test
-  void encodedBytes_areFreshEachTime() {
+  void encode_returnsANewArrayEachTime() {
     Codec<Post> codec = jackson.of(Post.class);
     Supplier<byte[]> encode = () -> codec.encode(POST);
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FencedRowTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "a b", "a;drop table x", "a--", "\"a\"", "1a", "a.", ".a", "ä"})
-  void names_thatAreNone_areRefused(String name) {
+  void invalidSqlIdentifiers_areRejected(String name) {
     assertThatThrownBy(() -> FencedRow.in(name))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("letters, digits");

@@ -94,7 +94,7 @@ abstract class FencedWritesContract {
 
   @ParameterizedTest
   @CsvSource({"true,old", "false,old", "true,", "false,"})
-  void claim_ofAnExistingOrMissingRow_changesNoValueAndRejectsEarlierHolders(
+  void recordingATokenWithoutWriting_keepsTheRowsValuesAndRejectsOlderTokens(
       boolean autoCommit, @Nullable String before) throws SQLException {
     if (before != null) {
       write(second, 33, ID_A, before);
@@ -114,7 +114,8 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void claim_ofAMissingRowInATransaction_showsOthersNoRow() throws SQLException {
+  void recordingATokenForAMissingRow_insertsARowThatIsUncommittedAndCanBeRolledBack()
+      throws SQLException {
     first.setAutoCommit(false);
     claim(first, 34, ID_B);
     assertThat(rows(first, "board")).isOne();
@@ -125,8 +126,8 @@ abstract class FencedWritesContract {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void claim_notNullColumnWithoutDefault_needsTheRowAndSaysWhatToDo(boolean autoCommit)
-      throws SQLException {
+  void recordingATokenForAMissingRow_withANotNullColumn_failsSuggestingAFenceTable(
+      boolean autoCommit) throws SQLException {
     try (Statement statement = first.createStatement()) {
       statement.execute("ALTER TABLE board DROP COLUMN posts");
       statement.execute("ALTER TABLE board ADD posts VARCHAR(200) NOT NULL");
@@ -158,7 +159,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_rowFromBeforeTheFence_isUpdated() throws SQLException {
+  void write_existingRowWithoutAToken_isUpdated() throws SQLException {
     try (Statement statement = first.createStatement()) {
       statement.execute("INSERT INTO board (region, day, posts) VALUES ('eu', 1, 'old')");
     }
@@ -174,7 +175,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_smallerToken_changesNothingAndSaysBoth() throws SQLException {
+  void write_smallerToken_changesNothingAndReportsBothTokens() throws SQLException {
     write(first, 34, ID_B, "y");
     assertThat(write(second, 33, ID_A, "x")).isEqualTo(new FenceOutcome.Rejected(33, 34));
     assertThat(posts()).isEqualTo("y");
@@ -201,7 +202,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_tokenWithAllDigits_losesNone() throws SQLException {
+  void write_tokensNearLongMaxValue_keepFullPrecision() throws SQLException {
     write(first, Long.MAX_VALUE - 1, ID_A, "x");
     assertThat(write(first, Long.MAX_VALUE - 2, ID_B, "y"))
         .isEqualTo(new FenceOutcome.Rejected(Long.MAX_VALUE - 2, Long.MAX_VALUE - 1));
@@ -209,7 +210,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_rowInsertedMeanwhile_isJudgedByItsToken() throws Exception {
+  void write_rowInsertedConcurrentlyWithAGreaterToken_isRejected() throws Exception {
     first.setAutoCommit(false);
     second.setAutoCommit(false);
     write(first, 34, ID_B, "y");
@@ -251,7 +252,7 @@ abstract class FencedWritesContract {
     "INSERT,99,false,true",
     "INSERT,99,false,false"
   })
-  void write_rowInsertedBetweenItsStatements_isJudgedByItsTokenAlone(
+  void write_anotherWriterInsertsTheRowMidway_keepsTheValueWithTheGreaterToken(
       String before, long token, boolean accepted, boolean autoCommit) throws SQLException {
     assumeFalse(
         locksGaps() && !autoCommit, "nobody can insert the row between the statements there");
@@ -271,7 +272,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_ofTheSameLeaseBetweenItsStatements_isAccepted() throws SQLException {
+  void write_racingWithAWriteOfTheSameLease_isAccepted() throws SQLException {
     Connection interrupted = beforeThe("SELECT", first, () -> write(second, 100, ID_A, "first"));
 
     assertThat(write(interrupted, 100, ID_A, "second").accepted()).isTrue();
@@ -307,7 +308,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_manyAtOnce_theGreatestTokenStays() throws Exception {
+  void concurrentWrites_greatestTokenWins() throws Exception {
     List<Thread> threads = new ArrayList<>();
     List<CompletableFuture<Void>> ends = new ArrayList<>();
     for (int worker = 0; worker < 4; worker++) {
@@ -353,7 +354,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_anotherConstraintViolated_isTheDatabasesException() throws SQLException {
+  void write_violatingACheckConstraint_throwsSqlExceptionAndStoresNothing() throws SQLException {
     try (Statement statement = first.createStatement()) {
       statement.execute("ALTER TABLE board ADD CONSTRAINT short_posts CHECK (posts <> 'bad')");
     }
@@ -362,7 +363,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void write_keyOfSeveralRows_saysSo() throws SQLException {
+  void write_keyMatchesSeveralRows_throwsWithTheRowCount() throws SQLException {
     FencedRow loose = FencedRow.in("board").key("region").values("posts").build();
     try (Statement statement = first.createStatement()) {
       statement.execute("INSERT INTO board (region, day) VALUES ('eu', 1)");
@@ -376,7 +377,8 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void fenceTable_laterHolderCommitted_refusesTheStaleTransaction() throws SQLException {
+  void fenceTable_afterAGreaterTokenIsCommitted_rejectsATransactionWithASmallerToken()
+      throws SQLException {
     first.setAutoCommit(false);
     second.setAutoCommit(false);
     assertThat(fences.pass(second, "board", 34, ID_B).accepted()).isTrue();
@@ -387,7 +389,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void fenceTable_laterHolderUnderWay_makesTheStaleTransactionWait() throws Exception {
+  void fenceTable_laterHolderUncommitted_staleTransactionWaitsAndIsRejected() throws Exception {
     first.setAutoCommit(false);
     second.setAutoCommit(false);
     fences.pass(first, "board", 1, ID_A);
@@ -412,7 +414,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void fenceTable_rolledBack_hasNotTakenTheToken() throws SQLException {
+  void fenceTable_rolledBackTransaction_doesNotRecordItsToken() throws SQLException {
     first.setAutoCommit(false);
     assertThat(fences.pass(first, "board", 34, ID_B).accepted()).isTrue();
     first.rollback();
@@ -437,7 +439,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void raiseFloor_refusesUpToItAndNeverLowers() throws SQLException {
+  void raiseFloor_rejectsTokensUpToThatValue_andIgnoresALaterLowerValue() throws SQLException {
     first.setAutoCommit(false);
     fences.raiseFloor(first, "board", 50);
     fences.raiseFloor(first, "board", 40);
@@ -449,7 +451,7 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void raiseFloor_toTheLastAcceptedToken_rejectsItsHolder() throws SQLException {
+  void raiseFloor_toTheLastAcceptedToken_rejectsFurtherWritesWithThatToken() throws SQLException {
     first.setAutoCommit(false);
     assertThat(fences.pass(first, "board", 50, ID_A).accepted()).isTrue();
     fences.raiseFloor(first, "board", 49);
@@ -470,7 +472,8 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void fenceTable_similarNames_haveSeparateFences() throws SQLException {
+  void fenceTable_namesDifferingInCaseAccentOrTrailingSpace_trackTokensSeparately()
+      throws SQLException {
     first.setAutoCommit(false);
     long token = 100;
     for (String name : List.of("cafe", "Cafe", "café", "cafe ", "😀", "😁")) {
@@ -505,7 +508,8 @@ abstract class FencedWritesContract {
   }
 
   @Test
-  void changeOfStore_withANewEpoch_admitsNewHoldersAndRejectsOldOnes() throws SQLException {
+  void raiseFloor_forALockStoreMigration_rejectsOldRedisTokensAndAcceptsTheNewStoresTokens()
+      throws SQLException {
     long redisToken = 1_800_000_000_000_000L;
     first.setAutoCommit(false);
     fences.pass(first, "board", redisToken, ID_A);

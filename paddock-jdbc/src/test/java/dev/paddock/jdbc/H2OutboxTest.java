@@ -50,7 +50,8 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void redisOutageLongerThanTheRetention_losesNothing() throws SQLException {
+  void redisOutageLongerThanRowRetention_invalidationsAreStillDeliveredAfterRecovery()
+      throws SQLException {
     put("before", "during");
     InMemoryRedis.Saved snapshot = redis.save();
     tx.invalidate(cache, "before");
@@ -73,7 +74,7 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void onlyQueuedWrite_staysInTheBacklog() throws SQLException {
+  void invalidationsQueuedLocallyWhileRedisIsReadOnly_stayInTheOutboxBacklog() throws SQLException {
     Paddock writer = fleet.newProcess();
     Cache<String, String> posts = posts(writer).returnWhenQueued(true).build();
     tx = start("shop", writer.invalidator(), null).on(connection);
@@ -86,7 +87,8 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void databaseOutage_commitNeedsNoConnectionAndTheRelayRecovers() throws SQLException {
+  void connectionPoolDown_commitStillInvalidates_andLeftoverRowsAreDeliveredAfterRecovery()
+      throws SQLException {
     put("a", "abandoned");
     pool.down = true;
     outbox.on(connection).invalidate(cache, "abandoned");
@@ -128,7 +130,7 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void unknownGeneration_repeatsOnASchedule() throws SQLException {
+  void redisRestartsUndetectable_invalidationIsResentOnASchedule() throws SQLException {
     outbox.close();
     Invalidator blind =
         OneConnectionPool.replacing(
@@ -152,7 +154,8 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void rowOnTheSchedule_finishesIt_evenIfThisRelayKnowsTheGeneration() throws SQLException {
+  void rowWithOneResendLeft_isResentAndDeletedEvenIfRedisRestartsCanBeDetected()
+      throws SQLException {
     tx.invalidate(cache, "a");
     commit();
     pass(1);
@@ -165,7 +168,7 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void generation_isSharedUntilAProxyRevealsSeveralServers() {
+  void redisRestartCheck_stopsCachingTheServerIdOnceAProxyAlternatesBetweenServers() {
     AtomicLong server = new AtomicLong(1);
     Paddock proxied =
         Paddock.newBuilder()
@@ -193,7 +196,7 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void manyCustomRows_shareOneGenerationReadPerBatch() throws SQLException {
+  void twoBatchesOfCustomPayloadRows_areAllHandledWithAtMostSixRedisCommands() throws SQLException {
     outbox.close();
     AtomicInteger handled = new AtomicInteger();
     tx =
@@ -214,7 +217,8 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void deferredInsertsThatAreNeverFlushed_areStillDelivered() throws SQLException {
+  void invalidation_whoseDeferredOutboxInsertIsNeverFlushed_stillEvictsOnCommit()
+      throws SQLException {
     put("a");
     tx.deferInserts().invalidate(cache, "a");
     assertThat(commit()).isTrue();
@@ -269,7 +273,7 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
-  void payload_keepsItsStoredFormat() {
+  void outboxMessage_encodesToAFixedByteLayout() {
     StoreKey target = StoreKey.of("c:".getBytes(UTF_8), "t".getBytes(UTF_8));
     assertThat(
             new OutboxMessage(new Invalidation(Invalidation.Kind.TAG, "c", target, 2, 3), null)

@@ -48,7 +48,7 @@ final class HandlerCallsTest {
   }
 
   @Test
-  void manyCalls_runOnAFewThreads_despiteAFailure() {
+  void fiveHundredHandlerCalls_allCompleteEvenIfAnEarlierOneThrows() {
     CompletableFuture<Boolean> broken = submit("broken");
     var all = IntStream.range(0, 500).mapToObj(i -> submit("cache" + i)).toList();
     finishAll();
@@ -57,7 +57,7 @@ final class HandlerCallsTest {
   }
 
   @Test
-  void equalCalls_shareOnlyARunThatHasNotStarted() {
+  void identicalHandlerCalls_submittedAfterTheFirstStarted_areMergedIntoOneMoreRun() {
     CompletableFuture<Boolean> first = submit("a");
     var later = IntStream.range(0, 200).mapToObj(i -> submit("a")).toList();
     threads.remove().run();
@@ -69,7 +69,7 @@ final class HandlerCallsTest {
   }
 
   @Test
-  void stalledCalls_overflowAndTimeOut_andLaterOnesRun() {
+  void stalledHandlerThreads_excessCallsFail_queuedCallsTimeOut_andLaterCallsStillRun() {
     var all = IntStream.range(0, 11_000).mapToObj(i -> submit("cache" + i)).toList();
     assertThat(all.get(9_000)).isNotDone();
     assertThat(all.get(10_999)).isCompletedExceptionally();

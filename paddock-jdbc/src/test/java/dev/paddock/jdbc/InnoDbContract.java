@@ -44,7 +44,7 @@ abstract class InnoDbContract extends FencedWritesContract {
     }
 
     @Test
-    void markingARowThatWasRolledBack_locksNoGap() throws Exception {
+    void outboxUpdateOfANonexistentRow_takesNoGapLockThatBlocksInserts() throws Exception {
       tx.invalidate(cache, "a");
       connection.commit();
       OutboxRow kept =
@@ -106,7 +106,8 @@ abstract class InnoDbContract extends FencedWritesContract {
         Connection.TRANSACTION_REPEATABLE_READ,
         Connection.TRANSACTION_SERIALIZABLE
       })
-  void newResources_inOpenTransactions_doNotBlockEachOther(int isolation) throws SQLException {
+  void firstFencedWritesToDifferentKeys_inTwoOpenTransactions_doNotBlockEachOther(int isolation)
+      throws SQLException {
     FencedRow board = FencedRow.in("board").key("region", "day").build();
     try (Connection one = DriverManager.getConnection(impatient());
         Connection two = DriverManager.getConnection(impatient())) {
@@ -128,8 +129,8 @@ abstract class InnoDbContract extends FencedWritesContract {
     "useServerPrepStmts,true",
     "useServerPrepStmts,false"
   })
-  void repeatedWrite_withDriverSetting_isAccepted(String setting, boolean autoCommit)
-      throws SQLException {
+  void repeatedWriteWithTheSameToken_withUseAffectedRowsOrServerPrepStmts_isAccepted(
+      String setting, boolean autoCommit) throws SQLException {
     FencedRow row = FencedRow.in("board").key("region", "day").build();
     try (Connection connection = DriverManager.getConnection(url() + "&" + setting + "=true")) {
       connection.setAutoCommit(autoCommit);
@@ -142,7 +143,7 @@ abstract class InnoDbContract extends FencedWritesContract {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void write_keyThatALenientServerWouldCut_isRefusedAndChangesNoRow(
+  void write_keyThatNonStrictSqlModeWouldTruncate_isRejectedAndChangesNoRow(
       boolean autoCommit, boolean prepared) throws SQLException {
     FencedRow board = FencedRow.in("board").key("region", "day").values("posts").build();
     String longest = "r".repeat(20);
@@ -178,7 +179,7 @@ abstract class InnoDbContract extends FencedWritesContract {
   }
 
   @Test
-  void migration_keepsTokensAndSeparatesNames() throws SQLException {
+  void mysqlMigration_keepsTokensAndMakesNamesCaseSensitive() throws SQLException {
     FenceTable table = FenceTable.create();
     try (Connection connection = connect();
         Statement sql = connection.createStatement()) {

@@ -165,7 +165,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void commit_deliversOnceAndDeletesTheRowAfterItsRetention() throws SQLException {
+  void commit_evictsTheKeyOnce_andTheOutboxRowIsDeletedAfterTheRetentionPeriod()
+      throws SQLException {
     put("a");
     tx.invalidate(cache, "a");
     assertThat(read("a")).isEqualTo("old");
@@ -200,7 +201,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void deferredInserts_surviveASavepointAndBlockNoOtherWriter() throws SQLException {
+  void deferredOutboxInserts_surviveARollbackToASavepointAndBlockNoOtherTransaction()
+      throws SQLException {
     put("before", "undone", "rolled back");
     survivor();
     tx.deferInserts().invalidate(cache, "rolled back");
@@ -225,7 +227,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void crashedWriter_aProcessWithoutTheCacheDeliversKeysTagsAndClears() throws SQLException {
+  void writerCrashesAfterCommit_anotherProcessDeliversItsKeyTagAndClearInvalidations()
+      throws SQLException {
     List<String> keys = List.of("nul\0key", "日本語😀", "'; --", "A ", "x".repeat(1_000));
     keys.forEach(this::put);
     put("a");
@@ -248,7 +251,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void longTransaction_blocksNobodyAndIsRetainedFromItsDelivery() throws SQLException {
+  void longOpenTransaction_delaysNoOtherRows_andItsOwnRowIsKeptForResendAfterCommit()
+      throws SQLException {
     put("slow");
     InMemoryRedis.Saved snapshot = redis.save();
     try (Connection slow = connect()) {
@@ -271,7 +275,7 @@ abstract class OutboxContract {
   }
 
   @Test
-  void restartFromASnapshot_twoNewRelaysRepeatEveryBatchOnce() throws SQLException {
+  void redisRestartFromASnapshot_twoNewRelaysResendEachRowOnce() throws SQLException {
     put("first", "last");
     InMemoryRedis.Saved snapshot = redis.save();
     tx.invalidate(cache, "first");
@@ -294,7 +298,7 @@ abstract class OutboxContract {
   }
 
   @Test
-  void sharedTable_anotherNameLeavesTheRowsAlone() throws SQLException {
+  void sharedTable_outboxWithAnotherNameIgnoresTheRows() throws SQLException {
     outbox.close();
     Outbox other = start("SHOP", fleet.newProcess().invalidator(), null);
     tx.invalidate(cache, "a");
@@ -347,7 +351,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void slowSweeps_becomeRare_andEveryRowIsStillDeliveredRepeatedAndDeleted() throws SQLException {
+  void slowFullScansOfTheOutboxTable_runLessOften_butRowsAreStillDeliveredAndDeleted()
+      throws SQLException {
     outbox.close();
     AtomicLong sweeps = new AtomicLong();
     Environment slowed =
@@ -393,7 +398,8 @@ abstract class OutboxContract {
   }
 
   @Test
-  void customPayload_waitsForAHandlerAndIsRepeatedAfterARestart() throws SQLException {
+  void customPayloadRow_isKeptUntilAHandlerExists_andRedeliveredAfterARedisRestart()
+      throws SQLException {
     byte[] payload = new byte[100_000];
     new Random(1).nextBytes(payload);
     put("sample");

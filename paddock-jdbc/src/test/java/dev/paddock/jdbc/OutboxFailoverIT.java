@@ -62,7 +62,7 @@ final class OutboxFailoverIT {
   }
 
   @Test
-  void restartFromASnapshot_andPromotionOfTheSameProcess_areRepaired() throws SQLException {
+  void redisRestartFromASnapshotOrPromotion_invalidationsAreResent() throws SQLException {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Paddock paddock = connect(redis.uri());
         Outbox outbox = builder(paddock).build()) {
@@ -87,7 +87,7 @@ final class OutboxFailoverIT {
   }
 
   @Test
-  void withoutInfo_generationChangesOnlyWithTheServersProcess() {
+  void infoCommandDenied_redisRestartIsStillDetected() {
     String[] acl = {"--user", "app", "on", "nopass", "~*", "&*", "+@all", "-info"};
     try (RedisServerProcess redis = RedisServerProcess.start(acl);
         Paddock paddock = connect(redis.uri().replace("//", "//app:any@"))) {
@@ -111,7 +111,8 @@ final class OutboxFailoverIT {
 
   @Test
   @Tag("full")
-  void clusterFailover_repeatsThatShardAndCustomRows() throws SQLException {
+  void clusterFailover_resendsCustomPayloadsAndOnlyTheFailedShardsInvalidations()
+      throws SQLException {
     AtomicInteger handled = new AtomicInteger();
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
         Paddock paddock = Paddock.connect(cluster.uri());

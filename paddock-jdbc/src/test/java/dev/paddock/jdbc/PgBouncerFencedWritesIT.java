@@ -63,7 +63,7 @@ final class PgBouncerFencedWritesIT {
   }
 
   @Test
-  void fencedWrites_leaveTheSessionAsItWas() throws SQLException {
+  void fencedWrites_leaveThePooledPostgresSessionStateUnchanged() throws SQLException {
     FenceTable fences = FenceTable.create();
     try (Connection writer = toSingleSession();
         Connection application = toSingleSession();
@@ -88,7 +88,8 @@ final class PgBouncerFencedWritesIT {
     }
 
     @Test
-    void relay_neverChangesASessionThatTheApplicationGetsNext() throws SQLException {
+    void outboxRelay_neverChangesThePostgresSessionStateSharedWithTheApplication()
+        throws SQLException {
       outbox.close();
       put("a");
       tx.invalidate(cache, "a");

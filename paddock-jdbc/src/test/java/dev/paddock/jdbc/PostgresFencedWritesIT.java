@@ -45,7 +45,8 @@ final class PostgresFencedWritesIT extends FencedWritesContract {
     }
 
     @Test
-    void searchOfRecentRows_readsNoneThatAnOldSnapshotKeeps() throws SQLException {
+    void outboxQueryForRecentRows_withManyUnvacuumedDeadRows_readsFewerThan40Blocks()
+        throws SQLException {
       try (Connection dump = connect();
           Statement snapshot = dump.createStatement()) {
         dump.setAutoCommit(false);
@@ -80,7 +81,8 @@ final class PostgresFencedWritesIT extends FencedWritesContract {
     }
 
     @Test
-    void tableOfTheFirstRelease_stillWorks() throws SQLException {
+    void outboxTableWithTheFirstReleasesSchema_stillHasItsRowsDeliveredAndDeleted()
+        throws SQLException {
       outbox.close();
       sql(
           """

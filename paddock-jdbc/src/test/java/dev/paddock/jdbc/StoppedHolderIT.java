@@ -37,7 +37,7 @@ final class StoppedHolderIT {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
   @Test
-  void holderStoppedPastItsLease_changesNothingFencedAndOverwritesWhatIsNot() throws Exception {
+  void holderPausedPastItsLease_fencedWriteIsRejectedButUnfencedWriteSucceeds() throws Exception {
     try (RedisServerProcess redis = RedisServerProcess.start();
         EmbeddedPostgres postgres =
             EmbeddedPostgres.builder().setServerConfig("fsync", "off").start();

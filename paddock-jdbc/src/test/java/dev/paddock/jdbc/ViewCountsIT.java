@@ -67,7 +67,8 @@ final class ViewCountsIT {
 
   @ParameterizedTest
   @EnumSource
-  void flush_stoppedBeforeAnyStep_appliesEachBatchOnce(Fault fault) throws Exception {
+  void viewCountFlush_interruptedAtAnyStepAndRetried_countsEveryViewExactlyOnce(Fault fault)
+      throws Exception {
     int step = 0;
     do {
       callsLeft = step++;

@@ -29,7 +29,7 @@ final class AlertRulesIT {
   @TempDir private Path folder;
 
   @Test
-  void everyRule_firesInItsIncident_andNoOtherDoes() throws Exception {
+  void eachAlertRule_firesOnlyForItsOwnIncident() throws Exception {
     for (String name : List.of(RULES, TESTS)) {
       try (InputStream in = AlertRulesIT.class.getResourceAsStream(name)) {
         Files.copy(in, folder.resolve(name));

@@ -51,7 +51,7 @@ final class MetricsPageTest {
   }
 
   @Test
-  void page_listsEachMeter_withItsTypeAndTagsAndTheirValues_andNoOther() throws IOException {
+  void docPage_listsExactlyTheRegisteredMetersWithTheirTypesAndTags() throws IOException {
     Map<String, Map<String, Set<String>>> listed = new TreeMap<>();
     for (String line : Files.readAllLines(page())) {
       Matcher row = ROW.matcher(line);

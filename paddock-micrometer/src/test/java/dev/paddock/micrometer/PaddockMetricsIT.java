@@ -87,7 +87,7 @@ final class PaddockMetricsIT {
   }
 
   @Test
-  void fullRedis_refusesAFillForEachMiss() {
+  void redisOutOfMemory_countsOneRefusedWritePerMiss() {
     Cache<String, String> posts = posts(first);
     var names = first.cacheAside("names", Codecs.string()).build();
     server.console().command("CONFIG", "SET", "maxmemory", "1");
@@ -103,7 +103,7 @@ final class PaddockMetricsIT {
   }
 
   @Test
-  void fleet_thatLoadsWaitsAndServesStale_isSeenInItsMeters() throws Exception {
+  void loadsWaitsAndStaleReads_inTwoProcesses_areRecordedInMeters() throws Exception {
     Cache<String, String> mine = posts(first);
     Cache<String, String> theirs = posts(second);
     CountDownLatch go = new CountDownLatch(1);
@@ -150,7 +150,7 @@ final class PaddockMetricsIT {
   }
 
   @Test
-  void invalidationDuringALoad_isSeenAsALostLeaseAndAnInvalidatedFill() {
+  void invalidationDuringALoad_countsALostLeaseAndADiscardedResult() {
     Cache<String, String> mine =
         first
             .cache("short", Codecs.string())
@@ -183,7 +183,7 @@ final class PaddockMetricsIT {
   }
 
   @Test
-  void lease_whoseKeyIsTaken_isSeenAsLost() {
+  void lockKeyDeletedFromRedis_isCountedAsALostLease() {
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     try (LeaseLock lock =
         LeaseLock.newBuilder()

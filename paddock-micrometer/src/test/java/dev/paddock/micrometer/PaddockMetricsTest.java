@@ -207,7 +207,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void samples_areOfEveryKindOfEvent() {
+  void sampleEvents_coverEveryEventType() {
     Set<Class<?>> kinds = new HashSet<>();
     EverySample.ofCache("c").forEach(event -> kinds.add(event.getClass()));
     EverySample.ofLease("l").forEach(event -> kinds.add(event.getClass()));
@@ -218,7 +218,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void times_areThoseOfTheEvents_andAMarginBelowZeroIsZero() {
+  void timers_recordEventDurations_andRecordNegativeRemainingLeaseTimeAsZero() {
     EverySample.sendTo(PaddockMetrics.of(registry));
     assertThat(timer("paddock.load", "end", "loaded").totalTime(TimeUnit.MILLISECONDS))
         .isEqualTo(40);
@@ -235,7 +235,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void monitoredState_isPublished() {
+  void monitor_publishesOutboxPendingInvalidationAndLoadPermitMeters() {
     EverySample.monitorAndSendTo(PaddockMetrics.of(registry));
     assertThat(List.of("outbox.backlog", "outbox.age", "invalidation.pending", "limit.permits"))
         .extracting(name -> registry.get("paddock." + name).gauge().value())
@@ -252,7 +252,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void gauges_followWhatBeginsAndEnds() {
+  void gauges_trackActiveLoadsAndOpenCircuitBreakers() {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     metrics.onEvent(new CacheEvent.LoadStarted("c", "k", true));
     metrics.onEvent(new CacheEvent.LoadStarted("c", "l", true));
@@ -268,7 +268,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void breakerGauge_ofAMonitoredPaddock_showsItsState_whateverTheEventsSaid() {
+  void circuitBreakerGauge_ofAMonitoredInstance_showsTheActualStateNotTheLastEvent() {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     Gauge open = registry.get("paddock.breaker.open").gauge();
     try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
@@ -281,7 +281,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void breakerGauge_followsAnOutage_withoutAnyEvent_untilThePaddockCloses() {
+  void circuitBreakerGauge_showsAnOutageWithoutEvents_andResetsOnClose() {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     Gauge open = registry.get("paddock.breaker.open").gauge();
     try (InMemoryPaddock fleet = InMemoryPaddock.virtual(1)) {
@@ -298,7 +298,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void adoptedCache_hasNoMetersOfFeaturesThatItLacks_untilAnEventNeedsOne() {
+  void springBackedCache_registersMetersSuchAsNearCacheHitsOnlyOnTheirFirstEvent() {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
       metrics.monitor(fleet.paddock());
@@ -328,7 +328,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void springsMeters_haveTheTagsOfSpringBoot() {
+  void cacheGetsMeter_hasSpringBootsCacheCacheManagerNameAndResultTags() {
     EverySample.sendTo(PaddockMetrics.newBuilder(registry).cacheManager("cacheManager").build());
     assertThat(
             registry
@@ -353,7 +353,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void springsMeters_turnedOff_areNotThere() {
+  void springNamesDisabled_registersOnlyPaddockPrefixedMeters() {
     EverySample.sendTo(PaddockMetrics.newBuilder(registry).springNames(false).build());
     assertThat(registry.getMeters())
         .extracting(meter -> meter.getId().getName())
@@ -364,7 +364,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void events_afterTheFirst_registerNothing() {
+  void cacheDeclaredInTheBuilder_hasAllItsMetersRegisteredBeforeItsFirstEvent() {
     PaddockMetrics metrics = PaddockMetrics.newBuilder(registry).caches(List.of("posts")).build();
     metrics.onEvent(new LeaseEvent.Extended("x", 1));
     int registered = registry.getMeters().size();
@@ -373,7 +373,7 @@ final class PaddockMetricsTest {
   }
 
   @Test
-  void leaseTag_groupsLeases_upToItsLimit() {
+  void leaseTagFunction_groupsLockNames_andTagsValuesBeyondTheLimitAsOther() {
     PaddockMetrics metrics =
         PaddockMetrics.newBuilder(registry)
             .leaseTag(name -> name.substring(0, name.indexOf(':')))

@@ -107,7 +107,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void wait_onAnotherCallersThread_startsInTheScopeOfItsOwnCaller() {
+  void waitObservation_startedUnderAnotherObservation_seesItsOwnCallersAsCurrent() {
     ObservationRegistry own = ObservationRegistry.create();
     List<String> currentAtStart = new ArrayList<>();
     own.observationConfig()
@@ -161,7 +161,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void loadOnTheExecutor_isAChildOfWhatWasCurrentWhereItWasWrapped() throws Exception {
+  void asyncLoad_isAChildOfTheObservationCurrentWhenTheLoaderWasWrapped() throws Exception {
     CompletableFuture<String> answer;
     try (Observation.Scope scope = request().openScope()) {
       answer = posts.getAsync("k", observations.observed("posts", Loader.of(key -> "v")));
@@ -171,7 +171,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void hit_isNoLoad() {
+  void cacheHit_createsNoObservation() {
     posts.put("k", "v");
     assertThat(posts.get("k", observations.observed("posts", Loader.of(key -> "never"))))
         .isEqualTo("v");
@@ -179,7 +179,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void failedLoad_hasTheErrorAndNoParent() {
+  void failedLoad_outsideAnyObservation_recordsTheLoadersExceptionWithNoParent() {
     IllegalStateException broken = new IllegalStateException("no database");
     assertThatThrownBy(
             () ->
@@ -198,7 +198,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void asynchronousLoad_endsWithItsStage() throws Exception {
+  void asyncLoad_observationEndsWhenItsFutureCompletes() throws Exception {
     CompletableFuture<@Nullable String> stage = new CompletableFuture<>();
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     AsyncLoader<String, String> loader =
@@ -234,7 +234,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void failedBulkLoad_hasTheError() {
+  void failedBulkLoad_recordsTheLoadersExceptionOnItsObservation() {
     IllegalStateException broken = new IllegalStateException("no database");
     BulkLoader<String, String> loader =
         (keys, context) -> {
@@ -247,7 +247,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void asynchronousBulkLoad_endsWithItsStage() throws Exception {
+  void asyncBulkLoad_observationEndsWhenItsFutureCompletes() throws Exception {
     CompletableFuture<Map<String, String>> stage = new CompletableFuture<>();
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     BulkLoader<String, String> loader =
@@ -306,7 +306,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void waitForAnotherProcess_isObservedToo() throws Exception {
+  void waitForALoadInAnotherProcess_createsAnObservationTaggedAnswered() throws Exception {
     Cache<String, String> elsewhere =
         memory
             .newProcess()
@@ -318,7 +318,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
-  void waitThatIsTooLong_saysSo() throws Exception {
+  void waitThatTimesOut_isObservedAsTimedOut() throws Exception {
     assertThat(keyValues(waitBehind(posts, source -> {})))
         .isEqualTo(Map.of("cache", "posts", "end", "timed_out"));
   }

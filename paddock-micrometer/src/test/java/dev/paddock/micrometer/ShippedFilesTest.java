@@ -141,14 +141,14 @@ final class ShippedFilesTest {
   }
 
   @Test
-  void dashboard_asksOnlyForWhatIsScraped() throws IOException {
+  void dashboard_queriesOnlyExportedMetrics() throws IOException {
     List<String> asked = ofTheDashboard();
     assertThat(asked).hasSizeGreaterThan(30);
     assertThat(asked).allSatisfy(expression -> assertThat(faults(expression)).isEmpty());
   }
 
   @Test
-  void dashboard_opensWithLoadsAvoided_andNeedsNoneOfSpringsMeters() throws IOException {
+  void dashboard_showsLoadsAvoidedFirst_andUsesNoSpringCacheMeters() throws IOException {
     List<String> asked = ofTheDashboard();
 
     assertThat(asked.get(0)).contains("paddock_load_avoided_total");
@@ -156,7 +156,7 @@ final class ShippedFilesTest {
   }
 
   @Test
-  void alerts_askOnlyForWhatIsScraped() throws IOException {
+  void alertRules_queryOnlyExportedMetrics() throws IOException {
     List<Map<String, Object>> rules = rules();
     assertThat(rules).hasSizeGreaterThan(8);
     assertThat(rules)
@@ -186,7 +186,7 @@ final class ShippedFilesTest {
   }
 
   @Test
-  void check_seesAForeignName_label_orValue() {
+  void queryChecker_reportsUnknownMetricNamesLabelsAndValues() {
     assertThat(faults("rate(paddock_reed_total[5m])")).containsExactly("no paddock_reed_total");
     assertThat(faults("rate(paddock_read_total{outcome=\"hit\"}[5m])"))
         .containsExactly("paddock_read_total has no label outcome");

@@ -28,7 +28,7 @@ final class EntryFormatTest {
   private static final long START = 1795966614165L;
 
   @Test
-  void encode_filledValue_isReadableFixedWidthText() {
+  void encode_loadedValue_isReadableFixedWidthText() {
     byte[] bytes =
         EntryFormat.encode(
             new StoredEntry(
@@ -49,7 +49,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void encode_anyEntry_isDecodedToTheSame() {
+  void encode_anyEntry_roundTrips() {
     Random random = new Random(20261129);
     for (int i = 0; i < 20_000; i++) {
       StoredEntry entry = Entries.random(random);
@@ -82,7 +82,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void encode_seqTooLarge_isRefused() {
+  void encode_sequenceNumberTooLarge_isRejected() {
     StoredEntry entry = new StoredEntry(false, false, 1, 1, 1, 7, 10_000_000_000L, 1, new byte[0]);
 
     assertThatThrownBy(() -> EntryFormat.encode(entry))
@@ -91,7 +91,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void encode_negativeEntryThatHasAPayload_storesNone() {
+  void encode_entryForAnAbsentValue_dropsItsPayload() {
     byte[] bytes =
         EntryFormat.encode(new StoredEntry(true, false, 1, 1, 1, 7, 1, 1, new byte[] {1, 2}));
 
@@ -100,7 +100,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void encode_emptyValueAndNoValue_stayApart() {
+  void encode_emptyValueAndAbsentValue_stayDistinct() {
     StoredEntry empty = new StoredEntry(false, false, 1, 1, 1, 7, 1, 1, new byte[0]);
     StoredEntry none = new StoredEntry(true, false, 1, 1, 1, 7, 1, 1, new byte[0]);
 
@@ -109,7 +109,8 @@ final class EntryFormatTest {
   }
 
   @Test
-  void identity_entryReadBack_isTheStoredBytesFromSoftExpiryToSchemaVersion() throws IOException {
+  void encodeIdentifyingFields_ofADecodedEntry_equalsThatByteRangeOfTheStoredHeader()
+      throws IOException {
     for (String name : new String[] {"filled", "put", "negative", "tagged-with-extension"}) {
       byte[] stored = golden(name);
 
@@ -121,7 +122,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void decode_extensionBeforeThePayload_holdsTags_andIsSkippedBehindThem() throws IOException {
+  void decode_headerExtension_readsItsTagsAndSkipsTheRest() throws IOException {
     StoredEntry entry = Entries.found(EntryFormat.decode(golden("tagged-with-extension")));
 
     assertThat(entry.tags()).containsExactly("blue", "red");
@@ -139,7 +140,7 @@ final class EntryFormatTest {
     "compressed, false, true, 1795966624165, 1795966614165, 5, abc, 17, 3, 7",
     "empty-value, false, false, 0, 0, 0, abc, 17, 3, 0",
   })
-  void goldenPayload_ofVersion1_staysReadableAndIsWhatIsWrittenToday(
+  void goldenFile_ofVersion1_decodesAndReencodesToTheSameBytes(
       String name,
       boolean negative,
       boolean compressed,
@@ -213,7 +214,7 @@ final class EntryFormatTest {
         "PDK1 0099 N--- 0001795966624165 0001795966614165 0000000005 fedcba9876543210 0000000001"
             + " 0000000003\nx",
       })
-  void decode_malformed_isUnreadableAndTellsNoContents(String stored) {
+  void decode_malformedEntry_isUnreadableWithoutLeakingItsContents(String stored) {
     assertThat(EntryFormat.decode(stored.getBytes(ISO_8859_1)))
         .isInstanceOfSatisfying(
             ReadReply.Unreadable.class,
@@ -224,7 +225,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void decode_anyByteOfTheHeaderThatFitsNowhere_isUnreadable() throws IOException {
+  void decode_invalidByteAtAnyHeaderPosition_isUnreadable() throws IOException {
     byte[] stored = golden("filled");
     for (int at = 0; at < EntryFormat.FIXED_HEADER_BYTES; at++) {
       byte[] damaged = stored.clone();
@@ -252,7 +253,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void encode_tagsBeyondTheHeader_areRefused() {
+  void encode_tagsTooLargeForTheHeader_areRejected() {
     List<String> many = IntStream.range(0, 100).mapToObj(i -> "t" + i).toList();
     List<String> large = IntStream.range(0, 40).mapToObj(i -> i + "x".repeat(250)).toList();
     for (List<String> tags : List.of(many, large)) {
@@ -275,7 +276,7 @@ final class EntryFormatTest {
         "020004TAGS",
         "01-004TAGS"
       })
-  void decode_malformedTags_areSaidToBeAndTheRestIsRead(String extension) {
+  void decode_malformedTags_marksTheTagsUnreadableButReadsTheEntry(String extension) {
     byte[] stored =
         ("PDK1 "
                 + String.format("%04d", 99 + extension.length())
@@ -289,7 +290,7 @@ final class EntryFormatTest {
   }
 
   @Test
-  void decode_negativeEntryWithAnExtensionOnly_isReadable() {
+  void decode_absentValueEntryWithAHeaderExtension_isReadWithAnEmptyPayload() {
     byte[] stored =
         ("PDK1 0109 N-T- 0001795966624165 0001795966614165 0000000005 fedcba9876543210 0000000001"
                 + " 0000000003\n010004TAGS")

@@ -30,7 +30,7 @@ final class EntryHeaderPropertiesTest {
   }
 
   @Test
-  void acceptedHeader_isReadAsTheNumbersItSpells() {
+  void mutatedHeaderThatStillDecodes_yieldsTheNumbersInItsText() {
     int accepted = 0;
     for (int i = 0; i < 10_000; i++) {
       byte[] stored = Entries.mutated(random);

@@ -19,7 +19,7 @@ final class PreludeTest {
       "function(v) return parse_header(sub(v, 1, HEADER_LENGTH), #v) end";
 
   @Test
-  void parseHeader_corruptedValues_acceptsTheSameAsTheClient() {
+  void luaHeaderParser_onCorruptedValues_acceptsExactlyThoseThatTheJavaDecoderAccepts() {
     LuaValue parse = LuaScripts.inPrelude(PARSE);
     Random random = new Random(4711);
     int readable = 0;
@@ -43,7 +43,7 @@ final class PreludeTest {
   }
 
   @Test
-  void parseHeader_readableHeader_seesTheFieldsThatTheClientSees() {
+  void luaHeaderParser_onAValidHeader_returnsTheFieldsThatJavaEncoded() {
     LuaValue parse =
         LuaScripts.inPrelude(
             "function(v) local h = parse_header(sub(v, 1, HEADER_LENGTH), #v)"

@@ -60,7 +60,7 @@ final class RedisFillStoreTest {
   // ---- opening
 
   @Test
-  void open_serverTellsItsTime_storeKnowsIt() {
+  void open_readsTheServerTimeOnce() {
     RedisFillStore store = open();
 
     assertThat(store.nowMillis(KEY)).isEqualTo(1795966624165L);
@@ -93,7 +93,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void open_answerMakesNoSense_isAStoreException() {
+  void open_invalidTimeReply_throwsStoreException() {
     transport.timeAnswer = key -> CompletableFuture.completedFuture(-1L);
 
     assertThatThrownBy(this::open).isInstanceOf(StoreException.class);
@@ -116,7 +116,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void open_interrupted_keepsTheFlagAndClosesTheTransport() {
+  void open_interrupted_keepsTheInterruptFlagAndClosesTheTransport() {
     transport.timeAnswer = key -> new CompletableFuture<>();
     Thread.currentThread().interrupt();
 
@@ -161,7 +161,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void read_foreignBytes_areNeverReturnedAsAValue() {
+  void read_bytesInAnUnknownFormat_areReportedAsUnreadable() {
     transport.then(CompletableFuture.completedFuture(Entries.ascii("{\"secret\":1}")));
 
     assertThat(value(open().read(KEY)))
@@ -170,7 +170,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void read_anotherType_isUnreadable() {
+  void read_keyOfAnotherRedisType_returnsUnreadableInsteadOfFailing() {
     transport.thenError("WRONGTYPE Operation against a key holding the wrong kind of value");
 
     assertThat(value(open().read(KEY))).isInstanceOf(ReadReply.Unreadable.class);
@@ -230,7 +230,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void acquire_plainRequest_hasNothingSeen() {
+  void acquire_withoutAPreviouslyReadValue_sendsAnEmptyValueIdentity() {
     open().acquire(request());
 
     assertThat(args(transport.last()))
@@ -246,7 +246,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void otherScripts_anyRequest_sendTheDocumentedArguments() {
+  void writeInvalidateExtendAndReleaseScripts_getTwoKeysAndTheDocumentedArguments() {
     RedisFillStore store = open();
 
     store.fill(new FillRequest(KEY, OWNER, LOADED, 20_000));
@@ -284,7 +284,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void arguments_hugeSpans_areClampedSoThatLuaKeepsTheirDigits() {
+  void arguments_hugeDurations_areClampedToLuaNumberPrecision() {
     RedisFillStore store = open();
 
     store.acquire(
@@ -340,7 +340,7 @@ final class RedisFillStoreTest {
   // ---- replies
 
   @Test
-  void acquire_granted_carriesEpochAndSeq() {
+  void acquire_grantedReply_isDecodedWithItsHexGenerationIdAndSequenceNumber() {
     transport.thenReply("GRANTED", NOW, "fedcba9876543210", "0000000012", NO_MILLIS, "-", "");
 
     assertThat(value(open().acquire(request())))
@@ -349,7 +349,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void acquire_staleWithValue_carriesTheEntryAndTheTimeLeft() {
+  void acquire_staleReply_isDecodedWithTheStaleValueAndTheTimeLeft() {
     transport.thenReply(
         "STALE",
         NOW,
@@ -367,7 +367,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void acquire_unreadableValue_isMarked() {
+  void acquire_unreadableValue_isFlaggedInTheReply() {
     transport.thenReply("WAIT", NOW, NO_EPOCH, NO_SEQ, "0000000000001234", "U", "");
 
     AcquireReply reply = value(open().acquire(request()));
@@ -390,7 +390,7 @@ final class RedisFillStoreTest {
 
   @ParameterizedTest
   @EnumSource(FillOutcome.class)
-  void fill_eachOutcome_isDecoded(FillOutcome outcome) {
+  void storingALoadedValue_eachScriptStatus_isDecodedToTheOutcomeOfThatName(FillOutcome outcome) {
     transport.thenReply(outcome.name(), NOW);
 
     assertThat(value(open().fill(new FillRequest(KEY, OWNER, LOADED, 1)))).isEqualTo(outcome);
@@ -405,7 +405,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void put_refused_isAnOutcome() {
+  void put_refusedByTheServer_returnsRefusedInsteadOfThrowing() {
     transport.thenReply("REFUSED", NOW);
 
     assertThat(value(open().put(KEY, PUT, 1, 1))).isEqualTo(PutOutcome.REFUSED);
@@ -420,7 +420,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void invalidate_done_completesWithNothing() {
+  void invalidateAndExpire_doneReply_completeNormally() {
     transport.thenReply("DONE", NOW).thenReply("DONE", NOW);
     RedisFillStore store = open();
 
@@ -497,7 +497,7 @@ final class RedisFillStoreTest {
         "UNREADONLY XOOM|true",
         "|true",
       })
-  void serverError_eachCode_saysWhetherItMayHaveHappened(String message, boolean may) {
+  void serverError_eachCode_reportsWhetherTheCommandMayHaveRun(String message, boolean may) {
     String answered = message == null ? "" : message;
     transport.thenError(answered);
 
@@ -512,7 +512,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void serverError_ofAReplica_saysWhatToDo() {
+  void readOnlyReplicaError_advisesConnectingToThePrimary() {
     transport.thenError("ERR UNDONE READONLY You can't write against a read only replica.");
 
     StoreException failure = failure(open().expire(KEY, 0));
@@ -524,7 +524,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void serverError_thatQuotesArguments_tellsNoneOfThem() {
+  void serverErrorThatQuotesArguments_doesNotLeakThem() {
     transport.thenError("ERR unknown command 'EVALSHA', with args beginning with: 'top' 'secret' ");
 
     StoreException failure = failure(open().invalidate(KEY, 0));
@@ -546,7 +546,8 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void transportFailure_isPassedThroughOrWrapped(CacheScript script) {
+  void transportFailure_passesAStoreExceptionThrough_andWrapsOthersAsUnknownOutcome(
+      CacheScript script) {
     RedisFillStore store = open();
     StoreException lost = new StoreException("connection lost", null, true);
     transport.then(CompletableFuture.failedFuture(new CompletionException(lost)));
@@ -568,7 +569,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void noScript_eachScript_isSentWholeOnceWithTheSameArguments(CacheScript script) {
+  void noScriptReply_fallsBackToEvalOnceWithTheSameArguments(CacheScript script) {
     RedisFillStore store = open();
     transport.thenError("NOSCRIPT No matching script. Please use EVAL.");
     transport.then(CompletableFuture.completedFuture(sound(script)));
@@ -587,7 +588,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void noScript_answeredToTheWholeScriptToo_isAnErrorAndNoLoop() {
+  void noScriptReply_toEvalToo_failsWithoutLooping() {
     RedisFillStore store = open();
     transport.thenError("NOSCRIPT No matching script.").thenError("NOSCRIPT No matching script.");
 
@@ -600,7 +601,7 @@ final class RedisFillStoreTest {
   // ---- commands that come too late
 
   @Test
-  void acquire_tooLateThoughTimeIsLeft_isSentOnceMoreWithTheClockJustLearnt() {
+  void acquire_deadlineRejectedAfterAClockJump_isResentWithTheNewServerTime() {
     RedisFillStore store = open();
     transport.answer =
         call -> {
@@ -621,7 +622,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void acquire_tooLateAgain_isTheAnswer() {
+  void acquire_whenRedisSaysTwiceThatItsDeadlinePassed_returnsTooLateAfterOneRetry() {
     RedisFillStore store = open();
     List<byte[]> late = parts("TOO_LATE", NOW, NO_EPOCH, NO_SEQ, NO_MILLIS, "-", "");
     transport.answer = call -> CompletableFuture.completedFuture(late);
@@ -631,7 +632,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void acquire_tooLateAfterItsTime_isTheAnswerAtOnce() {
+  void acquire_deadlineReallyPassed_returnsTooLateWithoutARetry() {
     RedisFillStore store = open();
     transport.answer =
         call -> {
@@ -645,7 +646,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void put_tooLateThoughTimeIsLeft_isSentOnceMore() {
+  void put_deadlineRejectedAfterAClockJump_isResentOnce() {
     RedisFillStore store = open();
     transport.thenReply("TOO_LATE", "1795970224 165000").thenReply("STORED", "1795970224 166000");
 
@@ -656,7 +657,7 @@ final class RedisFillStoreTest {
   // ---- hints, closing
 
   @Test
-  void subscribe_channel_isTheLeaseKey() {
+  void subscribe_toACacheKey_usesItsLeaseKeyAsTheChannelName() {
     open().subscribe(KEY, entry -> {});
 
     assertThat(transport.channels)
@@ -680,7 +681,7 @@ final class RedisFillStoreTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ADOPTED_FILL", "READ_BARRIER"})
-  void closed_eachScript_certainlyDidNotHappen(CacheScript script) {
+  void afterClose_eachScriptFailsWithoutBeingSent(CacheScript script) {
     RedisFillStore store = open();
     store.close();
 
@@ -692,7 +693,7 @@ final class RedisFillStoreTest {
   }
 
   @Test
-  void closed_readSubscribeAndClock_stayHarmless() {
+  void afterClose_readSubscribeAndClockSendNoCommands() {
     RedisFillStore store = open();
     store.close();
 

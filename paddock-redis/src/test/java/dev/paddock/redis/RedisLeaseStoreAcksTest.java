@@ -44,7 +44,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void grant_acknowledgedByEnough_isGranted() {
+  void acquire_acknowledgedByEnoughReplicas_isGranted() {
     transport.reply = reply("GRANTED", NOW, "0001795966624165000", NONE);
     transport.acks = 2;
 
@@ -54,7 +54,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void grant_acknowledgedByTooFew_isAFailureWhoseLeaseMayBeThere() {
+  void acquire_acknowledgedByTooFewReplicas_failsWithUnknownOutcome() {
     transport.reply = reply("GRANTED", NOW, "0001795966624165000", NONE);
     transport.acks = 1;
 
@@ -66,7 +66,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void grant_acknowledgedOverANewConnection_isAFailure() {
+  void acquire_waitCommandRunsOnANewConnection_fails() {
     transport.reply = reply("GRANTED", NOW, "0001795966624165000", NONE);
     transport.acks = 2;
     // The new connection has written nothing, so any replica acknowledges all of it.
@@ -79,7 +79,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void grant_whoseWaitIsDenied_isAFailureWhoseLeaseMayBeThere() {
+  void acquire_waitCommandDenied_failsWithUnknownOutcome() {
     transport.reply = reply("GRANTED", NOW, "0001795966624165000", NONE);
     transport.onWait =
         () -> {
@@ -93,7 +93,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void refusal_asksNoReplica() {
+  void acquire_lockHeldByAnother_doesNotWaitForReplicas() {
     transport.reply = reply("HELD", NOW, "0000000000000000000", NONE);
 
     assertThat(value(acquire()).status()).isEqualTo(LeaseReply.Status.HELD);
@@ -101,7 +101,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void extension_acknowledgedByTooFew_isUnknown() {
+  void extend_acknowledgedByTooFewReplicas_fails() {
     transport.reply = reply("EXTENDED", NOW);
     transport.acks = 0;
 
@@ -114,7 +114,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void lostLease_asksNoReplica() {
+  void extend_leaseLost_doesNotWaitForReplicas() {
     transport.reply = reply("LOST", NOW);
 
     assertThat(value(store.extend("job", OWNER, 1, 10_000))).isEqualTo(LeaseExtension.LOST);
@@ -122,7 +122,7 @@ final class RedisLeaseStoreAcksTest {
   }
 
   @Test
-  void transportThatCannotWait_isRefusedAndClosed() {
+  void transportWithoutTheWaitCommand_isRejectedAndClosed() {
     ScriptedTransport plain = new ScriptedTransport();
     StoreOptions options = new StoreOptions(Duration.ofSeconds(1), Duration.ofSeconds(1));
 

@@ -55,25 +55,26 @@ final class ScriptLintTest {
 
   @ParameterizedTest
   @ValueSource(strings = {COMMON + RULES, LEASE_COMMON, LEASE_START + LEASE_COMMON, REDLOCK})
-  void sharedFiles_withoutAScript_breakNoRule(String includes) {
+  void luaIncludeFiles_checkedOnTheirOwn_passTheLintRules(String includes) {
     assertThat(ScriptLint.check(includes)).isEmpty();
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_breaksNoRule(Sample script) throws IOException {
+  void eachScript_passesTheLintRules(Sample script) throws IOException {
     assertThat(ScriptLint.check(source(script.name()))).isEmpty();
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_documentsItsContractFirst(Sample script) throws IOException {
+  void eachScript_startsWithACommentDocumentingKeysArgumentsReplyAndInvariant(Sample script)
+      throws IOException {
     assertContract(script.name(), source(script.name()));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ADOPTED_DELETE", "ADOPTED_REVOKE", "LEASE_RELEASE"})
-  void scriptWithoutIncludes_each_breaksNoRuleAndDocumentsItsContractFirst(String name)
+  void scriptWithoutIncludes_passesLint_andStartsWithACommentOnItsKeysAndReply(String name)
       throws IOException {
     assertThat(ScriptLint.checkAlone(source(name))).isEmpty();
     assertContract(name, source(name));
@@ -91,7 +92,8 @@ final class ScriptLintTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void script_each_isSentWithItsIncludesUnderOneSha1(Sample script) throws Exception {
+  void eachScript_isSentWithItsIncludesExpanded_andHasTheSha1OfThatText(Sample script)
+      throws Exception {
     byte[] all = ScriptFiles.prepare(source(script.name())).getBytes(US_ASCII);
 
     assertThat(script.sent().bytes()).isEqualTo(all);

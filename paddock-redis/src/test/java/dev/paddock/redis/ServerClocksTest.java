@@ -39,7 +39,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void estimate_widerReplySoonAfter_isNotTaken() {
+  void estimate_slowerRoundTripSoonAfter_keepsTheEarlierSample() {
     Sample tight = Sample.of(0, millis(1), 1_000, 1);
     Sample wide = Sample.of(millis(100), millis(180), 101_000, 1);
 
@@ -47,7 +47,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void estimate_tighterReply_isTaken() {
+  void estimate_fasterRoundTrip_replacesTheSample() {
     Sample wide = Sample.of(0, millis(80), 1_000, 1);
     Sample tight = Sample.of(millis(100), millis(101), 101_000, 1);
 
@@ -55,7 +55,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void estimate_widerReplyAfterDriftMayHaveWidenedTheOld_isTaken() {
+  void estimate_slowerRoundTripAfterAMinuteOfDrift_replacesTheSample() {
     Sample tight = Sample.of(0, millis(1), 1_000, 1);
     // 60 s at 500 ppm either way: 60 ms.
     Sample later = Sample.of(millis(60_000), millis(60_040), 60_001_000, 1);
@@ -64,7 +64,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void estimate_oldReply_isReplacedByAny() {
+  void estimate_expiredSample_isReplacedByAnyReply() {
     Sample tight = Sample.of(0, millis(1), 1_000, 1);
     Sample later =
         Sample.of(
@@ -77,7 +77,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void estimate_serverClockSetForwardOrBack_isReplacedAtOnceEvenByAWiderReply() {
+  void estimate_serverClockJumps_sampleIsReplacedEvenByASlowerRoundTrip() {
     Sample tight = Sample.of(0, millis(1), 10_000_000_000L, 1);
     Sample forward = Sample.of(millis(100), millis(150), 10_000_100_000L + 3_600_000_000L, 1);
     Sample back = Sample.of(millis(100), millis(150), 10_000_100_000L - 3_600_000_000L, 1);
@@ -126,7 +126,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void nowMillis_wallClockOfTheProcess_doesNotMatter() {
+  void nowMillis_withAWrongLocalWallClock_returnsTheServersTimePlusTheElapsedTime() {
     // The fake wall clock stands at 1970.
     ServerClocks clocks = open();
     environment.advanceMillis(12_345);
@@ -135,7 +135,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void nowMillis_serverClockWasSet_isRightAgainAfterTheNextReply() {
+  void nowMillis_afterAServerClockJump_isCorrectedByTheNextReply() {
     ServerClocks clocks = open();
     stepMicros = TimeUnit.HOURS.toMicros(1);
 
@@ -148,7 +148,7 @@ final class ServerClocksTest {
   // ---- TIME and the timer
 
   @Test
-  void inUse_withoutReplies_asksForTheTimeAtLeastOnceAMinute() {
+  void clockInUse_withoutScriptReplies_sendsTheTimeCommandAtLeastOnceAMinute() {
     ServerClocks clocks = open();
     int before = transport.times;
     for (int second = 0; second < 600; second++) {
@@ -160,7 +160,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void inUse_clockThatIsSet_isNoticedWithinAMinute() {
+  void inUse_serverClockJump_isNoticedWithinAMinute() {
     ServerClocks clocks = open();
     clocks.nowMillis(KEY);
     environment.advanceMillis(1_000);
@@ -174,7 +174,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void inUse_withRepliesOfScripts_asksForNoTime() {
+  void inUse_scriptRepliesCarryTheTime_sendsNoTimeCommand() {
     ServerClocks clocks = open();
     int before = transport.times;
     for (int second = 0; second < 600; second++) {
@@ -188,7 +188,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void atRest_afterAMinute_hasNoTimerAndAsksNothing() {
+  void idleForAMinute_hasNoTimerAndSendsNoCommands() {
     ServerClocks clocks = open();
     clocks.nowMillis(KEY);
     assertThat(environment.pendingTimers()).isEqualTo(1);
@@ -211,7 +211,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void nextUse_afterARest_asksForTheTimeAndStartsTheTimer() {
+  void firstUseAfterIdling_readsTheServerTimeAndRestartsTheTimer() {
     ServerClocks clocks = open();
     clocks.nowMillis(KEY);
     environment.advanceMillis(3_600_000);
@@ -224,7 +224,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void closed_inUse_schedulesAndAsksNothing() {
+  void afterClose_schedulesNoTimerAndSendsNoCommands() {
     ServerClocks clocks = open();
     clocks.nowMillis(KEY);
     clocks.close();
@@ -246,7 +246,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void time_thatFailsHangsOrThrows_isAskedAgainWithoutAStorm() {
+  void timeCommand_failsHangsOrThrows_isRetriedAtALimitedRate() {
     ServerClocks clocks = open();
     int before = transport.times;
     transport.timeAnswer =
@@ -270,7 +270,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void timer_environmentThatIsClosing_failsNoUse() {
+  void nowMillis_schedulerRejectsTimers_stillReturnsTheTime() {
     ServerClocks clocks = open();
     environment.refuseTimers = true;
 
@@ -283,7 +283,7 @@ final class ServerClocksTest {
   // ---- several servers
 
   @Test
-  void servers_withDifferentClocks_areKeptApart() {
+  void nowMillis_forKeysOnServersWithDifferentClocks_returnsTheTimeOfEachKeysServer() {
     transport.nodes = key -> key[0] == 'y' ? "b" : "a";
     transport.timeAnswer =
         key ->
@@ -299,7 +299,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void server_notHeardOfYet_isTakenToAgreeWithTheOthers() {
+  void serverWithoutASample_usesAnotherServersClock() {
     transport.nodes = key -> key[0] == 'y' ? "b" : "a";
     ServerClocks clocks = open("a");
     transport.timeAnswer = key -> new CompletableFuture<>();
@@ -308,7 +308,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void reply_ofAKeyThatMovedMeanwhile_isNobodysTime() {
+  void timeReply_forAKeyThatMovedToAnotherServer_isIgnored() {
     transport.nodes = key -> "a";
     ServerClocks clocks = open("a");
     transport.nodes = key -> "b";
@@ -321,7 +321,7 @@ final class ServerClocksTest {
   }
 
   @Test
-  void servers_thatComeAndGo_areForgottenBeyondTheLimit() {
+  void trackedServerCount_asNewServersKeepAppearing_neverExceedsTheLimit() {
     int[] current = {0};
     transport.nodes = key -> current[0];
     ServerClocks clocks = open(0);

@@ -39,12 +39,12 @@ final class SlotTagsTest {
     "}a, 642",
     "a}b, 7866",
   })
-  void slot_knownKeys_isThatOfTheServer(String key, int slot) {
+  void slot_knownKeys_matchesRedisClusterKeyslot(String key, int slot) {
     assertThat(SlotTags.slot(key.getBytes(US_ASCII))).isEqualTo(slot);
   }
 
   @Test
-  void tags_eachSlot_hasItsOwnShortPlainOne() {
+  void hashTag_eachSlot_hasAUniqueShortAlphanumericTag() {
     Set<String> seen = new HashSet<>();
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       String tag = new String(SlotTags.hashTag(slot), US_ASCII);
@@ -55,7 +55,7 @@ final class SlotTagsTest {
   }
 
   @Test
-  void tags_neverChange_processesOfAllVersionsAgreeOnLeaseKeys() throws NoSuchAlgorithmException {
+  void hashTags_neverChange_soAllVersionsAgreeOnLeaseKeys() throws NoSuchAlgorithmException {
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
     for (int slot = 0; slot < SlotTags.SLOT_COUNT; slot++) {
       digest.update(SlotTags.hashTag(slot));
@@ -99,7 +99,7 @@ final class SlotTagsTest {
   }
 
   @Test
-  void leaseKey_longKey_sharesTheSlot() {
+  void leaseKey_ofA64KiBCacheKey_isInTheSameClusterSlotAsThatKey() {
     byte[] key = new byte[65_536];
     new Random(1).nextBytes(key);
 

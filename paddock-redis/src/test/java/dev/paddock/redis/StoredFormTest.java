@@ -28,7 +28,7 @@ final class StoredFormTest {
   }
 
   @Test
-  void key_ofEachKind_hasItsRoleAndName() {
+  void parsingARedisKey_returnsItsKindSuchAsLeaseOrCounter_andTheNameInIt() {
     assertThat(StoredForm.key(StoredForm.fillLeaseKey(StoreKey.of("posts:42"))))
         .isEqualTo(new StoredKey(Role.FILL_LEASE, "posts:42"));
     assertThat(StoredForm.key(StoredForm.leaseKey("nightly")))
@@ -51,7 +51,7 @@ final class StoredFormTest {
   }
 
   @Test
-  void key_thatMustNotGo_hasNoTimeToLive() {
+  void keyRoles_countersAndFencesHaveNoTtl_butLeasesDo() {
     assertThat(Role.LEASE.hasTimeToLive()).isTrue();
     assertThat(Role.FILL_LEASE.hasTimeToLive()).isTrue();
     assertThat(Role.BARRIER.hasTimeToLive()).isTrue();
@@ -63,7 +63,7 @@ final class StoredFormTest {
   }
 
   @Test
-  void fillLease_ofTheProtocolsExample_isReadAsTheScriptsReadIt() {
+  void loadLeaseRecord_documentedExample_isParsedAsTheScriptsParseIt() {
     StoredForm.FillLease lease = StoredForm.fillLease(RECORD.getBytes(UTF_8));
     assertThat(lease)
         .isEqualTo(
@@ -85,7 +85,7 @@ final class StoredFormTest {
   }
 
   @Test
-  void fillLease_withFieldsOfALaterVersion_isReadAndOneOfAnotherFormIsNone() {
+  void loadLeaseRecord_extraFieldsAreAccepted_andMalformedRecordsGiveNull() {
     assertThat(StoredForm.fillLease((RECORD + " more").getBytes(UTF_8))).isNotNull();
     assertThat(StoredForm.fillLease((RECORD + "more").getBytes(UTF_8))).isNull();
     assertThat(StoredForm.fillLease(RECORD.substring(1).getBytes(UTF_8))).isNull();
@@ -93,7 +93,7 @@ final class StoredFormTest {
   }
 
   @Test
-  void valueHead_ofAValue_tellsTagsAndLoadStart() {
+  void valueHeader_reportsWhetherItHasTagsAndWhenItsLoadStarted() {
     StoredEntry plain =
         new StoredEntry(false, false, 9, 1_795_966_624_165L, 5, 1, 1, 0, List.of(), new byte[7]);
     StoredEntry tagged =
@@ -116,14 +116,14 @@ final class StoredFormTest {
   }
 
   @Test
-  void waiting_ofALine_countsPlaces() {
+  void storedWaiterQueue_isCountedByItsCommaSeparatedEntries_andAsZeroIfMissing() {
     assertThat(StoredForm.waiting(null)).isZero();
     assertThat(StoredForm.waiting(new byte[0])).isZero();
     assertThat(StoredForm.waiting("0123abcd,89abcdef,".getBytes(UTF_8))).isEqualTo(2);
   }
 
   @Test
-  void scripts_haveDistinctNames40DigitsLong() {
+  void scripts_haveDistinctSha1Hashes() {
     assertThat(StoredForm.scripts().keySet()).contains("GET_OR_ACQUIRE", "LEASE_ACQUIRE");
     assertThat(StoredForm.scripts().values())
         .doesNotHaveDuplicates()

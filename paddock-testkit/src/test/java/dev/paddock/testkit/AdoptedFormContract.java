@@ -71,7 +71,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @ValueSource(strings = {NAME, "{tag}::1", "a}b{", "{}", ""})
-  void fill_leavesOnlyTheApplicationsBytesAtItsKey(String name) {
+  void storingALoadedValue_writesOnlyTheApplicationsBytesAtItsKey(String name) {
     assertThat(fill(acquire(key(name), Mode.NORMAL, null), "\u00ac\u00ed\0 x")).isEqualTo(STORED);
 
     assertThat(redis.snapshot()).containsOnlyKeys(StoreKey.of(name));
@@ -80,7 +80,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void fillAndPut_useThePayloadsTtl() {
+  void loadedAndPutValues_useThePayloadsTtl() {
     Duration years = Duration.ofDays(36_500);
     Load load = acquire();
     harness.await(
@@ -107,7 +107,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @CsvSource({"evict,nil", "expire,nil", "clear,nil", "put,new", "plain SET,new"})
-  void changeInMidLoad_refusesTheFill(String change, String left) {
+  void writeOrEviction_duringALoad_rejectsTheLoadedValue(String change, String left) {
     Load load = acquire();
     Load neighbor = acquire(key("other:orders::7"), Mode.NORMAL, null);
     switch (change) {
@@ -128,7 +128,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void lateFills_areOrderedBySeq() {
+  void resultsOfLoadsWhoseLeasesEnded_replaceOlderLoadsValuesButNotNewerOnes() {
     Load first = released(acquire());
     Load second = released(acquire());
     Load third = released(acquire());
@@ -144,7 +144,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @CsvSource({"first,STORED", "second,SUPERSEDED"})
-  void holdersFill_afterOneThatBorrowedItsSeq_isStoredOnlyIfEqual(
+  void leaseHoldersResult_afterALeaselessLoadStored_isAcceptedOnlyIfEqual(
       String value, FillOutcome outcome) {
     Load holder = acquire();
     assertThat(fill(acquire(), "first")).isEqualTo(STORED_LATE);
@@ -157,7 +157,8 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @CsvSource({"first,STORED", "second,SUPERSEDED"})
-  void secondFillWithABorrowedSeq_isStoredOnlyIfEqual(String value, FillOutcome outcome) {
+  void secondLeaselessLoadResult_isAcceptedOnlyIfEqualToTheFirst(
+      String value, FillOutcome outcome) {
     acquire();
     Load first = acquire();
     Load second = acquire();
@@ -170,7 +171,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void holdersUnconfirmedFill_afterAnEqualOneWithAHigherSeq_endsTheEpoch() {
+  void possiblyStaleResult_afterANewerLoadStoredAnEqualValue_isDiscardedAndEndsTheLease() {
     Load holder = acquire();
     AcquireRequest request =
         new AcquireRequest(KEY, "f".repeat(32), HOUR, 2 * HOUR, 9, Mode.NORMAL, true, null, HOUR);
@@ -204,7 +205,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void refreshAfterAPlainWrite_doesNotLetAnOlderLoadIn() {
+  void refreshAfterAnExternalSet_stillRejectsAnOlderLoadsResult() {
     Load older = released(acquire());
     redis.command("SET", NAME, "written");
     Load refresh = acquire(KEY, Mode.FORCED, null);
@@ -214,7 +215,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void waiter_isNotifiedWithTheValueAndItsEpoch() {
+  void storingALoadedValue_notifiesWaitersWithTheValueAndItsLeaseGeneration() {
     Load load = acquire();
     assertThat(acquire().reply.status()).isEqualTo(Status.WAIT);
     CompletableFuture<StoredEntry> notified = new CompletableFuture<>();
@@ -227,7 +228,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void expiredNegativeFill_removesTheValue() {
+  void refreshThatFindsNoValue_withZeroNegativeTtl_deletesTheOldValue() {
     redis.command("SET", NAME, "old");
     Load load = acquire(KEY, Mode.FORCED, null);
     StoredEntry gone = new StoredEntry(true, false, 0, 0, 0, load.reply.epoch(), 1, 0, new byte[0]);
@@ -238,7 +239,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void waiter_learnsTheHoldersSeq() {
+  void acquire_whileTheLeaseIsHeld_returnsWaitAndTheHoldersSequenceNumber() {
     released(acquire());
     acquire();
 
@@ -248,7 +249,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void fill_outOfMemory_isRefused() {
+  void storingALoadedValue_redisOutOfMemory_isRefused() {
     Load load = acquire();
     redis.command("CONFIG", "SET", "maxmemory", "1");
 
@@ -258,7 +259,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "1"})
-  void release_firstGrantWithoutAWaiter_leavesNoKey(String maxmemory) {
+  void release_firstLeaseWithoutWaiters_leavesNoKey(String maxmemory) {
     Load load = acquire();
     redis.command("CONFIG", "SET", "maxmemory", maxmemory);
 
@@ -270,7 +271,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @ValueSource(strings = {"waiter", "cool-down", "second grant"})
-  void release_recordThatOthersNeed_staysEvenOutOfMemory(String reason) {
+  void release_withAWaiterBackoffOrEarlierLease_keepsTheLeaseKeyEvenWhenOutOfMemory(String reason) {
     Load load = acquire();
     if (reason.equals("waiter")) {
       acquire();
@@ -288,7 +289,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void entryOfAMisconfiguredCache_isRejected() {
+  void put_ofAnEntryInTheWrongFormatOrANegativeEntry_throws() {
     StoredEntry plain =
         new StoredEntry(false, false, 0, 0, 0, 0, 0, 0, bytes("not an adopted payload"));
     StoredEntry negative = new StoredEntry(true, false, 0, 0, 0, 0, 0, 0, new byte[0]);
@@ -300,7 +301,7 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void takeover_succeedsOnce_andEitherLoadMayFill() {
+  void leaseTakeover_succeedsOnce_andEitherLoadMayStoreItsResult() {
     Load first = acquire(12, 0, 0);
     assertThat(acquire().reply.note()).as("for a request without a note").isZero();
     assertThat(acquire(1, 0, 0).reply.note()).isEqualTo(12);
@@ -323,7 +324,7 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @CsvSource({"false,STORED_LATE,second", "true,INVALIDATED,nil"})
-  void replacingALateValue_stopsRunningLoads_onlyIfItIsDeleted(
+  void reloadOfAValueStoredAfterItsLeaseEnded_rejectsOlderLoadsOnlyIfTheValueWasDeleted(
       boolean deleted, FillOutcome outcome, String left) {
     Load first = released(acquire());
     Load second = released(acquire());

@@ -34,7 +34,7 @@ final class CNumbersTest {
     "123456.789, 123456.789",
     "0.30000000000000004, 0.3"
   })
-  void tostring_number_hasFourteenDigits(double number, String text) {
+  void luaTostring_formatsNumbersWith14SignificantDigits(double number, String text) {
     assertThat(CNumbers.tostring(number)).isEqualTo(text);
   }
 
@@ -47,7 +47,7 @@ final class CNumbersTest {
     "0.1, 0.10000000000000001",
     "-5, -5"
   })
-  void argument_number_hasSeventeenDigits(double number, String text) {
+  void redisArgument_formatsNumbersWith17SignificantDigits(double number, String text) {
     assertThat(CNumbers.formatRedisArgument(number)).isEqualTo(text);
   }
 
@@ -80,12 +80,12 @@ final class CNumbersTest {
         "%%%d,1,%1",
         "%E,12345.678,1.234568E+04"
       })
-  void format_directive_isPrintfs(String format, double number, String text) {
+  void format_eachDirective_matchesCPrintf(String format, double number, String text) {
     assertThat(format(format, LuaValue.valueOf(number))).isEqualTo(text);
   }
 
   @Test
-  void format_bytes_staysAsTheyAre() {
+  void format_arbitraryBytes_areUnchanged() {
     byte[] all = new byte[256];
     for (int i = 0; i < all.length; i++) {
       all[i] = (byte) i;
@@ -119,7 +119,7 @@ final class CNumbersTest {
     "-inf, -Infinity",
     "9007199254740993, 9007199254740992"
   })
-  void tonumber_text_isStrtods(String text, String number) {
+  void tonumber_parsesTextLikeCStrtod(String text, String number) {
     LuaValue value = CNumbers.tonumber(text(text));
     assertThat(value.isnil() ? "nil" : format("%.17g", value))
         .isEqualTo(
@@ -129,7 +129,7 @@ final class CNumbersTest {
   }
 
   @Test
-  void tonumber_base_isStrtouls() {
+  void tonumber_withABase_parsesLikeCStrtoul() {
     assertThat(CNumbers.tonumber(text("ff"), 16).todouble()).isEqualTo(255);
     assertThat(CNumbers.tonumber(text("0xff"), 16).todouble()).isEqualTo(255);
     assertThat(CNumbers.tonumber(text("z"), 36).todouble()).isEqualTo(35);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 final class InMemoryKeysTest {
   @Test
   @Timeout(value = 30, threadMode = SEPARATE_THREAD)
-  void keys_ofAPatternWithManyStars_ends() {
+  void keysCommand_patternWithManyStars_terminates() {
     RedisConsole redis = new InMemoryRedis(new VirtualEnvironment(1));
     redis.command("SET", "a".repeat(500), "v");
     redis.command("SET", "a".repeat(500) + "b", "v");

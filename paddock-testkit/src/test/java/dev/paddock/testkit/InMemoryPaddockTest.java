@@ -34,7 +34,7 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void virtual_blockingCalls_hitUntilTheTestLetsTimePass() throws Exception {
+  void virtualTime_valueStaysCachedUntilTheClockAdvancesPastItsTtl() throws Exception {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(1)) {
       Cache<String, String> titles = cache(memory.paddock());
       assertThat(memory.<String>call(() -> titles.get("a"))).isEqualTo("a 1");
@@ -45,7 +45,7 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void virtual_processesOfOneFleet_shareOneLoad() {
+  void virtualTime_twoSimulatedProcesses_shareOneLoad() {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(2)) {
       Cache<String, String> first = cache(memory.paddock());
       Cache<String, String> second = cache(memory.newProcess());
@@ -58,7 +58,7 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void virtual_sameSeed_takesTheSameCourse() {
+  void virtualTime_sameSeed_producesTheSameRun() {
     assertThat(course(5)).isEqualTo(course(5));
   }
 
@@ -88,7 +88,7 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void virtual_storeThatIsSlowToOpen_isOpenedAllTheSame() {
+  void virtualTime_slowConnection_buildAdvancesTheClockUntilConnected() {
     VirtualEnvironment environment = new VirtualEnvironment(3);
     InMemoryRedis redis = new InMemoryRedis(environment);
     redis.setInterceptor(
@@ -104,7 +104,7 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void call_bodyThatThrows_throwsTheSame() {
+  void call_bodyThrows_rethrowsTheSameException() {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(4)) {
       IOException planted = new IOException("planted");
       assertThatThrownBy(
@@ -126,7 +126,8 @@ final class InMemoryPaddockTest {
   }
 
   @Test
-  void create_realTime_worksAndLeavesNoThread() throws Exception {
+  void create_withTheRealClock_sharesValuesBetweenProcessesAndStopsItsTimerOnClose()
+      throws Exception {
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       Cache<String, String> titles = cache(memory.paddock());
       Cache<String, String> others = cache(memory.newProcess());

@@ -50,7 +50,7 @@ final class InMemoryRedisFillStoreTest extends FillStoreTck {
   }
 
   @Test
-  void release_firstGrantWithoutAWaiter_leavesNoKey() {
+  void release_firstLeaseWithoutWaiters_leavesNoKey() {
     InMemoryHarness harness = new InMemoryHarness(4);
     FillStore store = harness.open(harness.environment());
     StoreKey key = StoreKey.of("pdk-test:c:k");

@@ -33,7 +33,7 @@ final class InMemoryRedisTest {
   private final InMemoryRedis redis = new InMemoryRedis(env);
 
   @Test
-  void get_reply_comesThroughTheExecutorOnly() {
+  void get_completesOnlyWhenTheVirtualExecutorRuns() {
     redis.command("SET", "k", "v");
     CompletionStage<byte[]> reply = redis.get(KEY);
     AtomicInteger seen = new AtomicInteger();
@@ -44,7 +44,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void resume_whatAnotherWasSavedAs_isGoneOnWithUnderItsRunId() {
+  void resume_fromAnotherServersSnapshot_adoptsItsKeysAndRunId() {
     redis.command("HSET", "h", "f", "v");
     InMemoryRedis.Saved saved = redis.save();
     InMemoryRedis other = new InMemoryRedis(env);
@@ -68,7 +68,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void expiry_clockOfTheServer_decides() {
+  void keyExpiry_followsTheServersClock() {
     redis.command("SET", "a", "v", "PX", 1000);
     redis.command("SET", "b", "v", "PX", 3000);
     env.advance(SECOND);
@@ -83,7 +83,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void info_afterARestart_tellsOfANewRunAndItsUptime() {
+  void info_afterARestart_reportsANewRunIdAndResetUptime() {
     String before = redis.text("INFO", "server");
     env.advance(SECOND.multipliedBy(90));
     assertThat(redis.text("INFO", "server"))
@@ -108,7 +108,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void restart_keptLostOrOlder_findsTheKeysOfThatMoment() {
+  void restart_keepsCurrentDataRestoresASavedSnapshotOrStartsEmptyAsRequested() {
     redis.command("SET", "s", "1");
     redis.command("HSET", "h", "f", "1");
     InMemoryRedis.Saved saved = redis.save();
@@ -127,7 +127,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void restart_requestUnderWay_isUnknownAndOneOnItsWayReachesTheNewRun() {
+  void restart_inFlightRequest_failsAsUnknownButStillExecutesAfterwards() {
     byte[] script = bytes("redis.call('SET', KEYS[1], 'late') return {'x'}");
     redis.setInterceptor(request -> RequestFate.DELIVERED.delayed(SECOND, Duration.ZERO));
     CompletionStage<List<byte[]>> reply = redis.eval(script, ONE_KEY, NO_ARGS);
@@ -142,7 +142,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void evalsha_unknownScript_isNoScriptUntilItWasSentAndAgainAfterFlush() {
+  void evalsha_returnsNoScriptBeforeEvalAndAfterScriptFlush() {
     byte[] script = bytes("return {ARGV[1]}");
     String sha1 = Sha1.hex(script);
     byte[][] args = {bytes("x")};
@@ -164,7 +164,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_pcall_givesTheErrorAsATableAndLuasPcallAsText() {
+  void eval_redisPcallReturnsAnErrorTable_andLuaPcallAnErrorString() {
     redis.command("RPUSH", "k", "v");
     assertThat(
             eval(
@@ -181,7 +181,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_errorWithLevelZero_hasNoPosition() {
+  void eval_luaErrorAtLevelZero_hasNoSourcePosition() {
     assertThat(error(redis.eval(bytes("error('PARTIAL x', 0)"), ONE_KEY, NO_ARGS)))
         .hasMessageStartingWith("ERR PARTIAL x");
     assertThat(error(redis.eval(bytes("error({err = 'OWN x'})"), ONE_KEY, NO_ARGS)))
@@ -191,7 +191,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_globals_areGuarded() {
+  void eval_writingOrReadingUndefinedGlobals_fails() {
     assertThat(error(redis.eval(bytes("x = 1"), ONE_KEY, NO_ARGS)))
         .hasMessageContaining("readonly");
     assertThat(error(redis.eval(bytes("return x"), ONE_KEY, NO_ARGS)))
@@ -208,7 +208,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_keyNotAnnounced_isRefused() {
+  void eval_undeclaredKey_isRejected() {
     assertThat(error(redis.eval(bytes("redis.call('GET', 'other')"), ONE_KEY, NO_ARGS)))
         .hasMessageContaining("not among its KEYS");
   }
@@ -253,7 +253,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_numbers_becomeTextByTheRulesOfC() {
+  void eval_numbers_areFormattedAsInC() {
     assertThat(
             eval(
                 "return {tostring(1e15), string.format('%d', 1767225600000), "
@@ -273,7 +273,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void eval_replyThatIsNoArrayOfStrings_failsLoudly() {
+  void eval_scriptReturnsAnArrayContainingANumber_failsWithIllegalStateException() {
     assertThat(error(redis.eval(bytes("return {'a', 1}"), ONE_KEY, NO_ARGS)))
         .isInstanceOf(IllegalStateException.class);
   }
@@ -313,14 +313,14 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void timeMicros_server_isItsClock() {
+  void timeMicros_returnsTheServersClock() {
     redis.stepClock(SECOND.multipliedBy(100));
     assertThat(env.await(redis.timeMicros(KEY), Duration.ZERO))
         .isEqualTo((env.wallMillis() + 100_000) * 1000);
   }
 
   @Test
-  void publish_subscribersOfTheChannel_areTold() {
+  void publish_notifiesOnlySubscribersOfThatChannel() {
     List<String> seen = new ArrayList<>();
     HintSubscription first = redis.subscribe(KEY, message -> seen.add("first"));
     RedisTransport other = redis.connect("other", env);
@@ -369,7 +369,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void interceptor_delays_moveExecutionAndReply() {
+  void interceptor_delays_postponeExecutionAndReply() {
     redis.command("SET", "k", "early");
     redis.setInterceptor(request -> RequestFate.DELIVERED.delayed(SECOND, SECOND.multipliedBy(2)));
     CompletionStage<byte[]> reply = redis.get(KEY);
@@ -382,7 +382,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void interceptor_lossAndFailure_executeAndAnswerAsTheySay() {
+  void injectedFaults_loseFailOrRepeatARequestBeforeOrAfterItExecutes() {
     byte[] incr = bytes("return {tostring(redis.call('INCR', KEYS[1]))}");
     AtomicInteger answered = new AtomicInteger();
 
@@ -424,7 +424,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void interceptor_requests_nameClientScriptKeysAndArgs() {
+  void interceptor_seesEachRequestsClientScriptKeysAndArguments() {
     List<RedisRequest> seen = new ArrayList<>();
     redis.setInterceptor(
         request -> {
@@ -468,7 +468,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void dropConnections_underWay_failsWithUnknownOutcome() {
+  void dropConnections_inFlightRequest_failsWithUnknownOutcome() {
     redis.setInterceptor(request -> RequestFate.DELIVERED.delayed(Duration.ZERO, SECOND));
     CompletionStage<byte[]> reply = redis.get(KEY);
     redis.dropConnections();
@@ -479,7 +479,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void close_connection_failsItsCommandsAndLeavesTheServer() {
+  void closeConnection_failsItsCommands_butOtherConnectionsStillWork() {
     RedisTransport other = redis.connect("other", env);
     redis.command("SET", "k", "v");
     redis.close();
@@ -491,7 +491,7 @@ final class InMemoryRedisTest {
   }
 
   @Test
-  void requestFate_contradiction_isRefused() {
+  void injectedFault_withContradictorySettings_isRejected() {
     assertThatThrownBy(() -> RequestFate.LOST_REQUEST.repeated(SECOND))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(

@@ -66,7 +66,7 @@ final class LeaseOperationsTest {
 
   @ParameterizedTest
   @EnumSource
-  void defaults_lastThirtySeconds(Store store) {
+  void leaseWithDefaultOptions_lastsThirtySeconds(Store store) {
     LeaseLock lock = on(store).build();
     acquire(lock, LeaseOptions.defaults());
     assertFreeAfter(lock, 30);
@@ -97,7 +97,7 @@ final class LeaseOperationsTest {
   }
 
   @Test
-  void releaseAfter_onRedis_endsOnTimeWithoutItsProcess() {
+  void releaseAfter_holderProcessCloses_lockIsStillFreedOnTime() {
     try (LeaseLock lock = on(Store.REDIS).build()) {
       done(
           acquire(lock, SHORT.leaseTime(Duration.ofHours(1))).releaseAfter(Duration.ofSeconds(10)));
@@ -153,7 +153,7 @@ final class LeaseOperationsTest {
   }
 
   @Test
-  void redlock_copyRestoredOverAForgottenVote_makesNoSecondHolder() {
+  void redlock_extensionRecreatesALeaseOnAFlushedServer_neverLeavesTwoValidHolders() {
     LeaseLock lock = on(Store.REDLOCK).build();
     Lease first = acquire(lock, SHORT.leaseTime(Duration.ofMillis(300)));
     // Server 2 misses an extension, so its copy expires.
@@ -188,7 +188,7 @@ final class LeaseOperationsTest {
 
   @ParameterizedTest
   @CsvSource({"REDIS,0", "REDIS,5", "REDLOCK,0", "REDLOCK,5"})
-  void holdAtLeast_cancelledAcquire_keepsNobodyOut(Store store, long waitSeconds) {
+  void holdAtLeast_cancelledAcquire_doesNotBlockOthers(Store store, long waitSeconds) {
     LeaseLock lock = on(store).build();
     LeaseOptions options =
         SHORT.holdAtLeast(Duration.ofHours(1)).waitTime(Duration.ofSeconds(waitSeconds));
@@ -210,7 +210,7 @@ final class LeaseOperationsTest {
   }
 
   @Test
-  void redlock_releaseDuringAnExtension_leavesNoCopy() {
+  void redlock_releaseDuringAnExtension_leavesTheLeaseOnNoServer() {
     LeaseLock lock = on(Store.REDLOCK).build();
     Lease lease = acquire(lock, SHORT);
     group.server(0).flushAll();

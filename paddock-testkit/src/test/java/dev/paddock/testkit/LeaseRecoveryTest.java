@@ -72,7 +72,7 @@ final class LeaseRecoveryTest {
 
   @ParameterizedTest
   @CsvSource({"REDIS,0", "REDIS,20", "REDLOCK,0", "REDLOCK,20"})
-  void release_resent_isUnknownAndFreesTheLock(Store store, long holdMillis) {
+  void release_resentAfterAReconnect_returnsUnknownAndFreesTheLock(Store store, long holdMillis) {
     LeaseLock lock = resendingProcess(store);
     Lease lease = fleet.acquire(lock, OPTIONS);
 
@@ -84,7 +84,7 @@ final class LeaseRecoveryTest {
   }
 
   @Test
-  void handover_resent_isUnknownAndTheWaiterDoesNotHaveToPoll() {
+  void release_resentAfterAReconnect_returnsUnknownAndTheWaiterGetsTheLock() {
     LeaseLock lock = resendingProcess(Store.REDIS);
     Lease lease = fleet.acquire(lock, OPTIONS);
     var waiting = lock.tryAcquireAsync("job", OPTIONS.waitTime(Duration.ofMillis(500)));
@@ -99,7 +99,7 @@ final class LeaseRecoveryTest {
 
   @ParameterizedTest
   @EnumSource
-  void release_ofALostLeaseOnAStableConnection_isLost(Store store) {
+  void release_leaseLostWithoutAReconnect_returnsLost(Store store) {
     Lease lease = fleet.acquire(resendingProcess(store), OPTIONS);
 
     fleet.group.servers().forEach(InMemoryRedis::flushAll);
@@ -109,7 +109,7 @@ final class LeaseRecoveryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"held", "was refused", "inspected"})
-  void failoverToASlowClock_tokenExceedsTheOneThatTheClientSaw(String how) {
+  void failoverToAServerWithASlowClock_newTokenExceedsAnyTheClientSaw(String how) {
     InMemoryRedis server = fleet.group.server(0);
     LeaseLock first = fleet.process(Store.REDIS);
     LeaseLock next = how.equals("held") ? first : fleet.process(Store.REDIS);

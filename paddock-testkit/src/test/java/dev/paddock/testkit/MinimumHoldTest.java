@@ -43,7 +43,7 @@ final class MinimumHoldTest {
 
   @ParameterizedTest
   @EnumSource
-  void holdEndsBeforeTheStoreAnswers_lockIsFree(Store store) {
+  void minimumHoldEndsBeforeTheReleaseReply_lockIsFree(Store store) {
     LeaseLock lock = fleet.process(store);
     Lease lease = fleet.acquire(lock, LONG);
     fleet.intercept(
@@ -58,7 +58,7 @@ final class MinimumHoldTest {
 
   @ParameterizedTest
   @EnumSource
-  void outageOutlastsTheHold_lockIsFreedAfterIt(Store store) {
+  void outageOutlastsTheMinimumHold_lockIsFreedAfterTheOutage(Store store) {
     LeaseLock lock = fleet.process(store);
     Lease lease = fleet.acquire(lock, LONG);
     fleet.intercept(request -> RequestFate.NOT_SENT);
@@ -106,7 +106,7 @@ final class MinimumHoldTest {
 
   @ParameterizedTest
   @CsvSource({"REDIS,300", "REDIS,90000", "REDLOCK,300", "REDLOCK,90000"})
-  void holderExitsAfterReleasing_waiterStartsWhenTheHoldEnds(Store store, long holdMillis) {
+  void holderExitsAfterReleaseAfter_waiterAcquiresWhenTheHoldEnds(Store store, long holdMillis) {
     LeaseLock holder = fleet.process(store);
     Lease lease = fleet.acquire(holder, LONG);
     var waiting = fleet.process(store).tryAcquireAsync("job", LONG);
@@ -138,7 +138,7 @@ final class MinimumHoldTest {
 
   @ParameterizedTest
   @EnumSource
-  void releasedBetweenTheEndOfValidityAndOfTheHold_staysTaken(Store store) {
+  void release_afterLeaseExpiryButBeforeTheMinimumHoldEnds_keepsTheLock(Store store) {
     LeaseLock lock = fleet.process(store);
     Lease lease = fleet.acquire(lock, BRIEF.holdAtLeast(Duration.ofSeconds(20)));
     env.advance(Duration.ofMillis(19_850));
@@ -176,7 +176,7 @@ final class MinimumHoldTest {
   }
 
   @Test
-  void redlock_oneOfTwoCopiesIsLost_theOtherStillKeepsOthersOut() {
+  void redlock_oneOfTwoHoldingServersIsFlushed_lockStillExcludesOthers() {
     LeaseLock lock = fleet.process(Store.REDLOCK);
     LeaseLock other = fleet.process(Store.REDLOCK);
     fleet.group.server(0).setInterceptor(request -> RequestFate.NOT_SENT);
@@ -192,7 +192,7 @@ final class MinimumHoldTest {
   }
 
   @Test
-  void redlock_copyOnAServerThatDoesNotVote_confirmsNoHold() {
+  void redlock_releaseAfter_doesNotCountAFlushedServerTowardsTheQuorum() {
     LeaseLock lock = fleet.process(Store.REDLOCK);
     Lease lease = fleet.acquire(lock, BRIEF);
     fleet.group.server(0).flushAll();
@@ -205,7 +205,7 @@ final class MinimumHoldTest {
   }
 
   @Test
-  void redlock_holdOfALostLease_leavesNoCopy() {
+  void redlock_releaseAfterOnALostLease_leavesTheLeaseOnNoServer() {
     LeaseLock lock = fleet.process(Store.REDLOCK);
     Lease lease = fleet.acquire(lock, BRIEF);
     fleet.group.server(0).flushAll();
@@ -219,7 +219,7 @@ final class MinimumHoldTest {
 
   @Test
   @Tag("ci")
-  void veryManyHolds_keepABoundedNumberOfTimers() {
+  void minimumHoldsOnOver10000Locks_doNotEachKeepATimer_andStillBlockAcquires() {
     LeaseLock lock = fleet.process(Store.REDIS);
     LeaseOptions daily = LeaseOptions.defaults().holdAtLeast(Duration.ofDays(1));
     for (int i = 0; i < 10_100; i++) {

@@ -38,7 +38,7 @@ final class ModelAgainstRedisIT {
   }
 
   @Test
-  void commands_randomOnFewKeys_answerAlike() {
+  void randomCommands_inMemoryModelRepliesLikeRealRedis() {
     SplittableRandom random = new SplittableRandom(SEED);
     InMemoryRedis model = new InMemoryRedis(new VirtualEnvironment(SEED));
     RedisCommands real = server.console();
@@ -65,7 +65,7 @@ final class ModelAgainstRedisIT {
   }
 
   @Test
-  void scripts_numbersAndErrors_readAlike() {
+  void luaNumberFormattingAndErrors_inMemoryModelMatchesRealRedis() {
     List<String> expressions = new ArrayList<>();
     SplittableRandom random = new SplittableRandom(SEED);
     String[] formats = {
@@ -200,7 +200,7 @@ final class ModelAgainstRedisIT {
   }
 
   @Test
-  void scripts_thatFail_haveTheirCodeInTheSamePlace() {
+  void failingScripts_inMemoryModelReturnsTheSameErrorCodesAsRealRedis() {
     String[] bodies = {
       "return redis.call('HGET', KEYS[1], 'f')",
       "return redis.pcall('HGET', KEYS[1], 'f')",
@@ -257,7 +257,7 @@ final class ModelAgainstRedisIT {
   }
 
   @Test
-  void info_fieldsThatScriptsRead_lookAlikeOnItsOwnAndInAScript() {
+  void infoFields_directlyAndInScripts_haveTheSameFormatAsInRealRedis() {
     InMemoryRedis model = new InMemoryRedis(new VirtualEnvironment(SEED));
     for (String[] each :
         new String[][] {

@@ -61,7 +61,7 @@ final class ModelAgainstServersIT {
   @Tag("full")
   @ParameterizedTest
   @EnumSource
-  void scripts_randomSequences_answerAndLeaveTheSame(ServerRelease version) {
+  void randomScriptSequences_modelMatchesEachServerVersionsRepliesAndState(ServerRelease version) {
     try (RedisServerProcess server = version.start()) {
       compare(RealServers.of(server, version.hasShardedChannels()));
     }
@@ -69,14 +69,14 @@ final class ModelAgainstServersIT {
 
   @Tag("full")
   @Test
-  void scripts_randomSequencesOnCluster_answerAndLeaveTheSame() {
+  void randomScriptSequences_modelMatchesARealClustersRepliesAndState() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       compare(RealServers.of(cluster));
     }
   }
 
   @Test
-  void scripts_fixedSequencesOnTheDefaultServer_answerAndLeaveTheSame() {
+  void fixedScriptSequence_modelMatchesTheDefaultServersRepliesAndState() {
     try (RedisServerProcess server = RedisServerProcess.start();
         ScriptSequence sequence =
             new ScriptSequence(1, RealServers.of(server, false), new TreeSet<>())) {
@@ -100,7 +100,7 @@ final class ModelAgainstServersIT {
   @Tag("full")
   @ParameterizedTest
   @EnumSource
-  void operations_randomSequences_endAlike(ServerRelease version) {
+  void randomStoreOperations_modelMatchesEachServerVersion(ServerRelease version) {
     try (RedisServerProcess server = version.start()) {
       for (long seed : seeds()) {
         new OperationSequence(
@@ -117,7 +117,7 @@ final class ModelAgainstServersIT {
 
   @Tag("full")
   @Test
-  void operations_randomSequencesOnCluster_endAlike() {
+  void randomStoreOperations_modelMatchesARealCluster() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       for (long seed : seeds()) {
         new OperationSequence(

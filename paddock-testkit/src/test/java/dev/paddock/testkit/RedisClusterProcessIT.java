@@ -47,7 +47,7 @@ final class RedisClusterProcessIT {
   }
 
   @Test
-  void console_findsTheMasterOfEachKey() {
+  void clusterConsole_routesEachSetToTheMasterThatOwnsTheKey() {
     for (int i = 0; i < 50; i++) {
       byte[] key = ("console-" + i).getBytes(UTF_8);
       assertThat(cluster.console().text("SET", key, "v", "PX", 60_000)).isEqualTo("OK");
@@ -56,7 +56,7 @@ final class RedisClusterProcessIT {
   }
 
   @Test
-  void migration_inStages_showsAskAndTryAgainAndMoved() {
+  void slotMigration_sourceNodeRepliesAskOrTryAgainDuringItAndMovedAfterIt() {
     int slot = RedisClusterProcess.slotOf(KEY);
     RedisServerProcess source = cluster.masterOf(KEY);
     RedisServerProcess target = cluster.otherMaster(slot);

@@ -62,7 +62,7 @@ final class RedisFillStoreChecksIT {
   }
 
   @Test
-  void probe_onAHealthyServer_leavesNothing() {
+  void writeProbe_onAHealthyServer_leavesNoKeys() {
     harness.await(store.probe(KEY));
 
     assertThat(server.console().snapshot()).isEmpty();
@@ -76,14 +76,15 @@ final class RedisFillStoreChecksIT {
     "ACL SETUSER default resetkeys ~pdk:*, NOPERM",
     "ACL SETUSER default -setrange, command"
   })
-  void probe_whereNothingCanBeCached_namesTheCause(String command, String cause) {
+  void writeProbe_redisOutOfMemoryOrAclDeniesAccess_failsWithTheRedisError(
+      String command, String cause) {
     server.console().command((Object[]) command.split(" "));
 
     assertThatThrownBy(() -> harness.await(store.probe(KEY))).hasMessageContaining(cause);
   }
 
   @Test
-  void watch_ignoresABarrierThatThisDatabaseDoesNotHave() {
+  void watch_ignoresInvalidationsPublishedFromAnotherDatabase() {
     CompletableFuture<String> first = new CompletableFuture<>();
     ChangeListener listener =
         new ChangeListener() {

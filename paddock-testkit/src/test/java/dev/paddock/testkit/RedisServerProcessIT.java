@@ -25,7 +25,7 @@ final class RedisServerProcessIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   @Test
-  void start_settings_applyAndCommandsWork() {
+  void start_withAConfigArgument_appliesItAndAnswersCommands() {
     try (RedisServerProcess server = RedisServerProcess.start("--maxclients", "77")) {
       RedisCommands redis = server.console();
       assertThat(server.uri()).isEqualTo("redis://127.0.0.1:" + server.port());
@@ -44,7 +44,7 @@ final class RedisServerProcessIT {
   }
 
   @Test
-  void stopKillRestart_server_goesAndComesBackOnItsPort() {
+  void stopOrKillThenRestart_serverComesBackOnTheSamePort() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().command("SET", "k", "v");
       int port = server.port();
@@ -116,7 +116,7 @@ final class RedisServerProcessIT {
   }
 
   @Test
-  void counter_clientsAndScripts_areToldApart() {
+  void commandCounter_countsClientCommandsButNotThoseInsideScripts() {
     try (RedisServerProcess server = RedisServerProcess.start();
         CommandCounter counter = CommandCounter.on(server);
         RedisCommands client = server.connect()) {
@@ -142,7 +142,7 @@ final class RedisServerProcessIT {
   }
 
   @Test
-  void proxy_delayAndBlackHoles_spoilOneDirectionOnly() {
+  void faultProxy_delaysAndBlackHoles_applyPerDirection() {
     try (RedisServerProcess server = RedisServerProcess.start();
         FaultProxy proxy = FaultProxy.to(server.port())) {
       try (RedisCommands client = RedisCommands.connect(proxy.port(), LIMIT)) {
@@ -171,7 +171,7 @@ final class RedisServerProcessIT {
   }
 
   @Test
-  void proxy_resetCutRefuse_endConnections() {
+  void faultProxy_resetAndCutDropConnections_andRefuseBlocksNewOnes() {
     try (RedisServerProcess server = RedisServerProcess.start();
         FaultProxy proxy = FaultProxy.to(server.port())) {
       RedisCommands first = RedisCommands.connect(proxy.port(), LIMIT);

@@ -118,7 +118,7 @@ final class RedlockContestTest {
     "3, 20, SILENT, 0",
     "5, 5, SILENT, 0"
   })
-  void freeLock_askedForEverywhereAtOnce_getsOneWinner(
+  void freeLock_requestedByAllClientsConcurrently_hasOneWinner(
       int servers, int count, Health health, int waitMillis) {
     start(servers, count);
     last = health;
@@ -126,7 +126,7 @@ final class RedlockContestTest {
   }
 
   @Test
-  void freeLock_withTheVoteOfADeadContenderOnOneServer_getsOneWinner() {
+  void freeLock_withACrashedClientsLeaseLeftOnOneServer_isAcquiredByExactlyOneClient() {
     start(3, 3);
     leaveVote("0", 0);
     assertOneWinnerEachTime(Duration.ZERO);
@@ -134,7 +134,7 @@ final class RedlockContestTest {
 
   @ParameterizedTest
   @EnumSource
-  void heldLock_whoseMajorityAnswers_isRefusedAfterOneRoundTrip(Health health) {
+  void acquire_whenAMajorityReportsAnotherHolder_returnsEmptyAfterOneRoundTrip(Health health) {
     start(3, 1);
     leaveVote("a", 0);
     leaveVote("a", 1);
@@ -166,7 +166,7 @@ final class RedlockContestTest {
   }
 
   @Test
-  void contest_thatStaysOpen_failsAndLeavesNoVote() {
+  void persistentSplitVote_acquireFailsAndWithdrawsItsVote() {
     start(3, 1);
     leaveVote("a", 0);
     leaveVote("b", 1);
@@ -183,7 +183,7 @@ final class RedlockContestTest {
   }
 
   @Test
-  void contest_whenTheLockIsClosed_ends() {
+  void splitVote_lockClientIsClosed_pendingAcquireFails() {
     start(3, 1);
     leaveVote("a", 0);
     leaveVote("b", 1);

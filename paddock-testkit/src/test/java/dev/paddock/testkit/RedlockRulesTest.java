@@ -170,7 +170,7 @@ final class RedlockRulesTest {
   // ---- tokens
 
   @Test
-  void votes_alike_areGrantedInOneRound() {
+  void acquire_allServersProposeTheSameToken_needsNoCommitRound() {
     RedlockLeaseStore store = openNew();
     long first = granted(store, owner());
 
@@ -179,7 +179,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void votes_ofDifferentTokens_areCommittedToTheGreatest() {
+  void acquire_serversProposeDifferentTokens_commitsTheGreatest() {
     RedlockLeaseStore store = openNew();
     setCounter(0, HIGH);
 
@@ -194,7 +194,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void token_beyondWhatADoubleHolds_isExact() {
+  void token_beyondDoublePrecision_staysExact() {
     RedlockLeaseStore store = openNew();
     for (int i = 0; i < 5; i++) {
       setCounter(i, HIGH + 2L * i);
@@ -210,7 +210,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void commit_onAServerThatVotedLaterAndHigher_isTriedAgainWithItsToken() {
+  void tokenCommit_lateVoteHasAHigherToken_isRetriedWithThatToken() {
     RedlockLeaseStore store = openNew();
     setCounter(0, HIGH);
     setCounter(4, HIGH + 1000);
@@ -232,7 +232,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void commit_afterTheLeaseHasGoneToAnother_isRefusedAndChangesNothing() {
+  void tokenCommit_afterAnotherClientAcquired_isRefusedAndChangesNothing() {
     RedlockLeaseStore store = openNew();
     setCounter(0, HIGH);
     for (int i = 0; i < 5; i++) {
@@ -279,7 +279,7 @@ final class RedlockRulesTest {
   // ---- slow and dead servers
 
   @Test
-  void deadMinority_majorityAnswers_nobodyWaitsForIt() {
+  void minorityOfServersDown_operationsDoNotWaitForThem() {
     RedlockLeaseStore store = openNew();
     cut(1, 3);
     long before = env.elapsedNanos();
@@ -294,7 +294,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void deadMajority_acquire_failsWithinOneTimeoutAndLeavesNothing() {
+  void acquire_majorityOfServersDown_failsWithinOneTimeoutAndLeavesNoLease() {
     RedlockLeaseStore store = openNew();
     cut(0, 1, 2);
     long before = env.elapsedNanos();
@@ -311,7 +311,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void oneDeadServer_votesSplit_costsItsTimeoutOnce() {
+  void splitVoteWithOneServerDown_waitsForOnlyOneTimeout() {
     RedlockLeaseStore store = openNew();
     String other = owner();
     for (int i = 0; i < 2; i++) {
@@ -331,7 +331,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void vote_thatArrivesAfterTheRefusal_isGivenBack() {
+  void voteArrivingAfterTheAcquireFailed_isReleased() {
     RedlockLeaseStore store = openNew();
     cut(0, 1, 2);
     net.set(
@@ -351,7 +351,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void request_thatArrivesAfterItsTime_getsNoVote() {
+  void requestArrivingAfterItsDeadline_getsNoVote() {
     RedlockLeaseStore store = openNew();
     for (int i = 0; i < 5; i++) {
       net.set(
@@ -373,7 +373,7 @@ final class RedlockRulesTest {
   // ---- extend, release
 
   @Test
-  void extend_minorityHasLostIt_isExtendedAndNotMadeAnewThere() {
+  void extend_minorityLostTheLease_succeedsWithoutRecreatingItThere() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     long token = granted(store, owner);
@@ -390,7 +390,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void extend_majorityHasLostIt_isLost() {
+  void extend_majorityLostTheLease_reportsLost() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     long token = granted(store, owner);
@@ -403,7 +403,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void extend_noMajorityEitherWay_isUnknown() {
+  void extend_twoServersExtendTwoLostTheLeaseAndOneIsDown_failsWithUnknownOutcome() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     long token = granted(store, owner);
@@ -420,7 +420,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void release_onAllServers_leavesNothingAlsoWhereItCameLate() {
+  void release_alsoClearsAServerThatGrantedTheLeaseLate() {
     RedlockLeaseStore store = openNew();
     net.set(
         4,
@@ -437,7 +437,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void release_serverAwayForAWhile_isRepeatedThere() {
+  void release_serverTemporarilyUnreachable_isRetriedOnThatServer() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     granted(store, owner);
@@ -457,7 +457,7 @@ final class RedlockRulesTest {
    * off.
    */
   @Test
-  void release_askedForAgainAndAgain_isRepeatedByOneForAll() {
+  void repeatedReleases_shareOneRetryLoopPerServer() {
     RedlockLeaseStore store = openNew();
     // The servers know the script from here on, and so does the count below.
     String before = owner();
@@ -514,7 +514,7 @@ final class RedlockRulesTest {
   // ---- memory
 
   @Test
-  void restartedEmpty_atOnce_doesNotVote() {
+  void serverJustRestartedEmpty_doesNotCountTowardsTheAcquireQuorum() {
     RedlockLeaseStore store = openNew();
     redlock.server(2).restartEmpty();
     cut(3, 4);
@@ -523,7 +523,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void restartedEmpty_afterTheLongestLease_votesWithTheCountersOfTheOthers() {
+  void serverRestartedEmpty_votesAfterTheLongestLease_withTokensStillIncreasing() {
     RedlockLeaseStore store = openNew();
     setCounter(0, HIGH);
     cut(3, 4);
@@ -541,7 +541,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void restartedFromAnOlderSnapshot_withItsEpoch_doesNotVoteBeforeItIsReadmitted() {
+  void serverRestartedFromAnOldSnapshot_doesNotVoteUntilReadmitted() {
     RedlockLeaseStore store = openNew();
     InMemoryRedis.Saved old = redlock.server(2).save();
     setCounter(0, HIGH);
@@ -560,7 +560,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void restartedLongAgo_withItsData_isReadmittedAtOnce() {
+  void serverRestartedLongAgoWithItsData_isReadmittedImmediately() {
     RedlockLeaseStore store = openNew();
     store.close();
     redlock.server(2).restart();
@@ -574,7 +574,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void requestUnderWay_reachesTheNextRun_getsNoVoteThere() {
+  void inFlightRequest_reachesARestartedServer_getsNoVote() {
     RedlockLeaseStore store = openNew();
     InMemoryRedis.Saved old = redlock.server(2).save();
     cut(3, 4);
@@ -588,7 +588,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void flushed_withoutARestart_waitsTheLongestLeaseFromWhenThatWasNoticed() {
+  void flushedServer_doesNotVoteUntilTheLongestLeaseHasPassed() {
     RedlockLeaseStore store = openNew();
     env.advance(LONGEST.multipliedBy(3));
     granted(store, owner());
@@ -602,7 +602,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void forgetful_untilItIsReadmitted_isAskedAFewTimesHoweverManyVotesItRefuses() {
+  void serverThatLostItsData_getsFewReadmitAttemptsDespiteManyAcquires() {
     RedlockLeaseStore store = openNew();
     int[] asked = {0};
     net.set(
@@ -623,7 +623,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void majorityForgot_nobodyIsReadmittedUntilBootstrapped() {
+  void majorityLostTheirData_noServerIsReadmittedUntilBootstrap() {
     RedlockLeaseStore store = openNew();
     for (int i = 0; i < 5; i++) {
       setCounter(i, HIGH);
@@ -643,7 +643,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void bootstrap_afterALoss_waitsUntilEarlierLeasesAreOver() {
+  void bootstrap_afterDataLoss_waitsUntilEarlierLeasesHaveExpired() {
     openNew();
     redlock.servers().forEach(InMemoryRedis::restartEmpty);
     long before = env.elapsedNanos();
@@ -654,7 +654,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void firstStart_withoutBootstrap_isRefusedWithWhatToDo() {
+  void firstStart_withoutBootstrap_failsAndAdvisesBootstrapping() {
     RedlockLeaseStore store = open();
     env.advance(LONGEST.multipliedBy(3));
 
@@ -664,7 +664,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void bootstrap_asNewServers_isRefusedWhereLeasesWere() {
+  void bootstrapAsNewServers_onPreviouslyUsedServers_isRejected() {
     openNew().close();
     for (int i = 0; i < 3; i++) {
       redlock.server(i).restartEmpty();
@@ -676,7 +676,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void bootstrap_whileAMajorityVotes_doesNothing() {
+  void bootstrap_whileAMajorityIsHealthy_doesNothing() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     granted(store, owner);
@@ -689,7 +689,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void manyClients_readmitAtOnce_onceIsEnough() {
+  void manyClientsReadmitAServerConcurrently_tokensStillIncrease() {
     for (int i = 0; i < 4; i++) {
       openNew();
     }
@@ -738,7 +738,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void evictingServer_isRefused() {
+  void serverWithAnEvictionPolicy_isRejected() {
     redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
     redlock.server(3).command("CONFIG", "SET", "maxmemory-policy", "volatile-lru");
 
@@ -749,7 +749,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void tooFewServersAnswer_isRefusedWithTheReasons() {
+  void open_withOnlyTwoOfFiveServersAnswering_failsSayingHowManyAnswered() {
     redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
     cut(0, 1, 2);
 
@@ -757,7 +757,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void serverAwayWhenOpened_comesBack_votes() {
+  void serverUnreachableAtStartup_votesOnceItIsBack() {
     redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
     cut(0, 1);
     RedlockLeaseStore store = open();
@@ -783,7 +783,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void clockOfOneServer_jumpsForth_itsNextVoteIsNotTooLate() {
+  void oneServersClockJumpsForward_itsNextVoteStillCounts() {
     RedlockLeaseStore store = openNew();
     String first = owner();
     granted(store, first);
@@ -797,7 +797,7 @@ final class RedlockRulesTest {
   // ---- hints, inspection
 
   @Test
-  void release_hintsOfAllServers_arePassedOnOnce() {
+  void release_notifiesAWaiterOnceAlthoughEveryServerPublishes() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     RedlockLeaseStore waiter = open();
@@ -824,7 +824,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void inspect_tellsOfEachServerAndOfAll() {
+  void inspect_reportsFreeHeldSplitOrUnknown_andEachServersOwnerErrorAndClockOffset() {
     RedlockLeaseStore store = openNew();
     String owner = owner();
     assertThat(inspect(store).verdict()).isEqualTo(Verdict.FREE);
@@ -869,7 +869,7 @@ final class RedlockRulesTest {
   }
 
   @Test
-  void longerLease_thanTheGroupAllows_isRefused() {
+  void acquire_withALeaseTimeAboveTheConfiguredMaximum_throwsIllegalArgumentException() {
     RedlockLeaseStore store = openNew();
     assertThatThrownBy(
             () ->

@@ -40,7 +40,7 @@ final class RedlockSimulationTest {
 
   @Test
   @Tag("ci")
-  void worlds_underRandomFaults_keepTheirPromisesAndHeal() {
+  void randomFaults_withFixedSeeds_invariantsHoldAndTheLockRecovers() {
     if (SEED >= 0) {
       run(SEED);
       return;
@@ -50,7 +50,7 @@ final class RedlockSimulationTest {
 
   @Tag("full")
   @Test
-  void worlds_ofMoreSeeds_keepTheirPromisesAndHeal() {
+  void randomFaults_withMoreSeeds_invariantsHoldAndTheLockRecovers() {
     runAll(Long.getLong("paddock.redlock.first", 1 + FIXED), WORLDS);
   }
 

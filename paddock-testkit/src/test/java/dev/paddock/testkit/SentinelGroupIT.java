@@ -34,7 +34,7 @@ final class SentinelGroupIT {
   }
 
   @Test
-  void primaryWithReplicas_noReplica_isRefused() {
+  void startPrimaryWithReplicas_withZeroReplicas_throwsIllegalArgumentException() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> PrimaryWithReplicas.start(0))
         .withMessageContaining("is 0");

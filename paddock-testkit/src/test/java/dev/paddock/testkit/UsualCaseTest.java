@@ -149,7 +149,7 @@ final class UsualCaseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"REDLOCK_ACQUIRE", "REDLOCK_COMMIT"})
-  void script_withoutItsUsualCase_comesToTheSame(String name) {
+  void luaScript_onRandomRedisStates_givesTheSameResultsWithAndWithoutItsFastPath(String name) {
     String whole = new String(ScriptCatalog.texts().get(name), ISO_8859_1);
     assertThat(whole.split(Pattern.quote(USUAL), -1)).hasSize(2);
     String rules = whole.replace(USUAL, "if false and");

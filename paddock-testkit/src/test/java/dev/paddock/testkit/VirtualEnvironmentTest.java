@@ -24,7 +24,7 @@ final class VirtualEnvironmentTest {
   private final List<String> seen = new ArrayList<>();
 
   @Test
-  void run_tasksAndDueTimers_runInOrderWithoutTimeGoingOn() {
+  void run_executesTasksAndDueTimersInOrder_withoutAdvancingTime() {
     env.schedule(() -> seen.add("later"), 1);
     env.schedule(() -> seen.add("due"), 0);
     env.executor()
@@ -43,7 +43,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void advance_timersOfOneMoment_runInOrderOfScheduling() {
+  void advance_timersDueAtTheSameTime_runInSchedulingOrder() {
     env.schedule(() -> seen.add("c " + env.elapsedNanos()), 20);
     env.schedule(() -> seen.add("a " + env.elapsedNanos()), 10);
     env.schedule(() -> seen.add("b " + env.elapsedNanos()), 10);
@@ -53,7 +53,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void advance_timerThatSchedulesAnother_runsBothWithinTheTimeAndNothingBeyond() {
+  void advance_timerSchedulesMoreTimers_runsOnlyThoseDueWithinTheInterval() {
     env.schedule(
         () -> {
           env.executor().execute(() -> seen.add("task " + env.elapsedNanos()));
@@ -66,7 +66,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void cancel_beforeAndAfterTheTimerRan_takesBackOnlyWhatHasNotRun() {
+  void cancel_stopsAPendingTimer_andIsHarmlessAfterItRan() {
     Timer cancelled = env.schedule(() -> seen.add("cancelled"), 10);
     Timer ran = env.schedule(() -> seen.add("ran"), 10);
     cancelled.cancel();
@@ -78,7 +78,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void cancel_byAnEarlierTimerOfTheSameMoment_holds() {
+  void cancel_fromAnEarlierTimerDueAtTheSameTime_stopsTheTimer() {
     Timer[] second = new Timer[1];
     env.schedule(() -> second[0].cancel(), 10);
     second[0] = env.schedule(() -> seen.add("second"), 10);
@@ -87,7 +87,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void clocks_advanced_goOnTogetherAndTheWallClockStepsAlone() {
+  void advance_movesBothClocks_andStepWallMovesOnlyTheWallClock() {
     long nanos = env.nanoTime();
     long wall = env.wallMillis();
     env.advance(SECOND);
@@ -114,7 +114,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void runUntil_conditionOutOfReach_throwsWithTheState() {
+  void runUntil_conditionNeverMet_throwsWithSeedAndTimerCount() {
     env.schedule(() -> seen.add("too late"), SECOND.toNanos() + 1);
     assertThatThrownBy(() -> env.runUntil(() -> false, SECOND))
         .isInstanceOf(AssertionError.class)
@@ -134,7 +134,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void run_taskThatThrows_reachesTheDriverAndKeepsTheRest() {
+  void run_taskThrows_rethrowsAndKeepsTheRemainingTasks() {
     env.executor()
         .execute(
             () -> {
@@ -185,7 +185,7 @@ final class VirtualEnvironmentTest {
   }
 
   @Test
-  void pumpUntil_submissionsOfOtherThreads_runOnTheDriverOnceEach() throws Exception {
+  void pumpUntil_tasksFromOtherThreads_runOnceEachOnTheCallingThread() throws Exception {
     Thread driver = Thread.currentThread();
     AtomicInteger ran = new AtomicInteger();
     AtomicInteger elsewhere = new AtomicInteger();

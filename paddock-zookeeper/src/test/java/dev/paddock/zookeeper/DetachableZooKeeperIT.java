@@ -92,7 +92,7 @@ final class DetachableZooKeeperIT {
   }
 
   @Test
-  void leave_betweenTheServersAnswerAndConnected_endsItsThreads() throws Exception {
+  void detach_whileTheConnectionIsBeingEstablished_stopsTheClientThreads() throws Exception {
     Gate gate = new Gate(server().getPort());
     DetachableZooKeeper client =
         new DetachableZooKeeper(server().getConnectString(), SESSION_MILLIS, NOBODY, gate);
@@ -109,7 +109,7 @@ final class DetachableZooKeeperIT {
   }
 
   @Test
-  void factory_ended_makesNoClient() throws Exception {
+  void closedFactory_refusesToCreateAClient() throws Exception {
     DetachableZooKeeper.Factory factory = new DetachableZooKeeper.Factory();
     DetachableZooKeeper former =
         (DetachableZooKeeper)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class NodeLayoutTest {
   @Test
-  void encoded_anyName_isOnePathElementOfItsOwn() {
+  void percentEncode_anyLockName_isASinglePathElement() {
     assertThat(NodeLayout.percentEncode("a-b_C9")).isEqualTo("a-b_C9");
     assertThat(NodeLayout.percentEncode("..")).isEqualTo("%2E%2E");
     assertThat(NodeLayout.percentEncode("a/b")).isEqualTo("a%2Fb");
@@ -19,7 +19,7 @@ final class NodeLayoutTest {
   }
 
   @Test
-  void data_foreign_isAnOwnerOfItsOwn() {
+  void parse_nodeDataInAnUnknownFormat_usesTheFirstWordAsOwner() {
     assertThat(NodeLayout.parseOwner("something else")).isEqualTo("something");
     assertThat(NodeLayout.parseOwner("x")).isEqualTo("x");
     assertThat(NodeLayout.parseLeaseMillis("something else")).isZero();

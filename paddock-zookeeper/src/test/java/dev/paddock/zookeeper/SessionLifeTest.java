@@ -17,12 +17,12 @@ final class SessionLifeTest {
   }
 
   @Test
-  void write_inAFreshSession_countsFromItsBeginning() {
+  void expiryEstimate_inANewSession_countsFromTheSessionStart() {
     assertThat(new SessionExpiryTracker(TIMEOUT, 0).recordWrite(seconds(1))).isEqualTo(TIMEOUT);
   }
 
   @Test
-  void write_afterThingsSaid_countsFromTheLastThatWasReported() {
+  void expiryEstimate_countsFromTheLastReplyKnownToHaveReachedTheLeader() {
     SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     for (int second = 1; second <= 9; second++) {
       life.recordReply(seconds(second));
@@ -32,7 +32,7 @@ final class SessionLifeTest {
   }
 
   @Test
-  void write_afterAPause_promisesLittleUntilTheSessionHasSpokenAgain() {
+  void sessionExpiryEstimate_afterAnIdlePeriod_isExtendedOnlyAfterSeveralWrites() {
     SessionExpiryTracker life = new SessionExpiryTracker(TIMEOUT, 0);
     // Nothing was said for most of the time-out: the leader may be about to end the session.
     assertThat(life.recordWrite(seconds(7)) - seconds(7)).isEqualTo(seconds(1));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class ZooKeeperBasicsIT {
   @Test
-  void job_startedEverywhereAtOnce_runsOnce() throws Exception {
+  void scheduledJob_startedConcurrentlyOnAllInstances_runsOnce() throws Exception {
     try (TestingServer zooKeeper = new TestingServer()) {
       String uri = "zookeeper://" + zooKeeper.getConnectString();
       ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(uri));

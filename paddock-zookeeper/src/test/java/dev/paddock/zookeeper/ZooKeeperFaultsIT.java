@@ -128,7 +128,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void connect_byUri_findsTheProvider() {
+  void connect_withAZooKeeperUri_returnsALockThatAcquiresAndReleases() {
     try (LeaseLock lock = LeaseLock.connect(uri() + "/some/where")) {
       Lease lease =
           lock.tryAcquire("job", LeaseOptions.defaults().leaseTime(Duration.ofSeconds(4)))
@@ -139,7 +139,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void connect_nobodyThere_failsInTimeWithoutThePassword() {
+  void connect_unreachableServer_failsWithoutPrintingThePassword() {
     assertThatThrownBy(
             () ->
                 LeaseLock.newBuilder()
@@ -164,7 +164,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void session_expired_isToldAsLostBeforeAnotherHolds() throws Exception {
+  void sessionExpires_holderIsNotifiedBeforeAnotherAcquires() throws Exception {
     try (FaultProxy proxy = FaultProxy.to(server().getPort());
         LeaseLock lock =
             builder()
@@ -195,7 +195,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void session_endedAtOnce_isToldAndTheNextTokenIsGreater() throws Exception {
+  void sessionClosedByTheClient_holderIsNotifiedAndTheNextTokenIsGreater() throws Exception {
     try (LeaseLock lock = onClient();
         LeaseLock another = own()) {
       AtomicBoolean told = new AtomicBoolean();
@@ -216,7 +216,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void session_expired_isToldByTheSessionNotByTheTime() throws Exception {
+  void sessionExpires_unrenewedLeaseIsReportedLostByTheSessionEvent() throws Exception {
     try (LeaseLock lock = onClient()) {
       // Nobody renews it, so nobody but the session can tell.
       Lease lease = lock.tryAcquire("job", PATIENT).orElseThrow();
@@ -231,7 +231,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void session_new_doesNotAdoptWhatTheOldOneLeft() throws Exception {
+  void newSession_cannotExtendOrReleaseTheOldSessionsNode() throws Exception {
     RealTimeEnvironment environment = RealTimeEnvironment.create();
     LeaseStore store = storeOnClient(environment);
     LeaseReply first = acquired(store, "a");
@@ -270,7 +270,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void release_nodeOfAnother_leavesIt() throws Exception {
+  void release_nodeOwnedByAnotherHolder_keepsTheNode() throws Exception {
     RealTimeEnvironment environment = RealTimeEnvironment.create();
     LeaseStore store = storeOnClient(environment);
     acquired(store, "a");
@@ -284,7 +284,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void acquire_parentsRemovedMeanwhile_makesThemAgain() throws Exception {
+  void acquire_afterParentNodesWereDeleted_recreatesThem() throws Exception {
     try (LeaseLock lock = onClient()) {
       client().delete().deletingChildrenIfNeeded().forPath("/paddock");
       assertThat(lock.tryAcquire("job", PATIENT)).isPresent();
@@ -292,7 +292,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void node_deletedByHand_isToldAsLost() throws Exception {
+  void lockNode_deletedExternally_isReportedAsLost() throws Exception {
     try (LeaseLock lock = onClient()) {
       Lease lease = lock.tryAcquire("job", PATIENT).orElseThrow();
       client().delete().forPath(PATH);
@@ -309,7 +309,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void server_restartedWithinTheSession_leaseIsKeptOrToldLost() throws Exception {
+  void serverRestartWithinTheSession_leaseIsKeptOrReportedLost() throws Exception {
     try (LeaseLock lock = onClient()) {
       Lease lease = lock.tryAcquire("job", RENEWED).orElseThrow();
 
@@ -336,7 +336,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void close_onTheApplicationsClient_leavesItOpenAndFreesWhatIsHeldLater() throws Exception {
+  void close_applicationsCuratorClient_staysOpenAndHeldLocksAreFreedLater() throws Exception {
     LeaseLock lock = onClient();
     Lease lease = lock.tryAcquire("job", PATIENT).orElseThrow();
     lock.close();
@@ -361,7 +361,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void close_whileHoldingAndConnectingAgain_doesNotEndTheSession() throws Exception {
+  void close_whileHoldingALockAndReconnecting_doesNotEndTheSession() throws Exception {
     try (FaultProxy proxy = FaultProxy.to(server().getPort())) {
       LeaseLock lock =
           builder()
@@ -410,7 +410,7 @@ final class ZooKeeperFaultsIT {
   }
 
   @Test
-  void retry_afterAStall_isNotRefusedByItsOwnAbandonedNode() {
+  void acquireRetriedAfterATimeout_succeedsDespiteTheNodeLeftByTheFirstAttempt() {
     try (FaultProxy proxy = FaultProxy.to(server().getPort());
         LeaseLock lock =
             LeaseLock.newBuilder()

@@ -109,7 +109,8 @@ final class ZooKeeperOperationsIT {
   }
 
   @Test
-  void compressingClient_underAReadOnlyNamespace_extendsAndReleases() throws Exception {
+  void curatorClientWithCompressionAndReadOnlyParentNodes_extendsAndReleasesALease()
+      throws Exception {
     admin.create().creatingParentsIfNeeded().forPath("/team/paddock/leases");
     admin.setACL().withACL(ZooDefs.Ids.READ_ACL_UNSAFE).forPath("/team/paddock");
     admin.setACL().withACL(ZooDefs.Ids.READ_ACL_UNSAFE).forPath("/team");
@@ -129,7 +130,8 @@ final class ZooKeeperOperationsIT {
   }
 
   @Test
-  void acquire_withoutAPermission_doesNotWait() throws Exception {
+  void acquireWithAWaitTime_whenTheAclDeniesWrites_failsWithNoAuthInsteadOfWaiting()
+      throws Exception {
     try (LeaseLock lock = lock(ZooKeeperLeases.connect(uri() + "/denied")).build()) {
       admin.setACL().withACL(ZooDefs.Ids.READ_ACL_UNSAFE).forPath("/denied/paddock/leases");
 
@@ -156,7 +158,7 @@ final class ZooKeeperOperationsIT {
   }
 
   @Test
-  void defaultsExtensionAndMinimumHold_workOnThisStore() {
+  void lease_canBeExtendedAndInspected_andAMinimumHoldKeepsItLockedAfterRelease() {
     try (LeaseLock lock =
         lock(ZooKeeperLeases.connect(uri())).holder("worker 7").tokenEpoch(1).build()) {
       Lease extended = lock.tryAcquire("extended", LeaseOptions.defaults()).orElseThrow();

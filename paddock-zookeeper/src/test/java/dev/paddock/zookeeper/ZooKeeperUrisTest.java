@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ZooKeeperUrisTest {
   @Test
-  void parse_allParts_areRead() {
+  void parse_fullUri_returnsHostsPathAndDecodedCredentials() {
     ZooKeeperUris.Parsed parsed =
         ZooKeeperUris.parse("ZooKeeper://me:p%40ss+word@h1:2182,h_2,[::1]:2183/a/b-c/");
 
@@ -24,7 +24,7 @@ final class ZooKeeperUrisTest {
   }
 
   @Test
-  void parse_hostAlone_isEnough() {
+  void parse_uriWithOnlyAHost_defaultsToPort2181WithNoPathOrCredentials() {
     ZooKeeperUris.Parsed parsed = ZooKeeperUris.parse("zookeeper://host");
 
     assertThat(parsed.connectString()).isEqualTo("host:2181");
@@ -49,7 +49,7 @@ final class ZooKeeperUrisTest {
         "zookeeper://u:s3cret/x@h:y",
         "etcd://h"
       })
-  void parse_malformed_isRefusedWithoutRepeatingIt(String uri) {
+  void parse_malformed_isRejectedWithoutPrintingThePassword(String uri) {
     assertThatThrownBy(() -> ZooKeeperUris.parse(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret")

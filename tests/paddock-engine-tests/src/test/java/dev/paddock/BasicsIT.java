@@ -63,7 +63,7 @@ final class BasicsIT {
   }
 
   @Test
-  void herd_onThreeInstances_loadsOnce() throws Exception {
+  void concurrentMisses_onThreeInstances_loadOnce() throws Exception {
     List<Future<String>> herd =
         herd(
             List.of(instance(), instance(), instance()),
@@ -78,7 +78,7 @@ final class BasicsIT {
   }
 
   @Test
-  void herd_thatModifiesItsValues_seesNoOtherCallersChange() throws Exception {
+  void concurrentCallers_thatModifyTheValue_doNotSeeEachOthersChanges() throws Exception {
     Paddock paddock =
         closing(Paddock.newBuilder().store(LettuceRedis.connect(redis.uri())).build());
     Cache<String, byte[]> prices = paddock.cache("prices", Codecs.bytes()).build();
@@ -105,7 +105,7 @@ final class BasicsIT {
   }
 
   @Test
-  void loader_killedInTheFirstLoad_isReplacedBeforeAnyCallerFails() throws Exception {
+  void loadingProcessIsKilled_oneWaiterLoadsInsteadAndAllCallersGetTheValue() throws Exception {
     List<Cache<String, String>> instances = List.of(instance(), instance());
     OtherProcess loader = loadingProcess();
     List<Future<String>> herd = herd(instances, this::load);
@@ -160,7 +160,7 @@ final class BasicsIT {
   }
 
   @Test
-  void fencedCounter_whoseHolderStallsPastItsLease_losesNoIncrement() {
+  void fencedCounter_lockHolderStallsPastItsLease_losesNoIncrement() {
     Counter counter = new Counter();
     LeaseLock here = closing(lock());
     LeaseLock there = closing(lock());

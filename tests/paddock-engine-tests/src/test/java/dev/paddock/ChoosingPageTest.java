@@ -121,7 +121,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void leaderboard_isServedStale() {
+  void leaderboardExample_servesStaleValues() {
     // [leaderboard]
     Cache<String, Leaderboard> leaderboards =
         paddock
@@ -138,7 +138,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void product_isInvalidatedAfterTheWrite() {
+  void productExample_configuresANoCachingPeriodAfterEachInvalidation() {
     Product product = new Product(1, "bolt", "");
     // [product]
     Cache<Long, Product> pages =
@@ -159,7 +159,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void stock_isNeverStale() {
+  void stockExample_neverServesStaleValues() {
     // [stock]
     Cache<Long, Integer> shown =
         paddock
@@ -178,7 +178,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void permissions_areNeverStale_andFail() {
+  void permissionsExample_failsInsteadOfServingStaleValues() {
     // [permissions]
     Cache<String, Set<Permission>> permissions =
         paddock
@@ -198,7 +198,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void rate_isStaleForDisplay_andFreshForABooking() {
+  void exchangeRateExample_allowsStaleForDisplayButNotForBooking() {
     // [rate]
     Cache<String, Rate> rates =
         paddock
@@ -223,7 +223,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void flag_neverWaitsLong() {
+  void featureFlagExample_hasAShortMaxWait() {
     // [flag]
     Cache<String, Boolean> switches =
         paddock
@@ -242,7 +242,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void report_hasAShortLeaseAndALongLoad() {
+  void reportExample_hasALeaseShorterThanMaxLoadTime() {
     YearMonth month = YearMonth.of(2026, 1);
     // [report]
     Cache<YearMonth, Report> reports =
@@ -277,7 +277,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void page_showsTheseExamples() throws IOException {
+  void docPage_javaBlocks_matchTheExamplesInThisClass() throws IOException {
     Matcher block =
         Pattern.compile("```java\n(.*?)```\n", Pattern.DOTALL).matcher(Files.readString(PAGE));
     List<String> shown = new ArrayList<>();
@@ -290,7 +290,7 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void page_linksToAnchorsThatExist() throws IOException {
+  void docPage_anchorLinks_pointToExistingHeadings() throws IOException {
     String page = Files.readString(PAGE);
     String options = Files.readString(Path.of("../..", "docs", "reference", "java-options.md"));
     Matcher link =

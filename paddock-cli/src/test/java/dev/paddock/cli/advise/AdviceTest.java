@@ -93,7 +93,7 @@ final class AdviceTest {
   @ParameterizedTest
   @CsvSource({"50, 0.5, 4", "20, 0.2, 8", "200, 0.1, 3"})
   @Tag("ci")
-  void loadsOfAnExpiry_areThoseOfCacheAside(double rate, double load, int processes) {
+  void predictedLoadsPerExpiry_matchASimulatedCacheAside(double rate, double load, int processes) {
     Workload workload = workload(rate, load, load, 5, processes);
     Advice advice = new Advice(workload);
     for (boolean onePerProcess : new boolean[] {false, true}) {
@@ -166,7 +166,7 @@ final class AdviceTest {
 
   @Test
   @Tag("ci")
-  void withPaddock_oneLoadForEachExpiry_andWaitersAsPredicted() {
+  void predictedLoadsAndWaiters_matchASimulatedPaddockCache() {
     Workload workload = workload(50, 0.5, 0.5, 5, 4);
     Advice advice = new Advice(workload);
     Fleet fleet = new Fleet(4, cache -> cache.timeToLive(Duration.ofSeconds(5)));
@@ -190,7 +190,7 @@ final class AdviceTest {
   }
 
   @Test
-  void earlyRefresh_figuresAreThoseOfThePaper() {
+  void earlyRefreshFormulas_matchTheXFetchPaper() {
     Advice advice = new Advice(workload(100, 1, 1, 60, 2));
     assertThat(advice.beta()).isEqualTo(1);
     assertThat(advice.refreshTriggersPerExpiry(1)).isCloseTo(2.72, within(0.005));
@@ -203,7 +203,7 @@ final class AdviceTest {
   @Tag("ci")
   @ParameterizedTest
   @CsvSource({"100, 1, 60", "20, 0.5, 20", "4, 0.5, 20"})
-  void earlyRefresh_comesAsEarlyAndMissesAsFewExpiriesAsPredicted(
+  void predictedEarlyRefreshLeadTimeAndMissRate_matchTheSimulation(
       double rate, double load, long ttl) {
     Advice advice = new Advice(new Workload(rate, load, load, (double) ttl, 2, 5, 1, 1, 300));
     Fleet fleet = new Fleet(2, cache -> cache.timeToLive(Duration.ofSeconds(ttl)).earlyRefresh(1));
@@ -246,7 +246,7 @@ final class AdviceTest {
 
   @Test
   @Tag("ci")
-  void lease_isThatWhichTheProductMeasures() {
+  void advisedLeaseDuration_matchesTheCachesAdaptiveLeaseDuration() {
     for (double p99 : new double[] {0.1, 0.9, 3}) {
       Advice advice = new Advice(workload(10, 0.05, p99, 60, 1));
       Fleet fleet = new Fleet(1, cache -> cache.timeToLive(Duration.ofHours(1)));
@@ -269,7 +269,7 @@ final class AdviceTest {
   }
 
   @Test
-  void beta_ofARareKey_isRaisedUntilFewExpiriesAreMet() {
+  void earlyRefreshBeta_rarelyReadKey_isRaisedUntilAtMostOnePercentOfExpiriesMiss() {
     Advice rare = new Advice(workload(5, 1, 1, 600, 2));
     assertThat(rare.missProbability(1)).isGreaterThan(0.01);
     assertThat(rare.beta()).isGreaterThan(1);
@@ -279,7 +279,7 @@ final class AdviceTest {
 
   @ParameterizedTest
   @CsvSource({"0.5, 0.559773595", "1, 0.219383934", "2, 0.048900511", "10, 4.15696893e-6"})
-  void exponentialIntegral_isThatOfTheTables(double x, double expected) {
+  void exponentialIntegral_matchesTabulatedValues(double x, double expected) {
     assertThat(Advice.exponentialIntegral(x)).isCloseTo(expected, within(expected * 1e-7));
   }
 }

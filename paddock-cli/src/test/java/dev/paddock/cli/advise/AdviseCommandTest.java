@@ -49,7 +49,7 @@ final class AdviseCommandTest {
   }
 
   @Test
-  void options_giveFiguresWithTheirFormulas() {
+  void workloadOptions_printEstimatesWithTheirFormulas() {
     assertThat(execute("--requests-per-second=100", "--load-p50=1s", "--load-p99=2s", "--ttl=1m"))
         .isZero();
     assertThat(out.toString())
@@ -62,7 +62,8 @@ final class AdviseCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"100 --load-p50=1s", "0.01 --load-p50=1s", "50 --load-p50=200s"})
-  void cacheThatIsNotNative_isAdvisedNoSettingThatItLacks(String workload) {
+  void modeOption_omitsAdviceOnRefreshOrStaleSettingsThatTheCacheModeDoesNotSupport(
+      String workload) {
     assertThat(execute(("--mode=coordinated --requests-per-second=" + workload).split(" ", -1)))
         .isZero();
     assertThat(out.toString()).doesNotContainIgnoringCase("refresh");
@@ -76,7 +77,8 @@ final class AdviseCommandTest {
 
   @ParameterizedTest
   @CsvSource({"100,1m,1.0", "1,10m,2.0", "1,10s,0.0"})
-  void adoptedCache_isAdvisedByItsRefreshWindow(String rate, String ttl, String beta) {
+  void springCache_advisedEarlyRefreshBetaIsOneIfHotTwoIfRarelyReadZeroIfTheTtlIsAlsoShort(
+      String rate, String ttl, String beta) {
     assertThat(
             execute(
                 "--mode=adopted",
@@ -91,7 +93,8 @@ final class AdviseCommandTest {
   }
 
   @Test
-  void scrape_givesTheMode() throws IOException {
+  void metricsFile_withAStaleReadSeries_selectsNativeModeAdviceInsteadOfSpringCacheAdvice()
+      throws IOException {
     Path file = Files.writeString(folder.resolve("scrape"), SCRAPE);
     assertThat(execute("--metrics=" + file, "--cache=posts")).isZero();
     assertThat(out.toString()).contains("--mode adopted").doesNotContain("serveStaleFor");
@@ -102,7 +105,7 @@ final class AdviseCommandTest {
   }
 
   @Test
-  void scrape_givesRateAndLoadTimes() throws IOException {
+  void prometheusScrape_suppliesRequestRateAndLoadTimes() throws IOException {
     Path file = Files.writeString(folder.resolve("scrape"), SCRAPE);
     assertThat(
             execute("--metrics=" + file, "--cache=posts", "--processes=2", "--share=0.5", "--json"))
@@ -144,7 +147,8 @@ final class AdviseCommandTest {
         "--cache=users|there is no cache \"users\"",
         "--cache=posts --share=2|--share must be greater than 0 and at most 1, is 2"
       })
-  void scrape_thatDoesNotFit_isRefusedWithTheReason(String more, String reason) throws IOException {
+  void prometheusScrape_notMatchingTheOptions_isRejectedWithTheReason(String more, String reason)
+      throws IOException {
     Path file = Files.writeString(folder.resolve("scrape"), SCRAPE);
     assertThat(execute(("--metrics=" + file + (more == null ? "" : " " + more)).split(" ", -1)))
         .isEqualTo(2);
@@ -152,7 +156,7 @@ final class AdviseCommandTest {
   }
 
   @Test
-  void scrape_withLoadsBeyondItsBuckets_isSaidToGiveTooShortALease() throws IOException {
+  void loadsSlowerThanTheLastHistogramBucket_addANoteToTheAdvice() throws IOException {
     String slow = SCRAPE.replace("le=\"+Inf\"} 100.0", "le=\"+Inf\"} 110.0");
     Path file = Files.writeString(folder.resolve("scrape"), slow);
     assertThat(execute("--metrics=" + file, "--cache=posts")).isZero();
@@ -168,20 +172,20 @@ final class AdviseCommandTest {
   }
 
   @Test
-  void file_thatIsNone_isToldWithCodeOne() {
+  void missingMetricsFile_isReportedWithExitCodeOne() {
     assertThat(execute("--metrics=" + folder.resolve("none"))).isEqualTo(1);
     assertThat(err.toString()).contains("can't be read: there is no such file");
   }
 
   @Test
-  void file_thatIsNoScrape_isRefusedWithTheLine() throws IOException {
+  void metricsFile_notInPrometheusFormat_isRejectedWithTheLineNumber() throws IOException {
     Path file = Files.writeString(folder.resolve("scrape"), "# a comment\n{\"json\": true}\n");
     assertThat(execute("--metrics=" + file)).isEqualTo(2);
     assertThat(err.toString()).contains("line 2 is not a Prometheus or OpenMetrics sample");
   }
 
   @Test
-  void key_thatNoBetaHelps_isAdvisedNone() {
+  void keyTooRarelyReadForEarlyRefresh_isAdvisedToTurnItOff() {
     assertThat(execute("--requests-per-second=0.001", "--load-p50=10m", "--ttl=1s")).isZero();
     assertThat(out.toString())
         .contains("0.001 times a second", "At least half of the loads")
@@ -203,7 +207,7 @@ final class AdviseCommandTest {
     "10_000,10000.0",
     "7200 per hour,2.0"
   })
-  void rate_asTyped_isRead(String rate, String perSecond) {
+  void requestRate_inCommonNotations_isParsed(String rate, String perSecond) {
     assertThat(execute("--requests-per-second=" + rate, "--load-p50=1 s", "--ttl=1h30m", "--json"))
         .isZero();
     assertThat(out.toString())
@@ -212,7 +216,7 @@ final class AdviseCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"5d", "5f", "5m", "0x1p3", "1,000", "NaN", "5/", "5/0s"})
-  void number_withASuffixOrAComma_isNotMisread(String text) {
+  void rateOrBeta_withASuffixOrAComma_isRejectedWithExitCodeTwo(String text) {
     assertThat(execute("--requests-per-second=" + text, "--load-p50=1s")).isEqualTo(2);
     assertThat(execute("--requests-per-second=5", "--load-p50=1s", "--beta=" + text)).isEqualTo(2);
     assertThat(out.toString()).isEmpty();

@@ -70,7 +70,7 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void randomSamples_areReadAsWritten() {
+  void parse_randomCacheNamesWithSpecialCharacters_recoversTheNameAndReadCount() {
     Random random = new Random(1);
     for (int i = 0; i < 2_000; i++) {
       String cache =
@@ -103,14 +103,14 @@ final class PrometheusScrapeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"5d", "5,5", "NaN", "-1", "+Inf", ""})
-  void counter_thatIsNoCount_isRejected(String value) {
+  void counter_withAnInvalidValue_isRejected(String value) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> parse(List.of("paddock_read_total{cache=\"p\"} " + value)))
         .withMessageStartingWith("line 1 ");
   }
 
   @Test
-  void concatenatedScrapes_areNotAddedUp() {
+  void concatenatedScrapes_areRejectedInsteadOfSummed() {
     String line = "paddock_read_total{cache=\"p\"} 5";
     assertThatIllegalArgumentException()
         .isThrownBy(() -> parse(List.of(line, line)))
@@ -126,14 +126,14 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void otherMetrics_mayHaveLongLabelsAndSpecialValues() {
+  void parse_unrelatedMetricsWithHugeLabelsNanOrInfinity_stillReadsTheUptime() {
     List<String> lines =
         List.of("x{a=\"" + "b\\n".repeat(50_000) + "\"} NaN", "y -Inf", "process_uptime_seconds 6");
     assertThat(parse(lines).uptimeSeconds()).isEqualTo(6);
   }
 
   @Test
-  void otherMetrics_beyondTheSizeLimit_areReadAndDropped() {
+  void parse_unrelatedMetricsOverTenMegabytes_skipsThemAndStillReadsTheUptime() {
     Stream<String> others =
         Collections.nCopies(120, "x{a=\"" + "b".repeat(100_000) + "\"} 1").stream();
 
@@ -144,7 +144,7 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void paddocksSeries_beyondTheSizeLimit_areRefusedAtAStatedSize() {
+  void parse_paddockMetricsOverTenMegabytes_failsNamingTheLineAndTheLimit() {
     String padding = "p".repeat(100_000);
     Iterator<String> series =
         Stream.iterate(0, i -> i < 200, i -> i + 1)
@@ -157,7 +157,7 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void line_thatIsTooLong_isRefusedAtAStatedSize() {
+  void parse_lineOverOneMegabyte_failsNamingTheLineAndTheLimit() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> parse(List.of("# HELP", "x".repeat(1_000_001))))
         .withMessageContaining("line 2 is longer than 1 MB");

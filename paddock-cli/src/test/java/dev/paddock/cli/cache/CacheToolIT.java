@@ -63,7 +63,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void value_isShownAsTheProductSeesIt() {
+  void show_printsWhetherAKeyIsMissingFreshStaleOrUnreadable() {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
@@ -104,7 +104,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void load_underWay_isShownWithItsOwner() throws Exception {
+  void show_loadInProgress_printsTheLeaseOwner() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
@@ -137,7 +137,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void invalidate_ofKeyTagAndAll_doesWhatTheProductDoes() {
+  void invalidateCommand_byKeyTagOrAll_makesARunningApplicationMissThoseEntries() {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
@@ -184,8 +184,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void invalidate_ofACacheWithoutTags_saysThatABarrierMayNotCountAndDeletesOneByOne()
-      throws Exception {
+  void invalidateAll_cacheWithoutTags_warnsAndNeedsTheDeleteOption() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> plain =
@@ -258,7 +257,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void watch_printsFillsPutsInvalidationsAndBarriers() throws Exception {
+  void watch_printsLoadsPutsAndKeyAndTagInvalidations() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
@@ -305,7 +304,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void value_onACluster_isFoundOnItsMaster() {
+  void showAndDeleteAll_onARedisCluster_findKeysOnEveryMaster() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
         Paddock paddock = Paddock.connect(cluster.uri())) {
       Cache<String, String> posts = posts(paddock);
@@ -325,7 +324,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void server_thatIsGone_isSaidWithoutThePassword() {
+  void redisDown_isReportedWithoutThePassword() {
     String uri;
     try (RedisServerProcess server = RedisServerProcess.start()) {
       uri = "redis://:geheim@127.0.0.1:" + server.port();
@@ -337,7 +336,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void delete_ofAPrefixTakenForACache_isRefusedWithCountAndKeys() {
+  void deleteAll_keyPrefixMistakenForACacheName_isRejectedListingTheKeys() {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       String at = "--redis=" + server.uri();
@@ -356,7 +355,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void invalidate_ofAKeyOfSomebodyElse_asksFirst() {
+  void invalidate_keyNotWrittenByPaddock_requiresConfirmation() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       String at = "--redis=" + server.uri();
       server.console().command("SET", "session:1", "theirs");
@@ -385,7 +384,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void show_ofAClearedValueWithoutTags_saysThatItMayBeServed() {
+  void show_valueOfAClearedCacheWithoutTags_warnsThatItMayStillBeServed() {
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock paddock = Paddock.connect(server.uri())) {
       String at = "--redis=" + server.uri();
@@ -398,7 +397,7 @@ final class CacheToolIT {
   }
 
   @Test
-  void invalidate_withoutTheRightToScan_saysThatItCouldNotLook() {
+  void invalidate_withoutScanPermission_reportsThatKeysCouldNotBeScanned() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().command("ACL", "SETUSER", "default", "-scan");
       assertThat(invalidate("posts", "--tag=news", "--redis=" + server.uri()).text())
@@ -409,7 +408,7 @@ final class CacheToolIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"watch posts", "watch posts 1"})
-  void watch_whileRedisIsGone_saysSoAndGoesOn(String words) throws Exception {
+  void watch_duringARedisOutage_reportsItAndContinues(String words) throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       StringWriter said = new StringWriter();
       CommandLine command =

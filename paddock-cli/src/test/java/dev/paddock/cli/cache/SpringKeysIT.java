@@ -51,7 +51,8 @@ final class SpringKeysIT {
     "watch posts --for=0, 0",
     "watch posts 42 --for=0, 0"
   })
-  void command_namesTheActuatorRouteAndWritesNothing(String arguments, int exitCode) {
+  void cliOnASpringCacheKey_pointsToTheActuatorEndpointAndWritesNothing(
+      String arguments, int exitCode) {
     Ran ran = cache(arguments);
 
     assertThat(ran.all()).contains("posts::42", "Spring", "DELETE /actuator/paddock/posts?key=");
@@ -61,7 +62,7 @@ final class SpringKeysIT {
   }
 
   @Test
-  void withoutScanPermission_theKeyIsStillRecognized() {
+  void invalidate_withoutScanPermission_stillReportsThatTheKeyBelongsToASpringCache() {
     SERVER.console().command("ACL", "SETUSER", "default", "-scan");
 
     assertThat(cache("invalidate posts 42 --json").out()).contains("SPRING_CACHE");
@@ -75,7 +76,7 @@ final class SpringKeysIT {
   }
 
   @Test
-  void forgottenPrefix_isSuggested() {
+  void invalidate_withoutTheKeysPrefix_suggestsThePrefixOptionToAdd() {
     SERVER.console().command("SET", "shop:users::1", "old");
 
     assertThat(cache("invalidate users 1").out()).contains("add --prefix shop:");
@@ -84,7 +85,7 @@ final class SpringKeysIT {
   }
 
   @Test
-  void suggestions_forNamesWithSpecialCharacters_canBePasted() {
+  void suggestedOptionsAndUrls_withSpecialCharacters_areShellQuotedAndUrlEncoded() {
     SERVER.console().command("SET", "$shop:plans#1h::1", "old");
 
     assertThat(cache("invalidate plans#1h 1").out()).contains("add --prefix '$shop:'");
@@ -94,7 +95,7 @@ final class SpringKeysIT {
 
   @ParameterizedTest
   @ValueSource(strings = {":1", "--all --yes", "--all --delete --yes --keys-with-colons"})
-  void ownCacheOfTheSameName_isStillInvalidated(String arguments) {
+  void paddockCacheNamedLikeASpringCache_isInvalidatedWithoutTouchingSpringKeys(String arguments) {
     try (Paddock paddock = Paddock.connect(SERVER.uri())) {
       Cache<String, String> posts =
           paddock.cache("posts", Codecs.string()).tagLag(Duration.ZERO).build();

@@ -36,45 +36,45 @@ final class ColdStartTest {
   }
 
   @Test
-  void figures_everyPermitAlwaysInUse_reachTheLimit() {
+  void stats_concurrentLoadsAlwaysAtTheLimit_reportThroughputAs100PercentOfTheMaximum() {
     assertThat(figures(waves(20, 12, 4))).isEqualTo(new ColdStartStats(800, 100, 50, null, null));
   }
 
   @Test
-  void judge_lowThroughput_reportsTheMissWithoutFailing() {
+  void evaluate_lowThroughput_reportsAMissedTargetButPasses() {
     Verdict verdict = evaluate(Variant.LIMITED, waves(26, 8, 8), 0);
     assertThat(verdict.met()).isTrue();
     assertThat(verdict.observed()).contains("629 loads/s, 78 % of 800", "MISSED");
   }
 
   @Test
-  void judge_oneLoadTooMany_fails() {
+  void evaluate_oneConcurrentLoadOverTheLimit_fails() {
     assertThat(evaluate(Variant.LIMITED, waves(20, 9, 8), 0).met()).isFalse();
   }
 
   @Test
-  void judge_processLoadsOnlyAfterAnotherHasFinished_fails() {
+  void evaluate_processStarvedUntilAnotherHasFinished_fails() {
     List<Load> loads = waves(20, 16);
     loads.add(new Load(1, 999, 200_000, 200_000, 220_000, false));
     assertThat(evaluate(Variant.LIMITED, loads, 0).met()).isFalse();
   }
 
   @Test
-  void judge_readWithoutValue_failsAndNoStallExcusesIt() {
+  void evaluate_oneReadGotNoValue_failsAndIsNotAttributedToABusyMachine() {
     Verdict verdict = evaluate(Variant.LIMITED, waves(20, 8, 8), 1);
     assertThat(verdict.met()).isFalse();
     assertThat(verdict.explainedByStall()).isFalse();
   }
 
   @Test
-  void judge_control_mustExceedTheLimitInTheFleetOnly() {
+  void controlRun_passesOnlyIfTotalConcurrentLoadsExceedTheLimitButNoSingleProcessDoes() {
     assertThat(evaluate(Variant.CONTROL, waves(20, 16, 16), 0).met()).isTrue();
     assertThat(evaluate(Variant.CONTROL, waves(20, 8, 8), 0).met()).isFalse();
     assertThat(evaluate(Variant.CONTROL, waves(20, 17, 1), 0).met()).isFalse();
   }
 
   @Test
-  void figures_permitsReturnLate_missTheTarget() {
+  void stats_loadPermitsOfAKilledProcessReusedTooLate_reportTheReuseTargetAsMissed() {
     List<Load> loads = waves(100, 16);
     assertThat(ColdStartStats.of(Variant.KILLED, loads, 1, new Permits(9, 3100)).missedTarget())
         .isNull();

@@ -26,7 +26,8 @@ final class CommandCounterTest {
         "false|its other end|1.2 [0 127.0.0.1:5555] \"RESTORE-ASKING\" \"demo:cell:world\" \"0\"",
         "false|the stall meter's|1.2 [0 127.0.0.1:5555] \"GET\" \"demo:contact:{demo:cell:world}\""
       })
-  void counts_line_isWhatAProcessSentForAnExperiment(boolean counted, String what, String line) {
+  void redisMonitorLine_isCountedOnlyForWorkerCommandsOnDemoKeysNotLuaOrReplication(
+      boolean counted, String what, String line) {
     assertThat(CommandCounter.isExperimentCommand(line, "demo:", Set.of("127.0.0.1:7001")))
         .as(what)
         .isEqualTo(counted);

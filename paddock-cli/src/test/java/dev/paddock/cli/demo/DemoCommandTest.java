@@ -27,7 +27,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void settings_allOptions_areTaken() {
+  void settings_allOptions_areApplied() {
     assertThat(
             parsed(
                     "--processes=2",
@@ -43,7 +43,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void sizes_limitedSource_applyOnlyToTheStampede() {
+  void sourceConnectionsOption_limitsTheUnprotectedExperimentButNotTheLockExperiment() {
     DemoCommand command = parsed("--source-connections=1", "--only=unprotected,plain-del");
 
     assertThat(command.experiments())
@@ -52,17 +52,17 @@ final class DemoCommandTest {
   }
 
   @Test
-  void settings_noLease_isThreeQuartersOfTheLoadTime() {
+  void settings_noLeaseOption_leaseDefaultsToThreeQuartersOfTheLoadTime() {
     assertThat(parsed("--load-time=101ms").settings().leaseMillis()).isEqualTo(75);
   }
 
   @Test
-  void allCallers_callersAreGivenPerProcess_areThoseOfAllProcesses() {
+  void totalCallers_isCallersTimesProcesses() {
     assertThat(parsed("--processes=3", "--callers=7").settings().totalCallers()).isEqualTo(21);
   }
 
   @Test
-  void experiments_noneChosen_areAllWithoutFixedSizes() {
+  void noOnlyOption_selectsAllStandaloneExperimentsThatHonorTheWorkloadOptions() {
     assertThat(parsed().experiments())
         .hasSize(17)
         .isEqualTo(
@@ -72,7 +72,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_coldStart_hasControlLimitAndKillOnBothFleets() {
+  void onlyColdStart_selectsControlLimitedAndKilledRunsWithFourAndEightProcesses() {
     assertThat(fleets("--only=cold-start"))
         .containsExactly(
             "cold-start-control 4",
@@ -86,7 +86,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_steadyTraffic_includeTheirControls() {
+  void experiments_earlyRefreshAndOverload_includeTheirControlRuns() {
     assertThat(fleets("--only=overload,early-refresh", "--processes=3"))
         .containsExactly(
             "early-refresh-control 3", "early-refresh 3", "overload-control 3", "overload 3");
@@ -107,7 +107,7 @@ final class DemoCommandTest {
     "sentinel,SENTINEL,16,paddock-failover",
     "cluster,CLUSTER,17,paddock-failover"
   })
-  void experiments_onATopology_areThoseThatItsServersTake(
+  void topologyOption_selectsOnlyTheExperimentsThatTheTopologySupports(
       String option, Topology topology, int number, String last) {
     DemoCommand command = parsed("--topology", option);
     assertThat(command.settings().topology()).isEqualTo(topology);
@@ -119,7 +119,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_onServersOfSomebodyElse_doThemNoHarm() {
+  void experiments_onAUserSuppliedRedis_excludeServerFaultInjection() {
     assertThat(parsed("--redis=redis-sentinel://localhost#mymaster").experiments())
         .extracting(Experiment::name)
         .hasSize(15)
@@ -135,7 +135,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_namesWithSpacesAround_areTaken() {
+  void experiments_namesWithSurroundingSpaces_areAccepted() {
     assertThat(
             parsed("--only", "unprotected, paddock-wait ").experiments().stream()
                 .map(Experiment::name))
@@ -143,7 +143,7 @@ final class DemoCommandTest {
   }
 
   @Test
-  void limit_longestLoads_leavesTimeForTheLongestExperiment() {
+  void experimentTimeout_withAFiveSecondLoadTime_exceedsAMinutePlusSeventeenLoadTimes() {
     Settings settings = parsed("--load-time=5s").settings();
     // Allow 17 load times: 15 in the queue, and up to two for the last load.
     assertThat(DemoCommand.timeout(settings)).isGreaterThan(Duration.ofSeconds(60 + 17 * 5));

@@ -77,7 +77,8 @@ final class DemoIT {
 
   @Test
   @Tag("full")
-  void demo_limitedSource_queuesAnUnprotectedHerd() throws Exception {
+  void unprotectedDemo_withOneDatabaseConnectionPerProcess_runsOneLoadAtATimePerProcess()
+      throws Exception {
     DemoJar.Run run =
         run(
             "--only=unprotected",
@@ -94,7 +95,7 @@ final class DemoIT {
   }
 
   @Test
-  void demo_recipe_loadsOnceOnlyIfItsLockOutlastsTheLoad() throws Exception {
+  void demo_handWrittenRedisLock_loadsOnceOnlyIfTheLockOutlastsTheLoad() throws Exception {
     DemoJar.Run run =
         run("--only=recipe,recipe-short-lock", "--load-time=1s", "--lease=250ms", "--json");
 
@@ -104,7 +105,8 @@ final class DemoIT {
   }
 
   @Test
-  void demo_holderKilledOrStopped_comesOutAsExpected() throws Exception {
+  void waitKilledHolderAndPausedHolderExperiments_allPassAndTheDemoExitsWithZero()
+      throws Exception {
     DemoJar.Run run = run("--only=paddock-wait,paddock-killed,paddock-paused", "--json");
 
     assertThat(run.exitCode()).describedAs(run.err() + run.out()).isZero();
@@ -115,7 +117,7 @@ final class DemoIT {
   @Test
   @Tag("full")
   @Tag("any-jdk")
-  void demo_coldStart_onlyTheFleetWideLimitProtectsTheSource() throws Exception {
+  void demo_coldStart_onlyALimitSharedByAllProcessesCapsConcurrentLoads() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       DemoJar.Run run = run("--only=cold-start", "--redis=" + server.uri(), "--json");
 
@@ -134,7 +136,7 @@ final class DemoIT {
   }
 
   @Test
-  void demo_redisOfSomebodyElse_leavesItsKeysAndNoneOfItsOwn() throws Exception {
+  void demo_userSuppliedRedis_keepsExistingKeysAndCleansUpItsOwn() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().text("CONFIG", "SET", "requirepass", "geheim");
       String uri = server.uri().replace("redis://", "redis://:geheim@");
@@ -183,7 +185,7 @@ final class DemoIT {
   }
 
   @Test
-  void demo_expectationIsBroken_endsWithOne() throws Exception {
+  void demo_expectationNotMet_exitsWithOne() throws Exception {
     Experiment wrong =
         new StampedeExperiment(
             "unprotected",
@@ -213,7 +215,7 @@ final class DemoIT {
 
   @Test
   @Tag("full")
-  void demo_experimentHangs_isGivenUpAsNotMetAndTheNextOneRuns() throws Exception {
+  void demo_experimentHangs_timesOutAndTheNextOneRuns() throws Exception {
     Experiment hanging = new HeldForEver(Experiments.all().get(0));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
@@ -265,7 +267,7 @@ final class DemoIT {
   }
 
   @Test
-  void worker_coordinatorIsGoneWhileItConnects_ends() throws Exception {
+  void worker_coordinatorExitsWhileConnectingToRedis_exitsToo() throws Exception {
     // Use a server that never replies, so that the worker hangs while connecting.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Process worker =
@@ -305,7 +307,7 @@ final class DemoIT {
   }
 
   @Test
-  void demo_redisAndWorkersGoFirstAsByCtrlC_endsWithoutAWord() throws Exception {
+  void demo_ctrlCKillsRedisAndWorkersFirst_exitsWithoutErrorOutput() throws Exception {
     Process process = start("--repeat=100");
     Runnable end =
         () -> {

@@ -58,7 +58,7 @@ final class DemoTopologiesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"REPLICAS", "SENTINEL", "CLUSTER"})
-  void paddock_onServersOfTheDemo_withFaultsInMidLoad_comesOutAsExpected(Topology topology)
+  void demo_onEachRedisTopology_passesEverySupportedPaddockExperiment(Topology topology)
       throws Exception {
     List<String> names = ofPaddock(Experiments.supportedOn(topology));
     DemoJar.Run run = demo().run("--topology=" + topology.option(), only(names), "--json");
@@ -75,7 +75,7 @@ final class DemoTopologiesIT {
   }
 
   @Test
-  void demo_sentinelsOfSomebodyElse_leavesTheirServersAlone() throws Exception {
+  void demo_userSuppliedSentinels_causesNoFailoverAndLeavesNoKeys() throws Exception {
     try (SentinelGroup group = SentinelGroup.start(Duration.ofMinutes(1))) {
       RedisServerProcess primary = group.primary();
       primary.console().text("SET", "theirs", "1");
@@ -87,7 +87,7 @@ final class DemoTopologiesIT {
   }
 
   @Test
-  void demo_oneNodeOfTheirCluster_findsTheOthersAndLeavesNoKeys() throws Exception {
+  void demo_oneNodeOfAUserSuppliedCluster_discoversTheRestAndLeavesNoKeys() throws Exception {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       cluster.console().text("SET", "theirs", "1");
 
@@ -108,7 +108,7 @@ final class DemoTopologiesIT {
   }
 
   @Test
-  void demo_overTls_comesOutAsExpectedAndCountsCommands() throws Exception {
+  void demo_overTls_passesWithATrustedCertificateAndExitsWithOneWithout() throws Exception {
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
     try (TlsServer server = TlsServer.start(certificate)) {
       DemoJar demo =

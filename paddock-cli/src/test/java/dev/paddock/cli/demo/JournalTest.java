@@ -16,7 +16,7 @@ final class JournalTest {
   private final Journal journal = new Journal();
 
   @Test
-  void await_timeIsUp_saysWhatWasBeingDoneAndWhatToChange() {
+  void await_timeout_namesThePhaseAndSuggestsAFix() {
     journal.reset("the warm-up", Duration.ZERO);
     assertThatExceptionOfType(DemoException.class)
         .isThrownBy(() -> journal.await("answer for each caller", entries -> null))
@@ -26,7 +26,7 @@ final class JournalTest {
   }
 
   @Test
-  void goOn_reportsThatCame_areKept() throws InterruptedException {
+  void startPhase_keepsEarlierWorkerMessages() throws InterruptedException {
     journal.reset("the start", Duration.ZERO);
     journal.add(0, new WorkerMessage.Ready());
     journal.startPhase("the warm-up", Duration.ZERO);
@@ -35,7 +35,7 @@ final class JournalTest {
   }
 
   @Test
-  void marks_ofAWatchedRun_areShownAndNotKept() {
+  void timelineEvents_reachTheListenerButAreNotStored() {
     List<Journal.Entry> seen = new ArrayList<>();
     Journal watched = new Journal(seen::add);
 
@@ -52,7 +52,7 @@ final class JournalTest {
   }
 
   @Test
-  void begin_reportsThatCame_areForgotten() {
+  void reset_discardsEarlierWorkerMessages() {
     journal.add(0, new WorkerMessage.Ready());
     journal.reset("paddock-wait", Duration.ZERO);
     assertThat(journal.entries()).isEmpty();

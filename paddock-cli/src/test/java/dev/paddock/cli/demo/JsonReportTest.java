@@ -38,7 +38,7 @@ final class JsonReportTest {
   }
 
   @Test
-  void met_oneVerdictFails_isFalse() {
+  void overallMetFlag_isFalseIfAnyExperimentFailed() {
     assertThat(JsonReport.of(List.of(row(true), row(false))).met()).isFalse();
     assertThat(JsonReport.of(List.of(row(true), row(true))).met()).isTrue();
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class LiveDemoIT {
   @Test
-  void run_stoppedWhileRedisStarts_doesNotBeginThoughTheInterruptIsLost() {
+  void run_stoppedWhileRedisStarts_doesNotBeginEvenIfTheInterruptIsLost() {
     LivePlan plan =
         new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null, null);
     List<String> told = new CopyOnWriteArrayList<>();

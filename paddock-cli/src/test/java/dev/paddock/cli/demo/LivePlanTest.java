@@ -23,14 +23,14 @@ final class LivePlanTest {
   }
 
   @Test
-  void summary_eachExperiment_standsWithoutItsNeighbours() {
+  void experimentSummaries_doNotReferToOtherExperiments() {
     assertThat(Experiments.all())
         .extracting(Experiment::summary)
         .allSatisfy(text -> assertThat(text).doesNotContainPattern("\\b(above|below|the same)\\b"));
   }
 
   @Test
-  void check_eachExperimentOnItsOwnServers_passes() {
+  void validate_eachExperimentOnItsSupportedTopologies_passes() {
     for (Experiment each : Experiments.all()) {
       for (Topology topology : each.topologies()) {
         assertThatCode(() -> of(each.name(), topology.option()).validate())
@@ -47,7 +47,7 @@ final class LivePlanTest {
         "paddock-failover|standalone|this needs one of [sentinel, cluster]|is \"standalone\"",
         "paddock-wait|ring|topology: must be one of standalone, replicas,|is \"ring\""
       })
-  void check_whatIsNotThere_isRefusedWithWhatIs(
+  void validate_unknownExperimentOrTopology_isRejectedListingTheValidOnes(
       String experiment, String topology, String possible, String given) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> of(experiment, topology).validate())
@@ -64,7 +64,7 @@ final class LivePlanTest {
         "2|5|99|70|load time in ms: must be from 100 to 5000, is 99",
         "2|5|200|151|lease in ms: must be from 50 to 150, is 151"
       })
-  void check_numberOutOfRange_isRefusedWithTheRange(
+  void validate_numberOutOfRange_isRejectedWithTheRange(
       int processes, int callers, long load, long lease, String message) {
     LivePlan plan =
         new LivePlan(
@@ -83,7 +83,7 @@ final class LivePlanTest {
   }
 
   @Test
-  void check_sourceConnections_areOptionalAndBounded() {
+  void validate_sourceConnections_defaultToZeroAndAreRejectedIfNegative() {
     String plan =
         """
         {"experiment":"unprotected","topology":"standalone","processes":2,"callers":5,
@@ -109,7 +109,7 @@ final class LivePlanTest {
     "paddock,give-up,standalone,clock-jump,PADDOCK_SHORT_WAIT,CLOCK_JUMP",
     "in-process,,standalone,invalidate,IN_PROCESS,INVALIDATE"
   })
-  void free_choices_areWhatTheyAreCalled(
+  void customExperiment_isBuiltFromTheChosenStrategyAndFault(
       String strategy,
       String option,
       String topology,
@@ -134,7 +134,7 @@ final class LivePlanTest {
         "lock|del|sentinel|failover|failover needs the Paddock strategy",
         "paddock|wait|cluster|clock-jump|this needs one of [standalone]"
       })
-  void free_choicesThatDoNotGoTogether_areRefused(
+  void customExperiment_incompatibleChoices_areRejected(
       String strategy, String option, String topology, String fault, String message) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> free(strategy, option, topology, fault).validate())

@@ -70,7 +70,7 @@ final class MessagesTest {
 
   @ParameterizedTest
   @MethodSource("orders")
-  void order_writtenAndRead_isTheSameOnOneLine(Instruction instruction) {
+  void instruction_roundTripsAsOneJsonLine(Instruction instruction) {
     String line = Json.write(instruction);
     assertThat(line).doesNotContain("\n");
     assertThat(Json.read(line, Instruction.class)).isEqualTo(instruction);
@@ -78,7 +78,7 @@ final class MessagesTest {
 
   @ParameterizedTest
   @MethodSource("reports")
-  void report_writtenAndRead_isTheSameOnOneLine(WorkerMessage message) {
+  void workerMessage_roundTripsAsOneJsonLine(WorkerMessage message) {
     String line = Json.write(message);
     assertThat(line).doesNotContain("\n");
     assertThat(Json.read(line, WorkerMessage.class)).isEqualTo(message);

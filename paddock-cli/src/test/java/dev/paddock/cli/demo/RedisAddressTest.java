@@ -33,7 +33,7 @@ final class RedisAddressTest {
     "redis://my_redis:6380/1,my_redis,6380,1,false",
     "redis://my_redis,my_redis,6379,0,false"
   })
-  void parse_uri_isReadAsPaddockReadsIt(
+  void parse_uri_yieldsHostPortDatabaseAndTls(
       String text, String host, int port, int database, boolean tls) {
     List<RedisURI> uris = RedisAddress.parse(text);
     assertThat(uris).hasSize(1);
@@ -46,7 +46,7 @@ final class RedisAddressTest {
 
   @Test
   @Tag("ci")
-  void awaitOwn_noAnswerInTime_blamesTheMachineAndNoFirewall() throws Exception {
+  void awaitLocalServer_serverNeverAnswers_throwsSayingThatTheMachineIsTooBusy() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String uri = "redis://127.0.0.1:" + silent.getLocalPort();
       assertThatThrownBy(() -> RedisAddress.awaitLocalServer(uri, Duration.ofSeconds(1)))
@@ -58,7 +58,7 @@ final class RedisAddressTest {
   }
 
   @Test
-  void parse_severalNodes_areOneUriEach_withWhatHoldsForAll() {
+  void parse_severalNodes_yieldsOneUriEachWithSharedCredentialsAndOptions() {
     List<RedisURI> uris =
         RedisAddress.parse("RedisS://app:s,cr@t@node1:7001,node_2:7002,node3?verifyPeer=CA");
     assertThat(uris).extracting(RedisURI::getHost).containsExactly("node1", "node_2", "node3");
@@ -73,7 +73,7 @@ final class RedisAddressTest {
   }
 
   @Test
-  void parse_sentinels_areOneUri() {
+  void parse_sentinelUri_yieldsOneUriListingAllSentinels() {
     List<RedisURI> uris =
         RedisAddress.parse("redis-sentinel://app:secret@s1:26379,s2:26380/3#mymaster");
     assertThat(uris).hasSize(1);
@@ -87,7 +87,7 @@ final class RedisAddressTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"cache:6380", " valkey://cache:6380 "})
-  void parse_addressAsTyped_isAccepted(String uri) {
+  void parse_commonAddressSpellings_areAccepted(String uri) {
     assertThat(RedisAddress.parse(uri))
         .extracting(each -> each.getHost() + ":" + each.getPort())
         .containsExactly("cache:6380");

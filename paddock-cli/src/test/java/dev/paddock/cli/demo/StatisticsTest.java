@@ -21,7 +21,7 @@ final class StatisticsTest {
   }
 
   @Test
-  void latenessMillis_lastCaller_isCountedFromWhenAllWereToAsk() {
+  void latenessMillis_isTheLastCallersDelayAfterThePlannedStart() {
     List<WorkerMessage.ReadResult> readResults =
         List.of(answer(5000, 0), answer(92_000, 0), answer(7000, 0));
     assertThat(Statistics.latenessMillis(readResults, 5000)).isEqualTo(87);
@@ -29,36 +29,36 @@ final class StatisticsTest {
   }
 
   @Test
-  void mostAtOnce_noLoads_isZero() {
+  void peakConcurrency_noLoads_isZero() {
     assertThat(Statistics.peakConcurrency(List.of())).isZero();
   }
 
   @Test
-  void mostAtOnce_oneAfterTheOther_isOne() {
+  void peakConcurrency_sequentialLoads_isOne() {
     assertThat(Statistics.peakConcurrency(List.of(load(0, 10), load(10, 20), load(25, 30))))
         .isEqualTo(1);
   }
 
   @Test
-  void mostAtOnce_overlapInTheMiddle_isFoundInAnyOrder() {
+  void peakConcurrency_unsortedOverlappingLoads_findsThePeak() {
     List<Load> loads =
         List.of(load(100, 130), load(0, 50), load(20, 60), load(49, 110), load(55, 70));
     assertThat(Statistics.peakConcurrency(loads)).isEqualTo(3);
   }
 
   @Test
-  void mostAtOnce_sameInstant_countsAll() {
+  void peakConcurrency_simultaneousLoads_countsAll() {
     assertThat(Statistics.peakConcurrency(List.of(load(5, 9), load(5, 9), load(5, 9))))
         .isEqualTo(3);
   }
 
   @Test
-  void mostAtOnce_loadsWithoutLength_countOneAtATime() {
+  void peakConcurrency_zeroLengthLoads_isOne() {
     assertThat(Statistics.peakConcurrency(List.of(load(5, 5), load(6, 6)))).isEqualTo(1);
   }
 
   @Test
-  void mostAtOnceInOneProcess_loadsOfOthers_doNotCount() {
+  void peakConcurrencyPerProcess_ignoresOverlapBetweenProcesses() {
     Load elsewhere = new Load(1, 9, 5, 5, 25, false);
     assertThat(Statistics.peakConcurrencyPerProcess(List.of(load(0, 10), load(10, 20), elsewhere)))
         .isEqualTo(1);
@@ -68,7 +68,7 @@ final class StatisticsTest {
   }
 
   @Test
-  void loads_beginAndEnd_arePaired() {
+  void loads_pairsEachLoadBeganMessageWithItsLoadEndedMessageInStartOrder() {
     List<Journal.Entry> entries =
         List.of(
             new Journal.Entry(1, new WorkerMessage.LoadBegan("cell", 11, 95, 100)),
@@ -81,7 +81,7 @@ final class StatisticsTest {
   }
 
   @Test
-  void loads_withoutEnd_areCutOff() {
+  void loads_withoutAnEndMessage_endAtTheCutoffTime() {
     List<Journal.Entry> entries =
         List.of(new Journal.Entry(2, new WorkerMessage.LoadBegan("cell", 11, 100, 100)));
     assertThat(Statistics.loads(entries, CELL, 250))
@@ -89,7 +89,7 @@ final class StatisticsTest {
   }
 
   @Test
-  void mostInOneProcess_unevenLoads_isThatOfTheBusiest() {
+  void maxLoadsPerProcess_isTheBusiestProcessesCount() {
     assertThat(
             Statistics.maxLoadsPerProcess(
                 List.of(
@@ -101,7 +101,7 @@ final class StatisticsTest {
   }
 
   @Test
-  void loadedBefore_answersWithoutValue_doNotCount() {
+  void countOfValuesLoadedBeforeAGivenTime_excludesReadsThatReturnedNoValue() {
     assertThat(
             Statistics.countLoadedBefore(
                 List.of(answer(50, 0), answer(50, 19), answer(50, 20)), 20))
@@ -109,28 +109,28 @@ final class StatisticsTest {
   }
 
   @Test
-  void outdated_loadBeganBeforeAnInvalidationThatHadReturned_counts() {
+  void countOutdated_valueLoadedBeforeACompletedInvalidation_counts() {
     List<WorkerMessage.Invalidated> invalidations =
         List.of(new WorkerMessage.Invalidated("cell", 100, 110));
     assertThat(Statistics.countOutdated(List.of(answer(110, 99)), invalidations)).isEqualTo(1);
   }
 
   @Test
-  void outdated_loadBeganDuringTheInvalidation_doesNotCount() {
+  void readOfAValueWhoseLoadBeganDuringAnInvalidation_isNotCountedAsOutdated() {
     List<WorkerMessage.Invalidated> invalidations =
         List.of(new WorkerMessage.Invalidated("cell", 100, 110));
     assertThat(Statistics.countOutdated(List.of(answer(110, 100)), invalidations)).isZero();
   }
 
   @Test
-  void outdated_askedBeforeTheInvalidationReturned_doesNotCount() {
+  void countOutdated_readBeganBeforeTheInvalidationReturned_doesNotCount() {
     List<WorkerMessage.Invalidated> invalidations =
         List.of(new WorkerMessage.Invalidated("cell", 100, 110));
     assertThat(Statistics.countOutdated(List.of(answer(109, 50)), invalidations)).isZero();
   }
 
   @Test
-  void outdated_severalInvalidations_theLastThatHadReturnedCounts() {
+  void countOutdated_severalInvalidations_comparesWithTheLastCompletedOne() {
     List<WorkerMessage.Invalidated> invalidations =
         List.of(
             new WorkerMessage.Invalidated("cell", 200, 215),

@@ -20,7 +20,8 @@ final class SteadyTrafficIT {
   @TempDir private Path folder;
 
   @Test
-  void demo_earlyRefreshAndOverload_differFromTheirControls() throws Exception {
+  void demo_earlyRefreshLeavesNoReadWaiting_andTheOverloadedDatabaseRecoversUnlikeTheControl()
+      throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       DemoJar.Run run =
           new DemoJar(folder, List.of())

@@ -27,7 +27,7 @@ final class SteadyTrafficTest {
   }
 
   @Test
-  void source_twoQueries_shareItsCapacityOnceTheStallIsOver() {
+  void simulatedDatabase_twoConcurrentQueriesAfterAStall_eachRunAtHalfSpeed() {
     SaturatingSource database = new SaturatingSource(200, 1000, 500);
     database.startQuery(load(1, 0));
     database.startQuery(load(2, 0));
@@ -38,7 +38,7 @@ final class SteadyTrafficTest {
   }
 
   @Test
-  void source_advancedLate_doesNoWorkAfterTheTimeout() {
+  void simulatedDatabase_clockJumpsPastAQuerysTimeout_timesTheQueryOut() {
     SaturatingSource database = new SaturatingSource(200, 1000, 900);
     database.startQuery(load(1, 0));
 
@@ -46,7 +46,7 @@ final class SteadyTrafficTest {
   }
 
   @Test
-  void source_afterAStall_staysDownUnderTrafficThatItOtherwiseSurvives() {
+  void simulatedDatabase_afterAStall_staysOverloadedUnderNormalTraffic() {
     assertThat(serve(0)).anyMatch(end -> !end.timedOut());
     assertThat(serve(2000)).hasSizeGreaterThan(100).allMatch(Instruction.EndLoad::timedOut);
   }
@@ -65,7 +65,7 @@ final class SteadyTrafficTest {
   }
 
   @Test
-  void earlyRefresh_isMetOnlyIfNobodyWaitsThroughSeveralExpiries() {
+  void earlyRefreshExperiment_passesOnlyIfNoReadWaitsAcrossSeveralExpiries() {
     EarlyRefresh early = new EarlyRefresh(false);
     List<WorkerMessage.ReadResult> readResults = List.of(value(0));
     List<Load> overlapping = List.of(load(1, 100), load(2, 105), load(3, 300));
@@ -80,7 +80,7 @@ final class SteadyTrafficTest {
   }
 
   @Test
-  void overload_isMetOnlyIfTheSourceRecoversUnderTrafficAndStaysUp() {
+  void overloadExperiment_passesOnlyIfTheDatabaseRecoversAndStaysUp() {
     assertThat(isMet(false, failure(150), value(160), value(170))).isTrue();
     assertThat(isMet(false, value(160), failure(170))).isFalse();
     assertThat(isMet(false, failure(150), value(200))).isFalse();

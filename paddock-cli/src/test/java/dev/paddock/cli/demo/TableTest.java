@@ -87,7 +87,7 @@ final class TableTest {
   }
 
   @Test
-  void table_aVerdictFails_saysSoInTheRowAndBelow() {
+  void table_failedExperiment_isFlaggedInItsRowAndTheSummary() {
     assertThat(draw(row("unprotected", true), row("paddock-wait", false)).lines())
         .anySatisfy(line -> assertThat(line).startsWith("paddock-wait").endsWith("NO"))
         .last()
@@ -95,7 +95,7 @@ final class TableTest {
   }
 
   @Test
-  void table_groupsByWorkloadAndConcludesFromOneOnly() {
+  void table_groupsRowsByWorkload_andComparesOnlyWithinOneGroup() {
     String text =
         draw(
             row("recipe", true),
@@ -122,7 +122,7 @@ final class TableTest {
   }
 
   @Test
-  void table_coldStartMissesItsTarget_saysSoInTheRowAndBelow() {
+  void table_coldStartBelowItsThroughputTarget_marksTheRowSlowAndNotesItInTheSummary() {
     Row row =
         new Row(
             "cold-start",
@@ -145,7 +145,7 @@ final class TableTest {
   }
 
   @Test
-  void table_commandsUnknown_showsAQuestionMark() {
+  void table_unknownRedisCommandCount_showsAQuestionMark() {
     Row row = row("unprotected", true);
     Row unknown =
         new Row(

@@ -15,7 +15,7 @@ final class TimelineEventsTest {
   private static final long AT = 1_700_000_000_000_000L;
 
   @Test
-  void fill_isMarkedWithItsOutcome() {
+  void cacheWriteEvent_becomesATimelineEventWithItsOutcomeNameOrUnknown() {
     assertThat(
             TimelineEvents.of(new CacheEvent.FillEnded("cell", "key", FillOutcome.SUPERSEDED), AT))
         .isEqualTo(new WorkerMessage.TimelineEvent("cell", "FillEnded", AT, 0, 0, "SUPERSEDED"));
@@ -24,7 +24,7 @@ final class TimelineEventsTest {
   }
 
   @Test
-  void whatLasted_isMarkedWithItsBegin() {
+  void eventWithADuration_includesItsStartTime() {
     CacheEvent event =
         new CacheEvent.LeaseEnded(
             "cell", "key", Duration.ofMillis(150), Duration.ofMillis(40), Duration.ZERO);
@@ -35,7 +35,7 @@ final class TimelineEventsTest {
   }
 
   @Test
-  void hit_isWorthNone() {
+  void cacheHit_producesNoTimelineEvent() {
     assertThat(TimelineEvents.of(new CacheEvent.Hit("cell", "key", false), AT)).isNull();
   }
 }

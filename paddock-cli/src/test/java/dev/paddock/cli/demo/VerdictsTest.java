@@ -44,7 +44,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void unprotected_fewerLoadsThanFourFifthsOfTheCallers_isNotMet() {
+  void unprotectedExperiment_underFourFifthsOfCallersLoad_fails() {
     assertThat(Verdicts.unprotected(200, 200).met()).isTrue();
     assertThat(Verdicts.unprotected(200, 160).met()).isTrue();
     assertThat(Verdicts.unprotected(200, 159).met()).isFalse();
@@ -52,7 +52,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void inProcess_notExactlyOneLoadPerProcess_isNotMet() {
+  void inProcessLockExperiment_notExactlyOneLoadPerProcess_fails() {
     assertThat(Verdicts.inProcess(4, 4, 1).met()).isTrue();
     assertThat(Verdicts.inProcess(4, 5, 2).met()).isFalse();
     assertThat(Verdicts.inProcess(4, 4, 2).met()).isFalse();
@@ -60,14 +60,14 @@ final class VerdictsTest {
   }
 
   @Test
-  void checkThenSet_oneLoad_isNotMet() {
+  void checkThenSetExperiment_fewerThanTwoLoads_fails() {
     assertThat(Verdicts.checkThenSet(2).met()).isTrue();
     assertThat(Verdicts.checkThenSet(1).met()).isFalse();
     assertThat(Verdicts.checkThenSet(0).met()).isFalse();
   }
 
   @Test
-  void setnxThenExpire_lockEndsOrSomebodyIsAnswered_isNotMet() {
+  void setnxThenExpireExperiment_passesOnlyIfTheLockNeverExpiresAndNoCallerGetsAValue() {
     assertThat(Verdicts.setnxThenExpire(-1, 0, 150, 2000).met()).isTrue();
     assertThat(Verdicts.setnxThenExpire(90, 0, 150, 2000))
         .isEqualTo(
@@ -77,35 +77,35 @@ final class VerdictsTest {
   }
 
   @Test
-  void locksOnePerLease_askedToBegun_countsWholeLeases() {
+  void expectedMaximumOfLockAcquisitions_isOnePerLeaseDurationOfTheRun() {
     assertThat(Verdicts.maxLockGrants(granted(0, 150, 300), LEASE)).isEqualTo(3);
     assertThat(Verdicts.maxLockGrants(granted(0, 299), LEASE)).isEqualTo(2);
     assertThat(Verdicts.maxLockGrants(List.of(), LEASE)).isZero();
   }
 
   @Test
-  void overlapOnePerLease_longestLoad_countsLeasesInIt() {
+  void expectedMaximumOfConcurrentHolders_isTheLongestLoadDividedByTheLeaseRoundedUp() {
     assertThat(Verdicts.maxConcurrentHolders(granted(0), LEASE)).isEqualTo(2);
     assertThat(Verdicts.maxConcurrentHolders(granted(0), 201)).isEqualTo(1);
     assertThat(Verdicts.maxConcurrentHolders(granted(0), 100)).isEqualTo(3);
   }
 
   @Test
-  void plainDel_noMoreThanOneLoadPerLease_isNotMet() {
+  void unlockByPlainDelExperiment_passesOnlyIfItShowsMoreThanOneLoadPerLeaseDuration() {
     assertThat(Verdicts.plainDel(granted(0, 150, 200), LEASE).met()).isTrue();
     assertThat(Verdicts.plainDel(granted(0, 150, 300), LEASE).met()).isFalse();
     assertThat(Verdicts.plainDel(List.of(), LEASE).met()).isFalse();
   }
 
   @Test
-  void tokenRelease_moreThanOneLoadPerLease_isNotMet() {
+  void unlockByTokenExperiment_moreThanOneLoadPerLease_fails() {
     assertThat(Verdicts.tokenRelease(granted(0, 150, 300), LEASE).met()).isTrue();
     assertThat(Verdicts.tokenRelease(granted(0, 150, 200), LEASE).met()).isFalse();
     assertThat(Verdicts.tokenRelease(List.of(), LEASE).met()).isFalse();
   }
 
   @Test
-  void locks_anyVerdict_holdsTheBoundsThatItWasHeldTo() {
+  void lockExperimentVerdicts_stateTheLimitsThatWereChecked() {
     assertThat(Verdicts.tokenRelease(granted(0, 150, 300), LEASE).observed())
         .isEqualTo(
             "3 loads in the time of 3 leases; 2 concurrent, where the longest load (200 ms) allows 2");
@@ -114,13 +114,13 @@ final class VerdictsTest {
   }
 
   @Test
-  void tokenRelease_moreAtOnceThanLeasesInTheLongestLoad_isNotMet() {
+  void unlockByTokenExperiment_tooManyConcurrentLoads_fails() {
     // Use three nearly simultaneous grants and a late one, so that the total alone would pass.
     assertThat(Verdicts.tokenRelease(granted(0, 0, 1, 450), LEASE).met()).isFalse();
   }
 
   @Test
-  void paddockWait_secondLoadOrCallerWithoutValue_isNotMet() {
+  void waitExperiment_secondLoadOrCallerWithoutAValue_fails() {
     assertThat(Verdicts.paddockWait(200, 1, answers(200), 3))
         .isEqualTo(new Verdict(true, "1 load, lease renewed 3 times; 200 of 200 answered"));
     assertThat(Verdicts.paddockWait(200, 1, answers(200), 1).observed())
@@ -131,7 +131,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockStale_secondLoadOrWaiterOrCallerWithoutValue_isNotMet() {
+  void serveStaleExperiment_passesOnlyWithOneLoadAndEveryCallerAnsweredWithoutWaiting() {
     assertThat(Verdicts.paddockStale(200, 1, 200, answers(200), 0).met()).isTrue();
     assertThat(Verdicts.paddockStale(200, 1, 150, answers(200), 0))
         .isEqualTo(new Verdict(true, "1 load; 150 stale, 50 fresh answers of 200; 0 waited"));
@@ -142,7 +142,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockKilled_otherThanTwoLoadsOrSurvivorWithoutValueOrTooLate_isNotMet() {
+  void killedHolderExperiment_passesOnlyWithExactlyTwoLoadsAndEveryCallerAnsweredInTime() {
     assertThat(Verdicts.paddockKilledHolder(150, loads(2), answers(150), 500, 3350).met()).isTrue();
     assertThat(Verdicts.paddockKilledHolder(150, loads(1), answers(150), 500, 3350).met())
         .isFalse();
@@ -155,7 +155,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockPaused_lateFillWinsOrOlderValueShows_isNotMet() {
+  void pausedHolderExperiment_olderValueIsStoredOrRead_fails() {
     assertThat(Verdicts.paddockPausedHolder(4, "SUPERSEDED", "STORED_LATE", true, 0).met())
         .isTrue();
     assertThat(Verdicts.paddockPausedHolder(4, "STORED_LATE", "STORED_LATE", true, 0).met())
@@ -168,7 +168,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockInvalidated_oldAnswerOrOldValueStoredOrHarmlessRecipe_isNotMet() {
+  void invalidationExperiment_passesOnlyIfTheOldValueIsNeverStoredAndOnlyTheControlReadsIt() {
     List<String> fills = List.of("INVALIDATED", "STORED");
     assertThat(Verdicts.paddockInvalidated(0, 600, 200, 200, fills).met()).isTrue();
     assertThat(Verdicts.paddockInvalidated(1, 600, 200, 200, fills).met()).isFalse();
@@ -185,7 +185,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockChurn_oldAnswerOrErrorOrStoredValue_isNotMet() {
+  void repeatedInvalidationExperiment_passesOnlyWithNoOutdatedReadNoErrorAndNothingStored() {
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 0, 36, 0, false).met()).isTrue();
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 1, 1, 1, false).observed())
         .isEqualTo("0 too old of 900 answers, 1 error, 1 invalidation; 1 fill stored");
@@ -211,7 +211,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void nextLoads_afterLoadsThatFailed_tellsWhenTheyBegan() {
+  void retryTimings_labelsEachRetryAsOverlappingTheFailedLoadDuringBackoffOrAfterBackoff() {
     assertThat(Verdicts.retryTimings(failing(0, 700, 1500), 500)).containsExactly(AFTER_BACKOFF);
     assertThat(Verdicts.retryTimings(failing(0, 698), 500)).containsExactly(AFTER_BACKOFF);
     assertThat(Verdicts.retryTimings(failing(0, 697), 500)).containsExactly(DURING_BACKOFF);
@@ -223,7 +223,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockFailing_everythingAsItShould_isMet() {
+  void failingLoaderExperiment_passesIfCallersGetTheErrorThenStaleValuesThenFreshValues() {
     assertThat(failingVerdict(failures(200, LOAD_FAILED), 600, 600, 400, failing(0, 700)))
         .isEqualTo(
             new Verdict(
@@ -233,7 +233,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockFailing_anyPartWrong_isNotMet() {
+  void failingLoaderExperiment_failsOnAWrongErrorAMissingAnswerOrARetryDuringBackoff() {
     List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(failingVerdict(failures(200, "java.lang.Error"), 6, 6, 400, failing(0)).met())
         .isFalse();
@@ -245,7 +245,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockMigrated_notOneLoadForAllOrNotAtTheNewMaster_isNotMet() {
+  void slotMigrationExperiment_extraLoadOrValueNotOnTheNewMaster_fails() {
     assertThat(Verdicts.paddockSlotMigration(400, 1, answers(400), true, true).met()).isTrue();
     assertThat(Verdicts.paddockSlotMigration(400, 2, answers(400), true, true).met()).isFalse();
     assertThat(Verdicts.paddockSlotMigration(400, 1, answers(399), true, true).met()).isFalse();
@@ -254,7 +254,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void paddockFailover_unansweredOrLoadsTogetherOrNoProtectionAfter_isNotMet() {
+  void failoverExperiment_unansweredCallerOrOverlappingOrExtraLoads_fails() {
     assertThat(failoverVerdict(granted(0, 200), 200, 1, 200, 0).met()).isTrue();
     assertThat(failoverVerdict(granted(0, 199), 200, 1, 200, 0).met()).isFalse();
     assertThat(failoverVerdict(List.of(), 200, 1, 200, 0).met()).isFalse();
@@ -279,7 +279,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void excusable_oneLoadTooManyAndNothingElse_isTrue() {
+  void verdict_failedOnlyByOneExtraLoad_isAttributedToAPossibleProcessPause() {
     List<String> fills = List.of("INVALIDATED", "STORED", "STORED_LATE");
     List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(
@@ -300,7 +300,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void excusable_recipeWithFewerLoadsThanCallersInTimeMake_isTrue() {
+  void verdict_stampedeWithFewerLoadsThanExpected_isAttributedToAPossibleProcessPause() {
     assertThat(
             List.of(
                 Verdicts.unprotected(200, 77),
@@ -315,7 +315,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void heldUp_runsThatDoNotCount_areToldInPlainWords() {
+  void verdictText_afterARetriedRun_saysThatTheMachineWasTooBusy() {
     RunResult runResult = RunResult.aborted("2 loads");
     assertThat(runResult.with(Verdicts.retriedRemark(2)).verdict().observed())
         .isEqualTo("2 loads (run 2; the first does not count, as the machine was too busy)");
@@ -328,7 +328,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void excusable_anythingElseIsWrong_isFalse() {
+  void verdict_failedByAnythingButAnExtraLoad_isNotAttributedToAProcessPause() {
     List<String> fills = List.of("INVALIDATED", "STORED", "STORED_LATE");
     List<WorkerMessage.ReadResult> clear = failures(200, LOAD_FAILED);
     assertThat(
@@ -355,13 +355,13 @@ final class VerdictsTest {
   }
 
   @Test
-  void twoHolders_asExpected_isMet() {
+  void twoLockHoldersExperiment_staleWriteRejectedByFencing_passes() {
     assertThat(twoHolders(true, 7, 9, true, new FenceOutcome.Rejected(7, 9), "new", "stale").met())
         .isTrue();
   }
 
   @Test
-  void twoHolders_oneHolderOrSmallerTokenOrAcceptedWriteOrWrongValue_isNotMet() {
+  void twoLockHoldersExperiment_failsUnlessOnlyTheUnfencedCopyTakesTheStaleWrite() {
     FenceOutcome refused = new FenceOutcome.Rejected(7, 9);
     assertThat(twoHolders(false, 7, 9, true, refused, "new", "stale").met()).isFalse();
     assertThat(twoHolders(true, 9, 7, true, new FenceOutcome.Rejected(9, 7), "new", "stale").met())
@@ -387,13 +387,13 @@ final class VerdictsTest {
   }
 
   @Test
-  void lostMinority_asExpected_isMet() {
+  void redlockServerLossExperiment_passesIfAMajorityKeepsTheLockAndAMinorityRefusesInTime() {
     assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met())
         .isTrue();
   }
 
   @Test
-  void lostMinority_lostOrSmallerTokenOrGrantedOrRefusedLate_isNotMet() {
+  void redlockServerLossExperiment_failsOnALostLockALowerTokenOrAMissingOrLateRefusal() {
     assertThat(Verdicts.redlockServerLoss(false, LeaseOutcome.RELEASED, 7, 9, 1000, 5000).met())
         .isFalse();
     assertThat(Verdicts.redlockServerLoss(true, LeaseOutcome.EXPIRED, 7, 9, 1000, 5000).met())
@@ -407,7 +407,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void free_moreLoadsThanAllowed_isNotMetAndMayBeOfALostLease() {
+  void customExperiment_twoLoadsInsteadOfOne_failsButIsAttributedToAPossibleProcessPause() {
     List<WorkerMessage.ReadResult> readResults =
         List.of(new WorkerMessage.ReadResult(1, 2, 7, 1, null));
     assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 0))
@@ -417,7 +417,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void free_callerWithoutAnswer_isMetOnlyIfToldWhenToRetry() {
+  void customExperiment_callerWithoutAValue_passesOnlyWithARetryLaterError() {
     List<WorkerMessage.ReadResult> readResults =
         List.of(new WorkerMessage.ReadResult(1, 2, 0, 0, "later"));
     assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 0).met()).isTrue();
@@ -426,7 +426,7 @@ final class VerdictsTest {
   }
 
   @Test
-  void freeLock_twoAtOnce_isNotMet() {
+  void customLockExperiment_twoConcurrentHolders_fails() {
     Load first = new Load(0, 1, 0, 0, 100, false);
     assertThat(Verdicts.customLock(List.of(first, new Load(1, 2, 100, 100, 200, false))).met())
         .isTrue();
@@ -436,7 +436,7 @@ final class VerdictsTest {
 
   @ParameterizedTest
   @CsvSource({"1,10,true,false", "2,10,false,true", "1,9,false,false", "2,9,false,false"})
-  void recipes_areJudgedByLoadsAndAnswers(
+  void handWrittenLockExperiments_expectOneLoadWithALongTtlMoreWithAShortTtlAndAllAnswered(
       int loads, int answered, boolean longLock, boolean shortLock) {
     assertThat(Verdicts.recipe(10, loads, answered).met()).isEqualTo(longLock);
     assertThat(Verdicts.recipeShortLock(10, loads, answered).met()).isEqualTo(shortLock);

@@ -20,27 +20,27 @@ final class WaitPercentilesTest {
   }
 
   @Test
-  void wait_forJustTheLoad_isTheRestOnly() {
+  void waitTime_excludesTheDurationOfTheAwaitedLoad() {
     assertThat(waitOf(0, 215_000, 7)).isEqualTo(new WaitPercentiles(15, 15, 15));
   }
 
   @Test
-  void wait_askedInMidLoad_isTheTimeAfterTheLoad() {
+  void waitTime_requestDuringTheLoad_countsOnlyTheTimeAfterTheLoad() {
     assertThat(waitOf(110_000, 213_000, 7)).isEqualTo(new WaitPercentiles(3, 3, 3));
   }
 
   @Test
-  void wait_valueOfAnotherLoad_isTheWholeTime() {
+  void waitTime_valueFromAnUnrecordedLoad_isTheWholeRequestDuration() {
     assertThat(waitOf(0, 215_000, 8)).isEqualTo(new WaitPercentiles(215, 215, 215));
   }
 
   @Test
-  void wait_noValue_isTheWholeTime() {
+  void waitTime_readThatReturnedNoValue_isTheWholeRequestDuration() {
     assertThat(waitOf(0, 40_000, 0)).isEqualTo(new WaitPercentiles(40, 40, 40));
   }
 
   @Test
-  void wait_askedAfterTheLoad_isTheWholeTime() {
+  void waitTime_requestAfterTheLoad_isTheFullLatency() {
     assertThat(waitOf(300_000, 302_000, 7)).isEqualTo(new WaitPercentiles(2, 2, 2));
   }
 
@@ -50,7 +50,7 @@ final class WaitPercentilesTest {
   }
 
   @Test
-  void percentiles_hundredAnswers_areByNearestRank() {
+  void waitsOfOneToAHundredMillis_giveMedian50P99Of99AndMax100() {
     List<WorkerMessage.ReadResult> readResults =
         IntStream.rangeClosed(1, 100)
             .mapToObj(i -> new WorkerMessage.ReadResult(0, i * 1000L, 0, 0, null))

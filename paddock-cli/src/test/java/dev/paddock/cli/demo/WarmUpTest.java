@@ -38,21 +38,21 @@ final class WarmUpTest {
     "paddock-stale,PADDOCK_FRESH",
     "paddock-failing,PADDOCK_FRESH"
   })
-  void of_oneExperiment_isItsKindOfReadingAndNoOther(String name, Strategy strategy) {
+  void warmUp_oneExperiment_usesOnlyItsReadStrategy(String name, Strategy strategy) {
     assertThat(WarmUp.of(named(name), LARGEST))
         .extracting(WarmUp::strategy)
         .containsExactly(strategy);
   }
 
   @Test
-  void of_experimentWithTwoKindsOfReading_isBoth() {
+  void warmUp_experimentWithTwoReadStrategies_usesBoth() {
     assertThat(WarmUp.of(named("paddock-invalidated"), LARGEST))
         .extracting(WarmUp::strategy)
         .containsExactlyInAnyOrder(Strategy.UNPROTECTED, Strategy.PADDOCK_FRESH);
   }
 
   @Test
-  void of_all_isEachKindOnce() {
+  void warmUp_allExperiments_usesEachReadStrategyOnce() {
     assertThat(WarmUp.of(Experiments.all(), LARGEST))
         .extracting(WarmUp::strategy)
         .containsExactlyInAnyOrder(
@@ -65,7 +65,7 @@ final class WarmUpTest {
   }
 
   @Test
-  void of_lock_neitherGrowsWithTheCallersNorGoesOnUntilAllHaveLoaded() {
+  void warmUp_lockExperiment_usesFewCallersAndAShortTimeout() {
     List<WarmUp> locks =
         Stream.of(SMALLEST, LARGEST)
             .map(settings -> WarmUp.of(named("token-release"), settings))
@@ -78,7 +78,7 @@ final class WarmUpTest {
   }
 
   @Test
-  void of_paddock_hasAllCallers() {
+  void warmUp_forAPaddockExperiment_usesTheFullCallerCountAndTheLongTimeout() {
     assertThat(WarmUp.of(named("paddock-wait"), LARGEST))
         .containsExactly(new WarmUp(Strategy.PADDOCK_FRESH, 200, WarmUp.LONG_TIMEOUT_MILLIS));
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 final class AclTest {
   @Test
-  void docs_listTheRulesOfEveryFeature() throws IOException {
+  void redisOperationsDoc_listsTheAclRulesThatEachFeatureNeeds() throws IOException {
     List<String> lines =
         Files.readString(Path.of("../docs/operations/redis.md"))
             .replace("\\|", "|")
@@ -40,7 +40,7 @@ final class AclTest {
   }
 
   @Test
-  void printAcl_withoutFeatures_coversASpringApplication() {
+  void printAcl_withNoFeatureOption_includesTheSpringOutboxAndLockRules() {
     Ran ran = Ran.run(new DoctorCommand(), "--print-acl", "--prefix=a:");
 
     assertThat(ran.out().strip().split(" ", -1))
@@ -50,7 +50,7 @@ final class AclTest {
 
   @ParameterizedTest
   @EnumSource(names = {"CLUSTER", "SENTINEL", "DATABASE", "CLIENT_NAME", "TOOLS"})
-  void printAcl_forATopologyOrTools_addsToTheDefaults(Feature feature) {
+  void printAcl_forATopologyOrTheCliTools_addsRulesToTheDefaults(Feature feature) {
     String defaults = Ran.run(new DoctorCommand(), "--print-acl", "--prefix=a:").out().strip();
     Ran ran =
         Ran.run(new DoctorCommand(), "--print-acl", "--prefix=a:", "--for=" + feature.option());

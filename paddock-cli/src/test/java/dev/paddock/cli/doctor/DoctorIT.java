@@ -58,7 +58,7 @@ final class DoctorIT {
   }
 
   @Test
-  void server_thatIsWell_isSaidToBe() {
+  void healthyServer_isReportedAsHealthy() {
     try (RedisServerProcess server = RedisServerProcess.start(WELL)) {
       Ran ran = doctorOf(server);
       assertThat(ran.out())
@@ -88,7 +88,7 @@ final class DoctorIT {
   }
 
   @Test
-  void server_withoutPersistenceAndBound_isAWarningForLeasesAndAllRightForACache() {
+  void allkeysLruWithoutPersistence_isHealthyForCachesButAFaultForLocks() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       Ran ran = doctorOf(server, "--for", "leases");
       assertThat(ran.out()).contains("warning  persistence", "a restart loses leases");
@@ -114,7 +114,7 @@ final class DoctorIT {
   }
 
   @Test
-  void keys_thatAreNotAsLeasesMakeThem_areNamed() {
+  void lockKeys_withoutTtlOrOfTheWrongType_areListed() {
     try (RedisServerProcess server = RedisServerProcess.start(WELL);
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       LeaseOptions minute = LeaseOptions.defaults().leaseTime(Duration.ofMinutes(1));
@@ -143,7 +143,7 @@ final class DoctorIT {
   }
 
   @Test
-  void server_thatIsGoneOrWantsAnotherPassword_isAFaultWithoutSecrets() {
+  void serverDownOrWrongPassword_isAFaultThatPrintsNoPassword() {
     try (RedisServerProcess server = RedisServerProcess.start("--requirepass", "geheim")) {
       String at = "127.0.0.1:" + server.port();
       Ran wrong = doctor("--redis", "redis://:falsch@" + at);
@@ -171,7 +171,7 @@ final class DoctorIT {
   }
 
   @Test
-  void replica_thatIsNamedLagsOrIsAlone_isFound() {
+  void doctor_reportsALaggingOrDisconnectedReplica_andAUriThatPointsAtAReplica() {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1, WELL)) {
       RedisServerProcess replica = servers.replicas().get(0);
       Ran well = doctorOf(servers.primary(), "--for", "cache");
@@ -219,7 +219,7 @@ final class DoctorIT {
   }
 
   @Test
-  void replica_withAnotherClock_isFound(@TempDir Path folder) {
+  void replica_withClockSkew_isReported(@TempDir Path folder) {
     List<String> command;
     ServerClocks clocks;
     try {
@@ -244,7 +244,7 @@ final class DoctorIT {
   }
 
   @Test
-  void redlock_isJudgedServerByServer() {
+  void redlock_checksEveryServer() {
     try (RedisServerProcess a = RedisServerProcess.start(WELL);
         RedisServerProcess b = RedisServerProcess.start(WELL);
         RedisServerProcess c = RedisServerProcess.start(WELL)) {
@@ -280,7 +280,7 @@ final class DoctorIT {
   }
 
   @Test
-  void sentinels_andTheirServers_areLookedAt() {
+  void sentinelDeployment_checksTheSentinelsAndTheirServers() {
     try (SentinelGroup group = SentinelGroup.start(WELL)) {
       await()
           .atMost(LIMIT)
@@ -328,7 +328,8 @@ final class DoctorIT {
   }
 
   @Test
-  void server_withTlsAndAUser_isReachedByAllCommands(@TempDir Path folder) throws Exception {
+  void doctorLeaseAndCacheCommands_connectOverTlsAsAnAclUser(@TempDir Path folder)
+      throws Exception {
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
     int port;
     try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -357,7 +358,7 @@ final class DoctorIT {
   }
 
   @Test
-  void cluster_isLookedAtNodeByNode() {
+  void cluster_checksEveryNode() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       Ran ran = doctor("--redis", cluster.uri(), "--for", "cache", "--pings", "20");
       assertThat(ran.out()).contains("16384 slots are served by 3 masters").doesNotContain("FAULT");
@@ -404,7 +405,8 @@ final class DoctorIT {
   }
 
   @Test
-  void cluster_ofOneNodeThatKnowsNoHostOfItsOwn_isReachedByAllCommands() throws Exception {
+  void doctorLeaseAndCacheCommands_connectToASingleNodeClusterThatAnnouncesNoHost()
+      throws Exception {
     String bus;
     try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       bus = Integer.toString(probe.getLocalPort());

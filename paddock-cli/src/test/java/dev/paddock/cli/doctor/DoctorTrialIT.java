@@ -60,7 +60,7 @@ final class DoctorTrialIT {
   }
 
   @Test
-  void printedAcl_passesEveryTrialAndNothingIsLeft() {
+  void userWithThePrintedAcl_passesEveryCheck_andNoKeysRemain() {
     SERVER.console().command("FLUSHALL");
     Ran ran = doctor(user(SERVER, "tools", acl -> acl));
 
@@ -77,7 +77,7 @@ final class DoctorTrialIT {
   }
 
   @Test
-  void springWithNearCache_checksClientTracking() {
+  void doctorForSpringWithNearCache_userLacksClientTracking_warnsThatNoNearCacheIsUsed() {
     String features = "spring,near-cache";
     String restricted =
         user(
@@ -95,7 +95,7 @@ final class DoctorTrialIT {
 
   @Test
   @Tag("ci")
-  void existingFencingCounters_areKept() {
+  void lockCheck_keepsExistingFencingTokenCounters() {
     SERVER.console().command("FLUSHALL");
     Set<String> counters =
         IntStream.range(0, 50_000)
@@ -118,7 +118,7 @@ final class DoctorTrialIT {
         "&pdk:changes:shop:* ~pdk:tag:shop:*"
       })
   @Tag("ci")
-  void missingRules_areNamedInAFault(String rules) {
+  void userLackingAclRules_doctorListsThemAsAFaultAndExitsWithTwo(String rules) {
     List<String> missing = List.of(rules.split(" ", -1));
     Ran ran =
         doctor(
@@ -138,7 +138,8 @@ final class DoctorTrialIT {
   @ParameterizedTest
   @CsvSource({"cache,1", "near-cache,2"})
   @Tag("ci")
-  void noSubscriptions_areAFaultOnlyWhereValuesGoStale(String feature, int exitCode) {
+  void subscribeDenied_isAFaultOnlyForFeaturesThatWouldServeStaleValues(
+      String feature, int exitCode) {
     Ran ran = doctor(user(SERVER, "tools", acl -> acl + " -subscribe"), "--for=" + feature);
 
     assertThat(ran.out()).contains("needs +subscribe");
@@ -158,7 +159,7 @@ final class DoctorTrialIT {
 
   @Test
   @Tag("ci")
-  void unreachableServer_forSpring_saysThatAdoptedCachesFail() {
+  void unreachableServer_forSpring_warnsThatSpringCacheCallsFail() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.kill();
       Ran ran = doctor(server.uri(), "--for=spring", "--json");
@@ -170,7 +171,7 @@ final class DoctorTrialIT {
 
   @Test
   @Tag("ci")
-  void fullServer_failsTheFillAndTheLease() {
+  void redisOutOfMemory_failsTheCacheWriteAndLockChecks() {
     try (RedisServerProcess full = RedisServerProcess.start("--maxmemory", "1")) {
       assertThat(doctor(full.uri()).out()).contains("FAULT    fill", "FAULT    lease");
     }
@@ -191,7 +192,7 @@ final class DoctorTrialIT {
 
   @Test
   @Tag("ci")
-  void cluster_isCheckedOnEveryNode() {
+  void aclRuleMissingOnOneClusterNode_isReportedByDoctor() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       List<String> uris =
           cluster.nodes().stream().map(node -> user(node, "tags,leases", acl -> acl)).toList();
@@ -207,7 +208,8 @@ final class DoctorTrialIT {
   @ParameterizedTest
   @EnumSource(names = {"REDIS_8", "VALKEY_8"})
   @Tag("full")
-  void otherServers_acceptTheAclAndRevealMissingRules(ServerRelease release) {
+  void onEachServerRelease_doctorPassesWithThePrintedAclAndNamesRemovedRules(
+      ServerRelease release) {
     try (RedisServerProcess server = release.start()) {
       assertThat(doctor(user(server, "tools", acl -> acl)).out())
           .contains("OK       lease")
@@ -225,7 +227,7 @@ final class DoctorTrialIT {
 
   @Test
   @Tag("ci")
-  void integerTimeAndAnOldVersionNumber_areAccepted() throws IOException {
+  void serverReportingVersion6AndTimeAsIntegers_isReportedAsHealthy() throws IOException {
     try (CloudRedisProxy endpoint = new CloudRedisProxy(SERVER.port())) {
       endpoint.reportTimeAsIntegers();
       endpoint.fakeRedisVersion("6.0");

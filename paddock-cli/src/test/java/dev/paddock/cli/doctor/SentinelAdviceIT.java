@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class SentinelAdviceIT {
   @Test
-  void sentinelThatWantsAPassword_leadsToThePrimarysAddress() {
+  void sentinelRequiringAPassword_advisesUsingThePrimarysAddress() {
     // The handshake already fails, so a plain server can stand in for the Sentinel.
     try (RedisServerProcess sentinel = RedisServerProcess.start("--requirepass", "s3cret")) {
       String uri = "redis-sentinel://:s3cret@127.0.0.1:" + sentinel.port() + "#main";

@@ -55,7 +55,7 @@ final class ServerChecksTest {
 
   @ParameterizedTest
   @CsvSource({"6.2.0,OK", "7.0.15,OK", "8.0.2,OK", "6.0.16,OK", "5.0.7,WARNING", "unknown,WARNING"})
-  void version_isJudgedAsTheStoresDo(String version, Level level) {
+  void redisVersion_belowSixOrUnknown_isAWarning(String version, Level level) {
     assertThat(only(checks -> checks.checkVersion(info("redis_version", version))).level())
         .isEqualTo(level);
   }
@@ -69,7 +69,8 @@ final class ServerChecksTest {
     "online,10,0,FAULT",
     "wait_bgsave,0,0,FAULT"
   })
-  void replica_isJudgedByStateAndLag(String state, long seconds, long behind, Level level) {
+  void replica_slightlyLaggingIsAWarning_andTenSecondsBehindOrNotOnlineIsAFault(
+      String state, long seconds, long behind, Level level) {
     ServerInfo primary =
         info(
             "master_repl_offset",
@@ -96,7 +97,8 @@ final class ServerChecksTest {
     "1500000,100,FAULT",
     "1500000,300000,WARNING"
   })
-  void clocks_thatDiffer_areJudgedByWhatIsSure(long apart, long uncertain, Level level) {
+  void clockSkew_netOfMeasurementError_warnsAbove100MillisAndIsAFaultAboveOneSecond(
+      long apart, long uncertain, Level level) {
     List<ServerInfo> nodes =
         List.of(
             clock("a:1", reading(0, uncertain), null),
@@ -107,7 +109,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void clocks_ofARedlockThatDiffer_areNoFault() {
+  void clockSkew_betweenRedlockServers_isOnlyAWarning() {
     List<ServerInfo> nodes =
         List.of(clock("a:1", reading(0, 10), null), clock("b:1", reading(60_000_000, 10), null));
     List<Finding> findings = all(false, true, true, checks -> checks.checkClocks(nodes));
@@ -124,8 +126,7 @@ final class ServerChecksTest {
     "991000,100,OK",
     "988000,100,FAULT"
   })
-  void clock_thatRunsAtAnotherRate_isAFaultBeyondOnePerCent(
-      long micros, long uncertain, Level level) {
+  void clockDrift_aboveOnePercent_isAFault(long micros, long uncertain, Level level) {
     // Advance the server's clock by the given microseconds during one second on this host.
     ServerInfo node =
         clock(
@@ -138,7 +139,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void latency_isJudgedByTheNinetyNinthPercentile() {
+  void pingP99_of10MillisIsOk_of60MillisIsAWarning_andOverASecondIsAFault() {
     List<Long> pings = new ArrayList<>();
     for (int i = 1; i <= 100; i++) {
       pings.add(i * 100_000L);
@@ -162,7 +163,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void disk_thatFailsAndMemoryThatIsFull_areSaid() {
+  void failedSnapshotAndNearlyFullMemory_areReported() {
     assertThat(
             all(
                 true,
@@ -188,7 +189,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void redlockServer_inAClusterOrWithReplicas_isSaid() {
+  void redlockServer_inAClusterOrWithReplicas_isReported() {
     assertThat(
             all(
                 false,
@@ -208,7 +209,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void slots_withoutAMaster_areNamed() {
+  void clusterSlotsWithoutAMaster_areListedAsRangesWithTheFixCommand() {
     BitSet missing = new BitSet();
     missing.set(7);
     missing.set(100, 201);
@@ -221,7 +222,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void snapshots_thatCantBeAskedFor_areNotSaidToBeNone() {
+  void snapshotConfigUnreadable_isReportedAsNotChecked() {
     Finding finding =
         all(true, false, false, checks -> checks.checkPersistence(info("aof_enabled", "0"))).get(0);
     assertThat(finding.level()).isEqualTo(Level.WARNING);
@@ -229,7 +230,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void findings_ofSeveralServers_areSaidOnceWhereTheyAreTheSame() {
+  void identicalFindings_onSeveralServers_areReportedOnce() {
     Map<String, List<Finding>> sections =
         DoctorCommand.groupByServer(
             List.of(
@@ -246,7 +247,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void server_thatLoadsItsData_isAFault() {
+  void serverStillLoadingItsDataset_isAFault() {
     assertThat(
             all(
                 true,
@@ -270,7 +271,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void lruCache_isReportedAsARiskToLocksOnly() {
+  void allkeysLruAndNoAof_areReportedWithTheNoteThatOnlyLocksAreAtRisk() {
     ServerInfo server =
         info("maxmemory", "1000", "maxmemory_policy", "allkeys-lru", "aof_enabled", "0");
     List<Finding> findings =
@@ -286,7 +287,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void manyScripts_areAWarning() {
+  void tooManyCachedScripts_areAWarning() {
     ServerInfo node =
         new ServerInfo(
             "a:1", Map.of("number_of_cached_scripts", "501"), Map.of(), null, null, List.of(), 3L);
@@ -294,7 +295,7 @@ final class ServerChecksTest {
   }
 
   @Test
-  void mode_isReadFromRedisAndValkey() {
+  void serverMode_isReadFromRedisAndValkeyInfo() {
     assertThat(ServerInfo.mode(Map.of("redis_mode", "sentinel"))).isEqualTo("sentinel");
     assertThat(ServerInfo.mode(Map.of("server_mode", "sentinel"))).isEqualTo("sentinel");
   }

@@ -216,14 +216,14 @@ final class LabPageIT {
   }
 
   @Test
-  void page_ofAKilledLoader_showsItsEvents() throws Exception {
-    page_eachExperiment_showsWhatTheEngineTold("paddock-killed", "standalone");
+  void page_killedLoaderExperiment_showsItsEvents() throws Exception {
+    page_eachExperiment_showsTheEventsOfItsRun("paddock-killed", "standalone");
   }
 
   @Tag("full")
   @ParameterizedTest
   @MethodSource("experiments")
-  void page_eachExperiment_showsWhatTheEngineTold(String experiment, String topology)
+  void page_eachExperiment_showsTheEventsOfItsRun(String experiment, String topology)
       throws Exception {
     Run run = runA("a=" + experiment + "&ta=" + topology + SMALL);
 
@@ -276,7 +276,7 @@ final class LabPageIT {
         "sa=paddock&wa=stale&fa=pause",
         "sa=paddock&wa=give-up"
       })
-  void page_runOfOnesOwnChoice_showsWhatTheEngineTold(String choice) throws Exception {
+  void page_customExperiment_showsTheEventsOfItsRun(String choice) throws Exception {
     Run run = runA("a=free&" + choice + SMALL);
 
     assertThat(run.plan().experiment()).isEqualTo("free");
@@ -288,7 +288,8 @@ final class LabPageIT {
   @Tag("full")
   @ParameterizedTest
   @MethodSource("experiments")
-  void page_beforeARun_saysWhatItWillShow(String experiment, String topology) throws Exception {
+  void page_beforeARun_showsAPreviewOfTheExperiment(String experiment, String topology)
+      throws Exception {
     browser.open(server.uri() + "#a=" + experiment + "&ta=" + topology);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
 
@@ -303,7 +304,8 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void page_sameScales_holdForTheQueriesToTheSourceToo() throws Exception {
+  void sameScalesCheckbox_givesBothRunsDatabaseQueryChartsEqualAxesUntilUnchecked()
+      throws Exception {
     browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=unprotected&b=paddock-wait&pb=2&cb=10" + SMALL + "&run=1");
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
@@ -319,7 +321,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void toolPicture_showsWhatTheToolsPrintInTheirColours() throws Exception {
+  void terminalScreenshot_showsTheCliOutputInColor() throws Exception {
     browser.open(TerminalScreenshot.page());
 
     assertThat(text("pre"))
@@ -330,7 +332,8 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void page_stoppedWhileTheFirstRuns_saysSoOnBothSides() throws Exception {
+  void stopButton_duringTheFirstOfTwoRuns_labelsTheFirstStoppedAndTheSecondNotRun()
+      throws Exception {
     browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=redlock&b=paddock-wait" + SMALL);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
@@ -351,7 +354,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void page_labEndsInMidRun_saysSo() throws Exception {
+  void page_serverStopsDuringARun_showsThatTheRunEnded() throws Exception {
     try (LabServer ending = new LabServer(0)) {
       browser.open(ending.uri() + "#a=redlock&run=1");
       browser.awaitTrue("(paddockLab.counts('a')?.leases ?? 0) > 0", LIMIT);
@@ -363,7 +366,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void page_refusedPlan_saysWhy() throws Exception {
+  void page_invalidRunSettings_showsTheReason() throws Exception {
     browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
@@ -377,7 +380,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void page_narrow_doesNotScrollSidewaysAndKeysGoFromSignToSign() throws Exception {
+  void page_narrowViewport_doesNotScrollSidewaysAndSupportsKeyboardNavigation() throws Exception {
     Run run = runA("a=paddock-wait" + SMALL);
     browser.setViewport(390, 844, 2, true);
     browser.awaitTrue("document.querySelector('#side-a .lanes canvas').clientWidth <= 390", LIMIT);
@@ -404,7 +407,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void savedFile_opensAloneWithTheSameRun(@TempDir Path folder) throws Exception {
+  void exportedHtml_opensStandaloneAndShowsTheSameRun(@TempDir Path folder) throws Exception {
     Run run = runA("a=paddock-invalidated" + SMALL);
     Object counts = browser.evaluate("paddockLab.counts('a')");
     String html = (String) browser.evaluate("paddockLab.exportHtml()");
@@ -440,7 +443,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void link_withSettings_fillsTheFormAndComesBackTheSame() throws Exception {
+  void link_withSettings_fillsTheFormAndKeepsTheUrl() throws Exception {
     String settings =
         "a=free&pa=3&ca=20&la=400&ea=700&sa=lock&ra=del&fa=kill&b=paddock-stale&cb=10";
     browser.open(server.uri() + "#" + settings);
@@ -457,7 +460,7 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void link_withWhatIsNotThere_saysSoAndWhatIsTakenInstead() throws Exception {
+  void link_withInvalidSettings_showsANoteAndUsesDefaults() throws Exception {
     browser.open(server.uri() + "#a=nosuch&b=%%");
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
     assertThat(text("#note"))

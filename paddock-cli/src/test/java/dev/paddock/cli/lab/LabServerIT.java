@@ -110,7 +110,7 @@ final class LabServerIT {
   }
 
   @Test
-  void host_ofAnotherName_isRefused() throws Exception {
+  void request_withAForeignHostOrOriginHeader_isRejected() throws Exception {
     try (LabServer server = new LabServer(0)) {
       String path = URI.create(server.uri()).getPath();
       String own = "127.0.0.1:" + server.port();
@@ -128,7 +128,7 @@ final class LabServerIT {
   }
 
   @Test
-  void answers_allowNothingFromElsewhere() throws Exception {
+  void responses_carryRestrictiveSecurityHeaders() throws Exception {
     try (LabServer server = new LabServer(0)) {
       for (String uri : List.of(server.uri(), "http://127.0.0.1:" + server.port() + "/")) {
         HttpResponse<String> response = get(uri);
@@ -148,7 +148,7 @@ final class LabServerIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "{", "[]", "{\"experiment\":\"paddock-wait\"}"})
-  void plan_thatCannotBeRead_isRefused(String plan) throws Exception {
+  void runRequest_malformedJson_isRejected(String plan) throws Exception {
     try (LabServer server = new LabServer(0)) {
       HttpResponse<String> response = post(server.uri() + "api/runs", plan);
       assertThat(response.statusCode()).isEqualTo(400);
@@ -157,7 +157,7 @@ final class LabServerIT {
   }
 
   @Test
-  void plan_thatCannotBe_isRefusedWithTheReason() throws Exception {
+  void runRequest_invalidOrTooLarge_isRejectedWithTheReason() throws Exception {
     try (LabServer server = new LabServer(0)) {
       String plan =
           Json.write(
@@ -171,7 +171,7 @@ final class LabServerIT {
   }
 
   @Test
-  void lab_terminatedInMidRun_saysSoToThePageAndLeavesNoProcess(@TempDir Path folder)
+  void server_terminatedDuringARun_notifiesThePageAndLeavesNoProcess(@TempDir Path folder)
       throws Exception {
     List<String> command =
         List.of(

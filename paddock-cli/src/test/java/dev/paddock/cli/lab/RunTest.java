@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class RunTest {
   @Test
-  void run_thatIsStopped_endsAtOnceAndTakesNoVerdict() {
+  void cancelledRun_endsImmediatelyAndIgnoresLaterResults() {
     Run run =
         new Run(
             "1",

@@ -56,7 +56,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void lease_onOneServer_isShownListedAndReleasedByItsOwnerAlone() throws Exception {
+  void lease_onOneServer_isShownListedAndReleasedOnlyWithItsOwnerId() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri());
         LeaseLock second = LeaseLock.connect(server.uri())) {
@@ -106,7 +106,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void redisCli_withTheCommandsOfTheManual_readsTheKeyThatShowPrints() throws Exception {
+  void documentedRedisCliCommands_readTheKeyThatShowPrints() throws Exception {
     assumeTrue(shell("command -v redis-cli || true").size() == 1, "no redis-cli on the PATH");
     String page = Files.readString(Path.of("../docs/operations/troubleshooting.md"));
     int from = page.indexOf("redis-cli --scan");
@@ -134,7 +134,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void release_byForce_asksUnlessToldNotTo() {
+  void forcedRelease_requiresConfirmationOrTheYesOption() {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       String at = "--redis=" + server.uri();
@@ -163,7 +163,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void lease_withTwoHoldersAfterAFailover_isShownWithBoth() {
+  void show_lockHeldOnBothOldAndNewPrimary_printsTwoHoldersAndBothFencingTokens() {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(1)) {
       RedisServerProcess old = servers.primary();
       RedisServerProcess promoted = servers.replicas().get(0);
@@ -184,7 +184,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void lease_onARedlock_isShownServerByServerWithTheVerdict() {
+  void show_redlock_printsEachServerAndTheOverallState() {
     try (RedisServerProcess a = RedisServerProcess.start();
         RedisServerProcess b = RedisServerProcess.start();
         RedisServerProcess c = RedisServerProcess.start()) {
@@ -223,7 +223,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void lease_onACluster_isFoundOnItsMaster() {
+  void showAndList_onARedisCluster_findEveryHeldLock() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
         LeaseLock lock = LeaseLock.connect(cluster.uri())) {
       for (String name : List.of("one", "two", "three", "four")) {
@@ -236,7 +236,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void watch_forSomeTime_printsWhatChanges() throws Exception {
+  void watch_printsAcquisitionsAndReleases() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       CompletableFuture<Ran> watching =
@@ -259,7 +259,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void server_thatIsGone_isSaid() {
+  void redisDown_isReportedAsUnreachable() {
     String uri;
     try (RedisServerProcess server = RedisServerProcess.start()) {
       uri = server.uri();
@@ -271,7 +271,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void show_atAReplicaOrBesideADeadPrimary_saysSoAndWhatIsKnown() {
+  void show_onAReplicaOrWithAnUnreachableOldPrimary_warns() {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       String at = "--redis=" + server.uri();
@@ -309,7 +309,7 @@ final class LeaseToolIT {
   }
 
   @Test
-  void redlock_bootstrappedThenGivenANewServer_keepsTokensInOrder() {
+  void redlockBootstrapCommand_afterReplacingAServer_keepsFencingTokensIncreasing() {
     try (RedisServerProcess a = RedisServerProcess.start();
         RedisServerProcess b = RedisServerProcess.start();
         RedisServerProcess c = RedisServerProcess.start();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class AdminCommandsIT {
   @Test
-  void command_onAConnectionThatWasCut_isRunOnANewOne() {
+  void command_afterTheConnectionWasKilled_reconnects() {
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisCommands other = server.connect()) {
       assertThat(AdminCommands.commandAsText(server, "PING")).isEqualTo("PONG");

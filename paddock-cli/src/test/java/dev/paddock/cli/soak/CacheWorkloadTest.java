@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a worker tells the checks. */
 final class CacheWorkloadTest {
   @Test
-  void grant_ofTheDegradedLoadOnly_isACauseOfALoadWithoutLease(@TempDir Path folder)
-      throws IOException {
+  void leaseEvent_isReportedAsUnprotectedOnlyForTheExtraLoadOfAWaiterThatGaveUp(
+      @TempDir Path folder) throws IOException {
     List<WorkerMessage> message = new ArrayList<>();
     CacheWorkload stampede =
         new CacheWorkload(

@@ -37,7 +37,7 @@ final class ChecksTest {
   }
 
   @Test
-  void freshness_readThatBeganBefore_orIsNewEnough_isInOrder() {
+  void freshness_readBeforeTheInvalidationOrOfANewValue_isNoViolation() {
     assertThat(FreshnessCheck.check(read(119, 6), TO_SEVEN, List.of())).isEmpty();
     assertThat(FreshnessCheck.check(read(121, 7), TO_SEVEN, List.of())).isEmpty();
     assertThat(FreshnessCheck.check(read(121, 8), TO_SEVEN, List.of())).isEmpty();
@@ -45,7 +45,7 @@ final class ChecksTest {
   }
 
   @Test
-  void freshness_serverMayHaveForgotten_isNotJudged() {
+  void freshness_readAfterPossibleRedisDataLoss_isNotChecked() {
     assertThat(
             FreshnessCheck.check(read(500, 6), TO_SEVEN, List.of(new Interval(ms(200), ms(300)))))
         .isEmpty();
@@ -55,7 +55,7 @@ final class ChecksTest {
   }
 
   @Test
-  void wait_beyondItsCap_isAViolationUnlessTheProcessStoodStill() {
+  void callExceedingTheTimeLimit_isAViolationUnlessTheProcessStalled() {
     long cap = Parameters.MAX_CALL_TIME.toMillis();
 
     assertThat(WaitCheck.check("0", 1, 0, ms(cap), List.of())).isNull();
@@ -67,7 +67,7 @@ final class ChecksTest {
   }
 
   @Test
-  void anchor_missedAfterItWasStored_isAViolationUnlessServersMayHaveForgotten() {
+  void canaryKey_missingAfterAPut_isAViolationUnlessRedisMayHaveLostData() {
     List<Interval> puts = List.of(new Interval(ms(0), ms(10)));
     List<Interval> misses = List.of(new Interval(ms(1000), ms(1001)));
 
@@ -79,7 +79,7 @@ final class ChecksTest {
   }
 
   @Test
-  void register_twoUpdatesToTheSameNumber_areOneThatWasLost() {
+  void counter_twoUpdatesToTheSameValue_countAsOneLostUpdate() {
     List<RegisterCheck.Update> updates =
         List.of(
             new RegisterCheck.Update(10, 1, 1),
@@ -94,7 +94,7 @@ final class ChecksTest {
   }
 
   @Test
-  void register_thatFellBack_hasLostWhatCameBefore() {
+  void counter_finalValueBelowTheLastUpdate_countsAsALostUpdate() {
     List<RegisterCheck.Update> updates =
         List.of(new RegisterCheck.Update(10, 1, 1), new RegisterCheck.Update(11, 2, 2));
 
@@ -105,7 +105,7 @@ final class ChecksTest {
   }
 
   @Test
-  void register_updatesOfUnknownOutcome_hideNone() {
+  void counter_unacknowledgedUpdate_doesNotHideALostUpdate() {
     // The unacknowledged update to 2 must not hide the loss of another update.
     List<RegisterCheck.Update> updates =
         List.of(

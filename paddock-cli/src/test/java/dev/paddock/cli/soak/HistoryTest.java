@@ -55,7 +55,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_ofAQuietHistory_findsNothing() {
+  void check_correctHistory_findsNoViolation() {
     load("0.0", 1, 0);
     history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
     history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
@@ -72,7 +72,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_anOldValueFromTheStore_isFound() {
+  void check_invalidatedValueReadFromRedis_isAViolation() {
     invalidatedBefore400();
     read(400, 1, true);
 
@@ -80,7 +80,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_anOldValueThatTheProcessHadKeptInAnOutage_isPassedOver() {
+  void check_staleFallbackServedDuringAnOutage_isNoViolation() {
     invalidatedBefore400();
     history.record("0.0", new WorkerMessage.OutageServed(1, ms(400)));
     read(400, 1, true);
@@ -89,7 +89,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_anOldValueBesideAnotherThatWasKeptInAnOutage_isFound() {
+  void check_staleRead_isAViolationIfOutageFallbacksWereOnlyForOtherKeysWorkersOrTimes() {
     invalidatedBefore400();
     history.record("0.0", new WorkerMessage.OutageServed(1, ms(395)));
     history.record("0.0", new WorkerMessage.OutageServed(2, ms(400)));
@@ -101,7 +101,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_twoLoadsAfterOneInvalidation_areFound() {
+  void check_twoLoadsAfterOneInvalidation_isAViolation() {
     load("0.0", 1, 0);
     history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
     history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
@@ -112,7 +112,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_aViolationOnAKey_showsWhatHappenedToIt() {
+  void violation_listsTheNearbyEventsOfItsKey() {
     load("0.0", 1, 0);
     history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
     history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
@@ -134,7 +134,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_aReadOfSomethingOld_showsTheInvalidationAndOtherReads() {
+  void staleReadViolation_listsTheInvalidationAndOtherReads() {
     history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
     history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(402), true));
     read(500, 2, true);
@@ -152,7 +152,7 @@ final class HistoryTest {
   }
 
   @Test
-  void recent_ofAMomentWithMuchAroundIt_keepsTheLast() {
+  void eventExcerpt_tooManyNearbyEvents_keepsTheLatest() {
     EventExcerpt recent = new EventExcerpt(ms(10_000));
     for (int i = 0; i < 100; i++) {
       recent.add(ms(9_000 + 20 * i), "event " + i);
@@ -168,7 +168,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_twoLoadsAfterAnInvalidationThatMayHaveHappenedTwice_areRight() {
+  void check_twoLoadsAfterAnUnacknowledgedInvalidation_isNoViolation() {
     load("0.0", 1, 0);
     history.record("0.0", new WorkerMessage.Invalidating(1, 2, ms(400)));
     history.record("0.0", new WorkerMessage.Invalidated(1, 2, ms(400), ms(900), false));
@@ -179,7 +179,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_stampede_isFound() {
+  void check_concurrentLoadsOfOneKey_isAViolation() {
     load("0.0", 1, 0);
     load("1.1", 1, 50);
 
@@ -187,7 +187,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_loadWithoutALease_isFoundUnlessTheWorkerToldALostLease() {
+  void check_loadWithoutALease_isAViolationUnlessTheWorkerReportedALostLease() {
     history.record("0.0", new WorkerMessage.LeaseLost(1, ms(10)));
     for (String worker : List.of("0.0", "1.1")) {
       history.record(worker, new WorkerMessage.LoadBegan(1, 1, ms(20), false));
@@ -200,7 +200,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_oldValueOfTheStore_isFoundAndOneOfALoadWithoutLeaseIsCounted() {
+  void check_invalidatedValue_isAViolationIfReadFromRedisButOtherwiseNotJudged() {
     history.record("1.1", new WorkerMessage.Invalidated(1, 3, ms(10), ms(20), true));
     read(30, 2, true);
     read(40, 2, false);
@@ -211,7 +211,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_invalidationThatThrew_provesNothing() {
+  void check_oldValueAfterAFailedInvalidation_isNoViolation() {
     history.record("1.1", new WorkerMessage.Invalidated(1, 3, ms(10), ms(20), false));
     read(30, 2, true);
 
@@ -219,7 +219,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_longWait_isFoundUnlessTheWorkerStoodStill() {
+  void check_longWait_isAViolationUnlessTheWorkerStalled() {
     long cap = Parameters.MAX_CALL_TIME.toMillis();
     history.record(
         "0.0",
@@ -235,7 +235,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_oddEndsOfCallsAndWorkers_areFound() {
+  void check_unexpectedErrorsAndWorkerExits_areViolations() {
     history.record("0.0", new WorkerMessage.UnexpectedResult(1, 1, 2, "StoreException"));
     history.record("0.0", new WorkerMessage.Unreadable(3, "foreign bytes"));
     history.record("0.0", new WorkerMessage.Failed("it exited unexpectedly"));
@@ -244,7 +244,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_anchorThatWasMissed_isFound() {
+  void check_keyMissingAfterAnAcknowledgedPut_isAViolation() {
     history.record("0.0", new WorkerMessage.CanaryPut(ms(0), ms(1), true));
     history.record("1.1", new WorkerMessage.CanaryMissed(ms(50), ms(51)));
 
@@ -252,7 +252,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_anchorAfterAPutThatFailed_isNotMissed() {
+  void check_missingCanaryKeyAfterAFailedPut_isNoViolation() {
     history.record("0.0", new WorkerMessage.CanaryPut(ms(0), ms(1), true));
     history.record("1.1", new WorkerMessage.CanaryPut(ms(10), ms(20), false));
     history.record("0.0", new WorkerMessage.CanaryMissed(ms(50), ms(51)));
@@ -261,7 +261,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_lostUpdates_areViolationsOfTheFencedTwinOnly() {
+  void check_lostUpdates_areViolationsOnlyForTheFencedCounter() {
     for (boolean fenced : new boolean[] {true, false}) {
       for (long token : new long[] {7, 8}) {
         history.record(
@@ -278,7 +278,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_whatHasToGoOnAfterTheLastFault_isFoundIfItDoesNot() {
+  void check_noProgressAfterTheLastFault_isAViolation() {
     read(150, 1, true);
     read(50, 1, true);
     history.record(
@@ -300,7 +300,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_whatWasSaidAfterTheEnd_doesNotCount() {
+  void check_eventsAfterTheEndOfTheRun_areIgnored() {
     load("0.0", 1, 0);
     load("1.1", 1, 50);
     history.ignoreAfter(ms(40));
@@ -309,7 +309,7 @@ final class HistoryTest {
   }
 
   @Test
-  void judge_whileServersForget_isPassedOver() {
+  void check_duplicateLoadWhileRedisMayHaveLostData_isNoViolation() {
     History.OpenPeriod time = history.startDataLoss(ms(30));
     load("0.0", 1, 0);
     load("1.1", 1, 50);

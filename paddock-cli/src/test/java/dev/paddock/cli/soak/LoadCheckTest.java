@@ -38,12 +38,12 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_loadAfterTheValueEnded_isInOrder() {
+  void check_loadAfterTheValueExpired_isNoViolation() {
     assertThat(check(stored("0", 0), stored("1", 200 + TTL), stored("0", 400 + 2 * TTL))).isEmpty();
   }
 
   @Test
-  void judge_twoLoadsAtOnce_isAViolation() {
+  void check_twoConcurrentLoads_isAViolation() {
     List<Violation> found = check(stored("0", 0), stored("1", 50));
 
     assertThat(found).hasSize(1);
@@ -52,12 +52,12 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_loadWhileTheValueIsFresh_isAViolation() {
+  void check_loadWhileTheValueIsFresh_isAViolation() {
     assertThat(check(stored("0", 0), stored("1", TTL / 2))).hasSize(1);
   }
 
   @Test
-  void judge_oneReasonForTwoLoads_isAViolationOfTheSecond() {
+  void check_twoLoadsForOneInvalidation_flagsTheSecond() {
     List<LoadCheck.Reason> once = List.of(new LoadCheck.Reason("invalidated", ms(300), ms(310)));
 
     assertThat(
@@ -72,7 +72,7 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_reasonFromBeforeTheLoadBefore_doesNotCount() {
+  void check_invalidationBeforeThePreviousLoad_doesNotJustifyAnotherLoad() {
     List<LoadCheck.Reason> early = List.of(new LoadCheck.Reason("invalidated", ms(100), ms(110)));
 
     assertThat(
@@ -82,7 +82,7 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_loadAfterALostLease_isInOrder() {
+  void check_loadAfterALostLease_isNoViolation() {
     LoadCheck.Load lost = stored("0", 0);
     lost.leaseLostNanos = ms(2000);
     lost.endNanos = ms(2100);
@@ -93,7 +93,7 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_loadAfterOneThatCameToNothing_isInOrder() {
+  void check_loadAfterAFailedKilledOrDiscardedLoad_isNoViolation() {
     LoadCheck.Load failed = load("0", 0, true, null);
     failed.failed = true;
     LoadCheck.Load killed = new LoadCheck.Load("1", 1, ms(500), true);
@@ -104,7 +104,7 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_loadWithoutALease_takesACauseThatWasTold() {
+  void check_loadWithoutALease_isAViolationUnlessItsWorkerReportedWhyItHadNone() {
     LoadCheck.Load unleased = load("1", 50, false, null);
 
     assertThat(
@@ -123,7 +123,7 @@ final class LoadCheckTest {
   }
 
   @Test
-  void judge_whileServersMayForget_passesOver() {
+  void check_loadsDuringPossibleRedisDataLoss_areSkipped() {
     LoadCheck.Outcome outcome =
         LoadCheck.check(
             List.of(stored("0", 0), stored("1", 50), stored("2", 5000), stored("0", 5010)),

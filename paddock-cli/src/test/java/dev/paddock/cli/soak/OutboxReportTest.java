@@ -19,7 +19,7 @@ final class OutboxReportTest {
     "10000,0,0,900,false",
     "10000,0,4,,false"
   })
-  void passed_needsEnoughUpdatesATimelyRepairAndAStaleControl(
+  void report_passesOnlyIfTheOutboxFixesStaleKeysInTimeAndTheRunWithoutItLeavesSome(
       long updates, int stale, int control, Long cleanAfter, boolean passed) {
     OutboxReport report =
         OutboxReport.of(

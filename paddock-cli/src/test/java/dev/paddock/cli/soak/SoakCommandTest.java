@@ -34,7 +34,7 @@ final class SoakCommandTest {
   }
 
   @Test
-  void settings_allOptions_areTaken() {
+  void settings_allOptions_areApplied() {
     assertThat(
             parsed(
                     "--minutes=30s",
@@ -63,14 +63,14 @@ final class SoakCommandTest {
         "--minutes 0.1 --seed 3 --workload stampede",
         "--minutes 2.25 --seed 3 --workload register"
       })
-  void command_ofSettings_hasAllOptionsThatRepeatThem(String options) {
+  void printedCommand_includesEveryOptionNeededToRepeatTheRun(String options) {
     Soak.Settings settings = parsed(options.split(" ", -1)).settings();
 
     assertThat(settings.command()).isEqualTo("./paddock soak " + options);
   }
 
   @Test
-  void settings_stampede_isLeftToServersThatKeepValues() {
+  void settings_stampedeWorkload_skipsRedlock() {
     assertThat(parsed("--workload=stampede").settings().topologies())
         .containsExactly(Topology.SINGLE, Topology.CLUSTER);
   }
@@ -103,7 +103,7 @@ final class SoakCommandTest {
   }
 
   @Test
-  void settings_valuesOnRedlock_areRefused() {
+  void settings_cacheWorkloadOnRedlock_isRejected() {
     SoakCommand command = parsed("--topology=redlock", "--workload=stampede");
 
     assertThatThrownBy(command::settings)

@@ -65,7 +65,7 @@ final class SoakIT {
   }
 
   @Test
-  void soak_outbox_leavesStaleKeysOnlyInTheControl() throws Exception {
+  void soak_outboxWorkload_leavesStaleKeysOnlyWithoutTheOutbox() throws Exception {
     Process process =
         start(
             List.of("env", "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"),
@@ -90,7 +90,8 @@ final class SoakIT {
   }
 
   @Test
-  void soak_singlePrimary_keepsItsPromisesWhileTheUnfencedRegisterLosesUpdates() throws Exception {
+  void soakOnOneRedis_withInjectedFaults_losesUpdatesOnlyOnTheCounterWithoutFencing()
+      throws Exception {
     Process process = start("--minutes=1.2", "--topology=single", "--seed=7", "--json");
     boolean ended = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
     process.destroy();
@@ -160,7 +161,7 @@ final class SoakIT {
   }
 
   @Test
-  void soak_terminatedInTheMiddle_reportsAndLeavesNothingBehind() throws Exception {
+  void soak_terminatedMidRun_printsAnInterruptedReportAndLeavesNoChildProcess() throws Exception {
     Process process = start("--minutes=30", "--topology=redlock", "--seed=8");
     await().atMost(LIMIT).until(() -> printed("err").contains(" s  "));
     List<ProcessHandle> descendants = process.descendants().toList();

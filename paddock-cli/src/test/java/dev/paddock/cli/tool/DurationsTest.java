@@ -32,7 +32,7 @@ final class DurationsTest {
     "9 min 47 s,PT587S",
     "0,PT0S"
   })
-  void duration_asTyped_isRead(String text, Duration expected) {
+  void duration_inCommonNotations_isParsed(String text, Duration expected) {
     assertThat(new Durations().convert(text)).isEqualTo(expected);
   }
 
@@ -62,7 +62,7 @@ final class DurationsTest {
   }
 
   @Test
-  void ownOutput_isReadBack() {
+  void formattedDuration_parsesBack() {
     Random random = new Random(1);
     for (int i = 0; i < 2_000; i++) {
       Duration duration = Duration.ofMillis(random.nextLong(1L << random.nextInt(36)));

@@ -40,7 +40,7 @@ final class QuotingTest {
   }
 
   @Test
-  void ordinaryNames_inEitherForm_stayAsTheyAre() {
+  void nameWithOnlyLettersColonAndHyphen_isNeitherShellQuotedNorUrlEncoded() {
     assertThat(Quoting.shellWord("shop:user-roles")).isEqualTo("shop:user-roles");
     assertThat(Quoting.pathSegment("shop:user-roles")).isEqualTo("shop:user-roles");
   }

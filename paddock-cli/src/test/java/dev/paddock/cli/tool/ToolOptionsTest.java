@@ -52,7 +52,7 @@ final class ToolOptionsTest {
   }
 
   @Test
-  void address_fromTheEnvironment_hasThePasswordAndShowsNone() {
+  void address_fromEnvironmentVariables_usesThePasswordButNeverPrintsIt() {
     Map<String, String> environment =
         Map.of(
             AddressOptions.URI_VARIABLE, "redis://host1:1,host2:2",
@@ -75,7 +75,7 @@ final class ToolOptionsTest {
     "'redis-sentinel://shop@host:1,host:2#m', , 'redis-sentinel://shop:geheim@host:1,host:2#m'",
     "redis://:own@host:1, shop, redis://shop:own@host:1",
   })
-  void user_inTheUri_isTheUserAndNotThePassword(String uri, String user, String whole) {
+  void usernameInTheUri_isNotMistakenForThePassword(String uri, String user, String whole) {
     Map<String, String> environment = Map.of(AddressOptions.PASSWORD_VARIABLE, "geheim");
     String[] args = user == null ? new String[0] : new String[] {"--user", user};
     AddressOptions options = parsed(environment, args);
@@ -92,8 +92,7 @@ final class ToolOptionsTest {
     "--redis=redis://host --user=shop, a user and no password",
     "--redis=redis://shop:geheim@host --user=app, both in the URI and separately",
   })
-  void user_withoutAPasswordOrBesideAnother_isRefusedAndNotTakenForTheDefaultUser(
-      String args, String reason) {
+  void username_withoutAPasswordOrConflictingWithTheUri_isRejected(String args, String reason) {
     assertThatExceptionOfType(ParameterException.class)
         .isThrownBy(() -> parsed(Map.of(), args.split(" ", -1)).address())
         .withMessageContaining(reason)
@@ -101,7 +100,7 @@ final class ToolOptionsTest {
   }
 
   @Test
-  void address_withAPasswordOfItsOwn_keepsIt() {
+  void passwordInTheUri_overridesTheEnvironmentVariable() {
     Map<String, String> environment = Map.of(AddressOptions.PASSWORD_VARIABLE, "other");
     Address address = parsed(environment, "--redis", "redis://:own@host:1").address();
     assertThat(credentials(address.redisUris().get(0)).getPassword())
@@ -110,7 +109,7 @@ final class ToolOptionsTest {
   }
 
   @Test
-  void address_ofARedlock_isReadInBothForms() {
+  void redlockAddress_isParsedFromAUriListOrARedlockUri() {
     Address list =
         parsed(Map.of(), "--redlock", "redis://a:1", "redis://b:2", "redis://c:3").address();
     Address one = parsed(Map.of(), "--redis", "redlock://a:1,b:2,c:3").address();
@@ -135,14 +134,14 @@ final class ToolOptionsTest {
     "7d,604800000,7 d",
     "0ms,0,0 ms"
   })
-  void span_isReadAndWritten(String text, long millis, String shown) {
+  void duration_isParsedAndFormatted(String text, long millis, String shown) {
     assertThat(new Durations().convert(text)).hasMillis(millis);
     assertThat(Durations.format(Duration.ofMillis(millis))).isEqualTo(shown);
   }
 
   @ParameterizedTest
   @CsvSource({"5", "-1s", "s", "1w"})
-  void span_ofAnotherForm_isRefused(String text) {
+  void duration_malformed_isRejected(String text) {
     assertThatExceptionOfType(TypeConversionException.class)
         .isThrownBy(() -> new Durations().convert(text))
         .withMessageContaining("is \"" + text + "\"");
@@ -186,7 +185,8 @@ final class ToolOptionsTest {
         "cache invalidate posts --tag=x --stale --redis=redis://h|require a KEY",
         "cache show posts 1 --redis=redlock://a:1,b:1,c:1|no cached values"
       })
-  void arguments_thatAreWrong_areRefusedWithTheReasonAndNoSecret(String line, String reason) {
+  void invalidArguments_exitWithAUsageErrorThatGivesTheReasonButNotThePassword(
+      String line, String reason) {
     Ran ran = refused(line.split(" ", -1));
     assertThat(ran.err()).contains(reason).doesNotContain("geheim");
     assertThat(ran.out()).doesNotContain("geheim");
@@ -210,7 +210,7 @@ final class ToolOptionsTest {
   }
 
   @Test
-  void completion_ofAShell_isAScriptAndOfAnotherIsRefused() {
+  void completion_printsAScriptForBash_andRejectsUnsupportedShells() {
     Ran bash = Ran.run(new CompletionCommand(), "bash");
     assertThat(bash.exitCode()).isZero();
     assertThat(bash.out())
@@ -225,8 +225,8 @@ final class ToolOptionsTest {
   /** Their help is a file beside their module, which a test there compares with the command. */
   @ParameterizedTest
   @CsvSource({"benchmark,tools/paddock-benchmarks", "simulate,tools/paddock-simulation"})
-  void completion_ofACommandInAnotherJar_hasAllItsOptions(String command, String module)
-      throws IOException {
+  void shellCompletion_forCommandsOfOtherModules_listsExactlyTheOptionsInTheirHelpText(
+      String command, String module) throws IOException {
     Map<String, Boolean> options = new TreeMap<>();
     Pattern line = Pattern.compile("(?m)^ {1,6}(?:-\\w, )?(--[a-z-]+)(=?)");
     Matcher matcher = line.matcher(Files.readString(Path.of("..", module, "help.txt")));
@@ -262,7 +262,7 @@ final class ToolOptionsTest {
   }
 
   @Test
-  void screen_thatIsNoTerminal_hasNoColoursProgressOrQuestions() {
+  void output_notATerminal_hasNoColorsProgressOrPrompts() {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Terminal plain = new Terminal(new PrintWriter(out), new PrintWriter(err), false, false);

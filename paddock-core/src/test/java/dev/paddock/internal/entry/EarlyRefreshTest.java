@@ -53,7 +53,8 @@ final class EarlyRefreshTest {
   @Tag("ci")
   @ParameterizedTest
   @CsvSource({"1, 2.72, 0.10", "0.5, 7.39, 0.27", "2, 1.65, 0.06"})
-  void alone_itRecomputesAsOftenAsThePaperSays(double beta, double expected, double tolerance) {
+  void singleProcess_recomputationCount_matchesTheXFetchPaper(
+      double beta, double expected, double tolerance) {
     for (long seed = 1; seed <= 3; seed++) {
       assertThat(alone(beta, seed).recomputations).isCloseTo(expected, within(tolerance));
     }
@@ -61,14 +62,14 @@ final class EarlyRefreshTest {
 
   @Tag("ci")
   @Test
-  void alone_itsGapIsThatOfThePaper() {
+  void singleProcess_timeLeftAtRefresh_matchesTheXFetchPaper() {
     for (long seed = 1; seed <= 3; seed++) {
       assertThat(alone(1, seed).gapSeconds).isCloseTo(5.18, within(0.10));
     }
   }
 
   @Test
-  void expired_isDueWhateverIsDrawn() {
+  void expiredValue_isDueForRefreshRegardlessOfTheRandomNumber() {
     assertThat(EarlyRefresh.isDue(0, SPAN_MILLIS, LOAD_MILLIS, 1, 0)).isTrue();
     assertThat(EarlyRefresh.isDue(1, SPAN_MILLIS, LOAD_MILLIS, 1, 0)).isFalse();
   }

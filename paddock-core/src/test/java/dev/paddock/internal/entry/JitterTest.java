@@ -30,7 +30,7 @@ final class JitterTest {
   }
 
   @Test
-  void ttl_isNeverLonger_norBelowAMillisecond() {
+  void jitteredTtl_neverExceedsTheTtl_norFallsBelowOneMillisecond() {
     assertThat(EntryFactory.applyJitter(1_000, 0, 0.99)).isEqualTo(1_000);
     assertThat(EntryFactory.applyJitter(1_000, 0.5, 0)).isEqualTo(1_000);
     assertThat(EntryFactory.applyJitter(1_000, 0.5, 0.999_999)).isEqualTo(500);

@@ -48,7 +48,7 @@ final class HeldLeaseLincheckTest {
   }
 
   @Test
-  void close_besideAnExtension_leavesTheLeaseInvalid() {
+  void close_racingWithAnExtension_leavesTheLeaseInvalid() {
     Interleavings.all(
         () -> {
           Store store = new Store();
@@ -69,7 +69,7 @@ final class HeldLeaseLincheckTest {
   }
 
   @Test
-  void loss_besideACloseAndAnExtension_isToldAtMostOnce() {
+  void loss_racingWithCloseAndExtend_runsOnLostAtMostOnce() {
     Interleavings.all(
         () -> {
           Store store = new Store();
@@ -94,7 +94,7 @@ final class HeldLeaseLincheckTest {
   }
 
   @Test
-  void callback_addedDuringTheLoss_runsOnce() {
+  void onLostCallback_addedWhileTheLeaseIsBeingLost_runsOnce() {
     Interleavings.all(
         () -> {
           HeldLease lease = lease(new Store());

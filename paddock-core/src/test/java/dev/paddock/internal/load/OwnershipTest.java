@@ -34,21 +34,21 @@ final class OwnershipTest {
         AttemptFlags.class,
         WaitHistory.class
       })
-  void fields_areWrittenOnlyByTheirOwnClass(Class<?> type) {
+  void fieldsOfLoadStateClasses_areNeverAssignedByAnotherClass(Class<?> type) {
     assertThat(CORE.get(type).getFields())
         .flatExtracting(OwnershipTest::writers)
         .containsOnly(CORE.get(type));
   }
 
   @Test
-  void fieldsOfACall_haveOneWriterEach() {
+  void fieldsOfTheCallClass_areEachWrittenByOneClass() {
     assertThat(CORE.get(Call.class).getFields())
         .isNotEmpty()
         .allSatisfy(field -> assertThat(writers(field)).as(field.getName()).hasSize(1));
   }
 
   @Test
-  void acquisition_isReachedOnlyThroughItsFlight() {
+  void acquireStageClass_isUsedOnlyByTheFlightClass() {
     noClasses()
         .that()
         .doNotBelongToAnyOf(Flight.class, AcquireStage.class)
@@ -59,7 +59,7 @@ final class OwnershipTest {
   }
 
   @Test
-  void otherStages_doNotReachTheSupervisor() {
+  void acquireStageAndLoadCompletion_doNotAccessLoadSupervisorOrLoadPermits() {
     noClasses()
         .that()
         .belongToAnyOf(AcquireStage.class, LoadCompletion.class)

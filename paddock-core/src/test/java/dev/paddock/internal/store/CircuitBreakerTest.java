@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class CircuitBreakerTest {
   @Test
-  void timeoutsThatRaceWithReplies_leaveNoOpeningUnclosed() {
+  void timeoutsRacingWithReplies_emitBalancedOpenAndCloseEvents() {
     AtomicInteger open = new AtomicInteger();
     PaddockListener gauge =
         event -> open.addAndGet(((CacheEvent.BreakerChanged) event).open() ? 1 : -1);

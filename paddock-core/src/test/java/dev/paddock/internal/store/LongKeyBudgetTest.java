@@ -25,7 +25,7 @@ final class LongKeyBudgetTest {
   }
 
   @Test
-  void fullBudget_refusesOnlyNewLongKeys() {
+  void fullByteBudget_rejectsNewKeysOver512BytesButAcceptsShortOrAlreadyQueuedKeys() {
     assertThat(offer("a", HALF_THE_BUDGET)).isTrue();
     assertThat(offer("b", HALF_THE_BUDGET)).isTrue();
 
@@ -35,7 +35,7 @@ final class LongKeyBudgetTest {
   }
 
   @Test
-  void keyThatLeftTheQueue_freesItsBytes() {
+  void removingAQueuedLongKey_freesBudgetForAnotherLongKey() {
     offer("a", HALF_THE_BUDGET);
     offer("b", HALF_THE_BUDGET);
     queue.remove("a");

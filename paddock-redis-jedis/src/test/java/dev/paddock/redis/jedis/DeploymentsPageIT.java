@@ -23,7 +23,8 @@ final class DeploymentsPageIT {
   }
 
   @Test
-  void examples_ofThePage_open() throws Exception {
+  void documentedConnectionExamples_connectAndCloseWithoutClosingTheApplicationsClient()
+      throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisClient client = RedisClient.create("127.0.0.1", server.port())) {
       List<AutoCloseable> opened = named(server.uri(), client);

@@ -44,7 +44,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void getHere_withAnIdleConnection_isAnsweredOnTheCallingThread() throws Exception {
+  void blockingGet_withAnIdleConnection_completesOnTheCallingThread() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.console().command("SET", TEST_KEY, "v");
     Thread here = Thread.currentThread();
@@ -60,7 +60,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void get_thatIsNotTheCallersToWaitFor_isAnsweredOnAnotherThread() throws Exception {
+  void asyncGet_doesNotBlockTheCallingThread() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.pause();
     CompletableFuture<byte[]> reply;
@@ -75,7 +75,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void getHere_byAThreadThatIsInterrupted_leavesTheSocketToAnother() throws Exception {
+  void blockingGet_onAnInterruptedThread_succeedsAndKeepsTheInterrupt() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     Thread.currentThread().interrupt();
     CompletionStage<byte[]> reply = transport.getHere(TEST_KEY);
@@ -84,7 +84,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void idleConnections_thatTheServerHasClosed_failNoRead() throws Exception {
+  void read_afterTheServerClosedAnIdleConnection_succeeds() throws Exception {
     for (int cut = 0; cut < 10; cut++) {
       assertThat(get(transport.get(TEST_KEY))).isNull();
       proxy.reset();
@@ -94,7 +94,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void lostConnection_makesAnotherNodeOfTheServer() throws Exception {
+  void nodeOf_afterAReconnect_returnsADifferentServerIdentity() throws Exception {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     Object node = transport.nodeOf(TEST_KEY);
     assertThat(get(transport.get(TEST_KEY))).isNull();
@@ -106,7 +106,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void silence_failsAfterTheTimeOut_andMayHaveHappened() throws Exception {
+  void unansweredCommand_timesOutWithAnUnknownOutcome() throws Exception {
     beImpatient();
     assertThat(get(transport.get(TEST_KEY))).isNull();
     proxy.blackHoleDown(true);
@@ -123,7 +123,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void outage_failsCommandsUnsent_andHeals() throws Exception {
+  void outage_failsCommandsWithoutSendingThem_thenRecovers() throws Exception {
     beImpatient();
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
@@ -145,7 +145,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void close_withAServerThatHangs_endsReadsAtOnce() throws Exception {
+  void close_whileTheServerHangs_failsPendingReadsImmediately() throws Exception {
     // The command time-out is far beyond the limit of the test.
     reopen(new StoreOptions(TransportTesting.TEST_TIMEOUT, Duration.ofMinutes(10)));
     assertThat(get(transport.get(TEST_KEY))).isNull();
@@ -161,7 +161,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   }
 
   @Test
-  void connectionThatWasClosed_doesNotConnectAgain() throws Exception {
+  void closedConnection_doesNotSilentlyReconnect() throws Exception {
     NonReconnectingConnection connection =
         new NonReconnectingConnection(
             new HostAndPort("127.0.0.1", server.port()),

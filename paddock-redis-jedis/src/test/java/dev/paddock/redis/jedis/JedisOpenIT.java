@@ -62,12 +62,12 @@ final class JedisOpenIT {
   }
 
   @Test
-  void connect_byUri_findsThisModule() {
+  void connect_byUri_findsTheJedisProvider() {
     works(Paddock.connect(server.uri()));
   }
 
   @Test
-  void connect_withUserAndPassword_works() {
+  void connect_withUserAndPasswordInTheUriOrClientConfig_canPutAndGet() {
     works(Paddock.connect("redis://app:hun%2Fter22@127.0.0.1:" + secured.port()));
     HostAndPort address = new HostAndPort("127.0.0.1", secured.port());
     DefaultJedisClientConfig config =
@@ -76,7 +76,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void wrongPassword_isToldWithoutIt() {
+  void wrongOrMissingPassword_isReportedWithoutPrintingIt() {
     Throwable thrown =
         catchThrowable(() -> Paddock.connect("redis://app:wr%2Fong@127.0.0.1:" + secured.port()));
 
@@ -90,7 +90,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void wrongDatabase_andNoServer_areTold() {
+  void wrongDatabaseAndRefusedConnection_areReported() {
     assertThatThrownBy(() -> Paddock.connect(server.uri() + "/99"))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("no database 99");
@@ -103,7 +103,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void serverThatIsSilent_isGivenUpAfterTheConnectTimeout() {
+  void unresponsiveServer_failsAfterTheConnectTimeout() {
     try (FaultProxy proxy = FaultProxy.to(server.port())) {
       proxy.blackHoleDown(true);
       assertThatThrownBy(
@@ -118,7 +118,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void threadThatIsInterrupted_opensNothing() {
+  void connect_onAnInterruptedThread_throwsAndKeepsTheInterrupt() {
     Thread.currentThread().interrupt();
     try {
       assertThatThrownBy(() -> Paddock.connect(server.uri()))
@@ -129,7 +129,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void applicationsClient_isNotClosed_andKeepsItsTimeout() {
+  void applicationSuppliedJedisClient_staysOpenAndKeepsItsSocketTimeoutAfterPaddockCloses() {
     try (RedisClient client =
         RedisClient.builder()
             .hostAndPort(new HostAndPort("127.0.0.1", server.port()))
@@ -146,7 +146,7 @@ final class JedisOpenIT {
   }
 
   @Test
-  void asynchronousCall_returnsAtOnce_whileTheServerHangs() {
+  void asynchronousCall_returnsImmediately_whileTheServerHangs() {
     try (Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> cache = paddock.<String, String>cache("t", Codecs.string()).build();
       cache.put("k", "v");

@@ -15,7 +15,7 @@ import redis.clients.jedis.HostAndPort;
 
 final class RedisTargetTest {
   @Test
-  void server_withEverything_isRead() {
+  void uri_withAllParts_isParsed() {
     RedisTarget target =
         RedisTarget.parse("REDISS://us%2Fer:hun%2Fter22@h:7000/3?clientName=shop&verifyPeer=NONE");
 
@@ -31,7 +31,7 @@ final class RedisTargetTest {
   }
 
   @Test
-  void server_withLittle_hasDefaults() {
+  void uri_minimal_getsDefaults() {
     RedisTarget target = RedisTarget.parse("redis://under_score");
 
     assertThat(target.hosts()).containsExactly(new HostAndPort("under_score", 6379));
@@ -46,7 +46,7 @@ final class RedisTargetTest {
   }
 
   @Test
-  void sentinels_andTheirPrimary_areRead() {
+  void sentinelUri_yieldsSentinelsAndPrimaryName() {
     RedisTarget target = RedisTarget.parse("redis-sentinel://app:secret@s1,s2:26380/1#mymaster");
 
     assertThat(target.hosts())
@@ -88,7 +88,7 @@ final class RedisTargetTest {
         "redis-sentinel://:sesame@h1",
         "redis-sentinel://:sesame@h1#na me"
       })
-  void malformed_isRefused_withoutAnyPartOfIt(String uri) {
+  void malformedUri_isRejectedWithoutPrintingThePassword(String uri) {
     assertThatThrownBy(() -> JedisRedis.connect(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("malformed Redis URI")
@@ -97,14 +97,14 @@ final class RedisTargetTest {
   }
 
   @Test
-  void secrets_ofTheUri_areKnown() {
+  void passwordFromTheUri_isRedactedInMessages() {
     Redactor secrets = RedisTarget.parse("redis://:hun%2Fter22@h").newRedactor();
 
     assertThat(secrets.redact("it says hun/ter22")).isEqualTo(Redactor.REDACTED_MESSAGE);
   }
 
   @Test
-  void limits_areCheckedAtOnce() {
+  void connectionAndThreadLimits_belowOne_areRejected() {
     assertThatThrownBy(() -> JedisRedis.connect("redis://h").connectionsMax(0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("connectionsMax must be at least 1, is 0");

@@ -151,7 +151,7 @@ final class BulkIT {
 
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
-  void coldKeys_costOneReadTheirLeasesAndTheirFills_andWarmOnesOneRead(int count) {
+  void getAll_sendsOneMget_plusTwoScriptCallsPerMissingKey(int count) {
     Cache<String, String> cache = cache();
     try (CommandCounter counter = CommandCounter.on(server)) {
       assertAll(cache.getAll(keys(count), loader()), keys(count));
@@ -174,7 +174,7 @@ final class BulkIT {
   /** One round trip after the other would take 200 ms 2,001 times. */
   @Test
   @Tag("ci")
-  void thousandColdKeys_overALongLine_arePipelined() {
+  void getAll_thousandMissingKeysOverAHighLatencyLink_isPipelined() {
     try (FaultProxy proxy = FaultProxy.to(server.port())) {
       Cache<String, String> cache = cache(proxy.uri());
       proxy.delayUp(Duration.ofMillis(100));
@@ -193,7 +193,7 @@ final class BulkIT {
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
   @Tag("ci")
-  void oppositeOrder_inTwoProcesses_neverBlocks(int count) throws Exception {
+  void getAll_twoProcessesWithKeysInOppositeOrder_neverDeadlock(int count) throws Exception {
     List<String> reversed = new ArrayList<>(keys(count));
     Collections.reverse(reversed);
     Cache<String, String> one = cache();
@@ -211,7 +211,7 @@ final class BulkIT {
 
   /** Two processes load a half each at the same time, and a third read waits for both. */
   @Test
-  void halves_inTwoProcesses_areLoadedAtTheSameTime() throws Exception {
+  void getAll_disjointKeysInTwoProcesses_loadConcurrently() throws Exception {
     Cache<String, String> one = cache();
     Cache<String, String> other = cache();
     CountDownLatch begun = new CountDownLatch(2);
@@ -236,7 +236,7 @@ final class BulkIT {
   }
 
   @Test
-  void invalidation_duringABulkLoad_isNotUndone() throws Exception {
+  void keysInvalidatedDuringABulkLoad_areNotCachedFromIt_whileOtherKeysAre() throws Exception {
     Cache<String, String> one = cache();
     Cache<String, String> other = cache();
     CountDownLatch loading = new CountDownLatch(1);

@@ -32,7 +32,7 @@ final class ClusterBreakerIT {
   private final AtomicInteger loads = new AtomicInteger();
 
   @Test
-  void shardThatHangs_isLeftOut_andTheOthersAreStillAsked() {
+  void hangingShard_opensOnlyItsOwnCircuitBreaker() {
     // Nobody takes over meanwhile, and the others answer although slots are missing.
     try (RedisClusterProcess cluster =
             RedisClusterProcess.start(

@@ -145,7 +145,7 @@ final class ClusterBulkIT {
 
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
-  void coldKeys_areReadSlotBySlot_andLoadedByOneCall(int count) {
+  void getAll_missingKeys_areReadPerSlotAndLoadedInOneCall(int count) {
     Cache<String, String> cache = cache("spread" + count);
     learnScripts(cache);
     List<String> keys = new ArrayList<>(keys("{a}", count / 4));
@@ -185,7 +185,7 @@ final class ClusterBulkIT {
 
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
-  void oppositeOrder_inTwoProcesses_neverBlocks(int count) throws Exception {
+  void getAll_twoProcessesWithKeysInOppositeOrder_neverDeadlock(int count) throws Exception {
     List<String> keys = keys("", count);
     List<String> reversed = new ArrayList<>(keys);
     Collections.reverse(reversed);
@@ -203,7 +203,7 @@ final class ClusterBulkIT {
   }
 
   @Test
-  void slotOnTheMove_withKeysAtBothEnds_isReadKeyByKey() {
+  void getAll_keysSplitByASlotMigration_returnsAllAndLoadsEachOnce() {
     Cache<String, String> cache = cache("move");
     List<String> keys = keys("{m}", 10);
     assertAll(cache.getAll(keys.subList(0, 8), loader()), keys.subList(0, 8));

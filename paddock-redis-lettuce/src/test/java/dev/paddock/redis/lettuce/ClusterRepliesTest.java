@@ -143,7 +143,7 @@ final class ClusterRepliesTest {
         "ERR UNDONE READONLY You can't write against a read only replica. script: 1, on @u:1.",
         "MOVED 1 ?:0"
       })
-  void transientRefusal_isTriedAgain(String error) throws Exception {
+  void transientErrorReply_isRetried(String error) throws Exception {
     answering(n -> n < 3 ? "-" + error + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(evals).hasValue(4);
@@ -155,7 +155,7 @@ final class ClusterRepliesTest {
       strings = {
         "TRYAGAIN Multiple keys request during rehashing of slot",
       })
-  void transientRefusal_thatLasts_isTheErrorInTheEnd(String error) throws Exception {
+  void transientErrorReply_thatPersists_isEventuallyThrown(String error) throws Exception {
     answeringTheImpatient(n -> "-" + error + "\r\n");
     assertThat(awaitFailure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals.get()).isGreaterThan(1);
@@ -174,21 +174,21 @@ final class ClusterRepliesTest {
         "ERR PARTIAL READONLY You can't write against a read only replica. script: 1, on @u:1.",
         "ERR the word NOTREADONLY is no code"
       })
-  void otherError_isPassedOnAtOnce(String error) throws Exception {
+  void nonTransientErrorReply_isNotRetried(String error) throws Exception {
     answering(n -> n == 0 ? "-" + error + "\r\n" : DONE);
     assertThat(awaitFailure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals).hasValue(1);
   }
 
   @Test
-  void moved_withoutAHost_staysOnTheHostThatAnswered() throws Exception {
+  void movedRedirect_withoutAHost_usesTheHostThatReplied() throws Exception {
     answering(n -> n == 0 ? "-MOVED 1 :" + otherPort + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(received).containsExactly("owner EVAL", "other EVAL");
   }
 
   @Test
-  void moved_isFollowed_andTheTopologyReadAnew() throws Exception {
+  void movedRedirect_isFollowed_andRefreshesTheTopology() throws Exception {
     answering(n -> n == 0 ? "-MOVED 1 127.0.0.1:" + otherPort + "\r\n" : DONE);
     // Paddock's own client would also read the topology periodically.
     try (RedisClusterClient client = RedisClusterClient.create("redis://127.0.0.1:" + port)) {
@@ -205,14 +205,14 @@ final class ClusterRepliesTest {
   }
 
   @Test
-  void ask_isFollowedBehindAsking() throws Exception {
+  void askRedirect_sendsAskingBeforeTheCommand() throws Exception {
     answering(n -> n == 0 ? "-ASK 1 127.0.0.1:" + otherPort + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(received).containsExactly("owner EVAL", "other ASKING", "other EVAL");
   }
 
   @Test
-  void ask_thenTryAgain_isAskedOnceMoreWithOneKey() throws Exception {
+  void eval_answeredWithAskThenTryAgain_isRetriedOnTheTargetWithNumkeysOne() throws Exception {
     answering(
         n ->
             switch (n) {
@@ -227,14 +227,14 @@ final class ClusterRepliesTest {
   }
 
   @Test
-  void moved_toAnUnknownNode_isNotLost() throws Exception {
+  void movedRedirect_toAnUnreachableNode_retriesOnTheKnownNode() throws Exception {
     answeringTheImpatient(n -> n == 0 ? "-MOVED 1 127.0.0.1:1\r\n" : DONE);
     // Nobody listens there, nor is it in the topology: back to the node that is.
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
   }
 
   @Test
-  void connectionLost_beforeTheReply_isAskedAgain() throws Exception {
+  void connectionLostBeforeTheReply_commandIsResent() throws Exception {
     answering(
         n -> {
           if (n == 0) {
@@ -247,7 +247,7 @@ final class ClusterRepliesTest {
   }
 
   @Test
-  void serverGone_commandsAfterTheBridge_fail_andCertainlyWereNotSent() throws Exception {
+  void serverDownPastTheReconnectGracePeriod_commandsFailAsNotSent() throws Exception {
     answeringTheImpatient(n -> DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     server.close();
@@ -262,7 +262,7 @@ final class ClusterRepliesTest {
   }
 
   @Test
-  void close_withCommandsThatPause_endsThem() throws Exception {
+  void close_failsCommandsWaitingToBeRetried() throws Exception {
     answering(n -> "-TRYAGAIN later\r\n");
     CompletableFuture<List<byte[]>> reply = eval();
     waitUntil(() -> transport.pendingRetryCount() == 1);

@@ -130,7 +130,7 @@ final class ClusterTransportIT {
 
   @ParameterizedTest
   @MethodSource("keys")
-  void key_ofAnyBytes_isFilledAndRead(byte[] bytes) throws Exception {
+  void arbitraryBinaryKey_isStoredReadAndInvalidated(byte[] bytes) throws Exception {
     StoreKey key = StoreKey.of(bytes);
     FillStore store = LettuceRedis.connect(cluster.uri()).open(environment, LONG_TIMEOUT_OPTIONS);
     try {
@@ -166,7 +166,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void slots_areTheServers() {
+  void clientHashSlots_matchClusterKeyslot() {
     keys()
         .forEach(
             key ->
@@ -175,7 +175,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void oneNode_namedAlone_isFoundToBeOfACluster() throws Exception {
+  void uriOfASingleNode_discoversTheWholeCluster() throws Exception {
     RedisServerProcess node = cluster.nodes().get(4);
     FillStore store = LettuceRedis.connect(node.uri()).open(environment, LONG_TIMEOUT_OPTIONS);
     try {
@@ -188,7 +188,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void redisClient_ofTheApplication_isRefusedWithAdvice() {
+  void standaloneRedisClient_pointedAtACluster_isRejectedWithAdvice() {
     RedisClient client = RedisClient.create();
     try {
       StoreFactory factory =
@@ -212,7 +212,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void nodeAndTime_areThoseOfTheKeysMaster() throws Exception {
+  void nodeOfAKey_isItsSlotsMaster_andServerTimeIsReturnedInMicroseconds() throws Exception {
     byte[] one = bytes("one");
     get(transport.get(one));
     Object node = transport.nodeOf(one);
@@ -222,7 +222,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void slotMovedAway_commandFollows_andTheTopologyToo() throws Exception {
+  void afterASlotMigration_commandsSucceedAndTheKeyMapsToTheNewMaster() throws Exception {
     byte[][] keys = pair("moved");
     assertThat(count(keys)).isEqualTo("1");
     Object before = transport.nodeOf(keys[0]);
@@ -236,7 +236,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void slotOnItsWay_keysThatHaveMoved_areAskedForThere() throws Exception {
+  void slotMigrating_movedKeys_areReadFromTheTargetNode() throws Exception {
     byte[][] keys = pair("ask");
     assertThat(count(keys)).isEqualTo("1");
     SlotMigration migration = away(keys[0]);
@@ -251,7 +251,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void slotOnItsWay_keysAtBothEnds_waitsForTheRest() throws Exception {
+  void slotMigrating_scriptKeysSplitAcrossNodes_waitsUntilAllHaveMoved() throws Exception {
     byte[][] keys = pair("both");
     assertThat(count(keys)).isEqualTo("1");
     SlotMigration migration = away(keys[0]);
@@ -268,7 +268,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void slotOnItsWay_forTooLong_isAnErrorAndNotAMiss() throws Exception {
+  void slotMigrating_keysStaySplitTooLong_failsWithTryAgain() throws Exception {
     byte[][] keys = pair("long");
     beImpatient();
     assertThat(count(keys)).isEqualTo("1");
@@ -286,7 +286,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void scriptsFlushedEverywhere_noScript_isReportedByEachNode() throws Exception {
+  void evalsha_afterScriptFlush_failsWithNoScript() throws Exception {
     cluster.console().command("SCRIPT", "FLUSH");
     assertThat(awaitFailure(transport.evalsha("0".repeat(40), pair("s"), NONE)))
         .isInstanceOf(RedisReplyException.class)
@@ -294,7 +294,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void deadMaster_commandsEndInTime_andGoOnAtItsReplica() throws Exception {
+  void deadMaster_commandsFailAsNotSent_untilItsReplicaIsPromoted() throws Exception {
     byte[][] keys = pair("dead");
     beImpatient();
     assertThat(count(keys)).isEqualTo("1");
@@ -319,7 +319,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void deadMaster_patientCommand_isAnsweredByItsReplica() throws Exception {
+  void deadMaster_commandWithALongTimeout_isAnsweredAfterFailover() throws Exception {
     byte[][] keys = pair("patient");
     assertThat(count(keys)).isEqualTo("1");
     Object before = transport.nodeOf(keys[0]);
@@ -350,7 +350,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void hints_comeThroughTheShard_whileSomebodyWaits() throws Exception {
+  void notifications_useShardedPubSub_untilTheSubscriptionCloses() throws Exception {
     byte[] channel = bytes("c{hint}");
     byte[] other = bytes("d{hint}");
     assertThat(transport.shardedChannels()).isTrue();
@@ -372,7 +372,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void hints_afterTheSlotHasMoved_comeFromItsNewMaster() throws Exception {
+  void notifications_afterASlotMigration_comeFromTheNewMaster() throws Exception {
     byte[] channel = bytes("c{hint-moves}");
     AtomicInteger hints = new AtomicInteger();
     HintSubscription subscription =
@@ -389,7 +389,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void hints_ofSeveralSlots_areBackAfterALostConnection() throws Exception {
+  void subscriptionsOnSeveralSlots_areRestoredAfterAReconnect() throws Exception {
     byte[] one = bytes("c1");
     byte[] two = sameMaster(one);
     AtomicInteger hints = new AtomicInteger();
@@ -417,7 +417,7 @@ final class ClusterTransportIT {
   }
 
   @Test
-  void hints_afterTheMasterHasDied_comeFromItsReplica() throws Exception {
+  void notifications_afterAFailover_comeFromThePromotedReplica() throws Exception {
     byte[] channel = bytes("c{hint-dies}");
     beImpatient();
     AtomicInteger hints = new AtomicInteger();

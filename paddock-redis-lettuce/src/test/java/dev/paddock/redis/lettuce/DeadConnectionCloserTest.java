@@ -32,7 +32,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void channel_silentPastTheLimit_isClosedAtTheNextWrite() {
+  void writeUnansweredPastTheTimeout_closesTheChannelAtTheNextWrite() {
     write();
     environment.advance(LIMIT.plusMillis(1));
     assertThat(channel.isOpen()).isTrue();
@@ -42,7 +42,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void channel_silentUpToTheLimit_staysOpen() {
+  void writeUnansweredForExactlyTheTimeout_leavesTheChannelOpen() {
     write();
     environment.advance(LIMIT);
     write();
@@ -51,7 +51,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void channel_idleForLong_staysOpen() {
+  void longIdleChannel_withNoUnansweredWrite_staysOpenAtTheNextWrite() {
     write();
     read();
     environment.advance(LIMIT.multipliedBy(100));
@@ -61,7 +61,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void channel_silentSinceALaterWrite_countsFromThatWrite() {
+  void silenceTimeout_restartsWithTheFirstWriteAfterARead() {
     write();
     environment.advance(LIMIT.minusMillis(1));
     read();
@@ -77,7 +77,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void reset_isAnEnd_notAnErrorForLettuce() {
+  void connectionReset_closesTheChannelWithoutPropagatingTheError() {
     channel.pipeline().fireExceptionCaught(new SocketException("Connection reset"));
 
     channel.checkException();
@@ -85,7 +85,7 @@ final class DeadConnectionCloserTest {
   }
 
   @Test
-  void otherErrors_arePassedOn() {
+  void exceptionOtherThanAConnectionReset_propagatesAndLeavesTheChannelOpen() {
     IllegalStateException bug = new IllegalStateException("a bug");
     channel.pipeline().fireExceptionCaught(bug);
 

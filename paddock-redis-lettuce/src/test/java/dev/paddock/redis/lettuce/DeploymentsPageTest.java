@@ -44,7 +44,7 @@ final class DeploymentsPageTest {
   }
 
   @Test
-  void uri_ofThePage_isRead() {
+  void documentedSentinelUri_isParsed() {
     String uri = "redis-sentinel://app:secret@s1:26379,s2:26379,s3:26379/0#mymaster";
 
     assertThat(RedisUris.address(RedisUris.parse(uri)))

@@ -84,7 +84,7 @@ final class FencedWritesIT {
   }
 
   @Test
-  void claim_ofAValue_keepsItAndItsTtlAndRejectsEarlierHolders() {
+  void recordingATokenWithoutWriting_onAnExistingKey_keepsValueAndTtlAndRejectsOlderTokens() {
     send(FencedWrite.set(KEY, "old".getBytes(UTF_8), Duration.ofHours(1), 33, A));
     assertThat(claim(34, B)).isEqualTo(new Accepted(34));
     assertThat(claim(33, A)).isEqualTo(new Rejected(33, 34));
@@ -95,21 +95,21 @@ final class FencedWritesIT {
   }
 
   @Test
-  void claim_ofAMissingKey_leavesItMissingAndRejectsEarlierHolders() {
+  void recordingATokenWithoutWriting_onAMissingKey_createsNoValueAndRejectsOlderTokens() {
     assertThat(claim(34, B)).isEqualTo(new Accepted(34));
     assertThat(set(33, A, "stale")).isEqualTo(new Rejected(33, 34));
     assertThat(value()).isEqualTo("(none)");
   }
 
   @Test
-  void set_smallerToken_changesNothingAndSaysBoth() {
+  void set_olderToken_isRejectedReportingBothTokens() {
     assertThat(set(34, B, "new")).isEqualTo(new Accepted(34));
     assertThat(set(33, A, "stale")).isEqualTo(new Rejected(33, 34));
     assertThat(value()).isEqualTo("new");
   }
 
   @Test
-  void set_sameToken_isAcceptedFromItsLeaseAlone() {
+  void set_sameToken_isAcceptedOnlyFromTheSameLease() {
     set(34, B, "one");
     assertThat(set(34, B, "two")).isEqualTo(new Accepted(34));
     assertThat(set(34, A, "three")).isEqualTo(new Rejected(34, 34));
@@ -117,7 +117,7 @@ final class FencedWritesIT {
   }
 
   @Test
-  void set_tokensBeyondTheNumbersOfLua_loseNoDigit() {
+  void set_tokensBeyondLuasDoublePrecision_areComparedExactly() {
     assertThat(set(9_007_199_254_740_993L, A, "one").accepted()).isTrue();
     assertThat(set(9_007_199_254_740_992L, B, "two"))
         .isEqualTo(new Rejected(9_007_199_254_740_992L, 9_007_199_254_740_993L));
@@ -126,7 +126,7 @@ final class FencedWritesIT {
   }
 
   @Test
-  void set_withTimeToLive_runsOutAndItsFenceStays() {
+  void set_withTtl_stillRejectsOlderTokensAfterTheValueIsGone() {
     send(FencedWrite.set(KEY, "x".getBytes(UTF_8), Duration.ofHours(1), 34, B));
     assertThat(connection.sync().pttl(KEY)).isBetween(1L, 3_600_000L);
     assertThat(
@@ -137,13 +137,13 @@ final class FencedWritesIT {
   }
 
   @Test
-  void set_withoutTimeToLive_hasNone() {
+  void set_withoutTtl_neverExpires() {
     set(34, B, "x");
     assertThat(connection.sync().pttl(KEY)).isEqualTo(-1);
   }
 
   @Test
-  void raiseFloor_refusesUpToItAndNeverLowers() {
+  void raiseFloor_rejectsTokensUpToTheFloor_andCannotLowerIt() {
     assertThat(send(FencedWrite.raiseFloor(KEY, 50)).accepted()).isTrue();
     assertThat(send(FencedWrite.raiseFloor(KEY, 40)).accepted()).isFalse();
     assertThat(set(50, A, "x")).isEqualTo(new Rejected(50, 50));
@@ -151,14 +151,14 @@ final class FencedWritesIT {
   }
 
   @Test
-  void raiseFloor_toTheLastAcceptedToken_rejectsItsHolder() {
+  void raiseFloor_toTheLastAcceptedToken_rejectsFurtherWritesWithThatToken() {
     assertThat(set(50, A, "x").accepted()).isTrue();
     assertThat(send(FencedWrite.raiseFloor(KEY, 50)).accepted()).isTrue();
     assertThat(set(50, A, "y")).isEqualTo(new Rejected(50, 50));
   }
 
   @Test
-  void unknownScript_inATransaction_staysInIt() throws Exception {
+  void uncachedScript_insideMulti_runsInThatTransaction() throws Exception {
     server.console().command("SCRIPT", "FLUSH");
     var commands = connection.async();
     var unused = commands.multi();
@@ -172,7 +172,7 @@ final class FencedWritesIT {
   }
 
   @Test
-  void unknownScript_inAPipeline_keepsItsPlace() throws Exception {
+  void uncachedScript_inAPipeline_runsInOrder() throws Exception {
     server.console().command("SCRIPT", "FLUSH");
     server.pause();
     var outcome =
@@ -185,14 +185,14 @@ final class FencedWritesIT {
   }
 
   @Test
-  void scriptFlush_betweenWrites_goesUnnoticed() {
+  void scriptFlush_betweenWrites_failsNoWrite() {
     set(33, A, "x");
     server.console().command("SCRIPT", "FLUSH");
     assertThat(set(34, B, "y").accepted()).isTrue();
   }
 
   @Test
-  void outOfMemory_isAnErrorAndNothingHasChanged() {
+  void set_whenRedisIsOutOfMemory_throwsAndChangesNeitherValueNorToken() {
     set(33, A, "x");
     server.console().command("CONFIG", "SET", "maxmemory", "1");
     assertThatThrownBy(() -> set(34, B, "y")).hasMessageContaining("OOM");
@@ -203,7 +203,7 @@ final class FencedWritesIT {
 
   @Test
   @Tag("ci")
-  void cluster_anyKey_sharesItsSlotWithItsFence() {
+  void cluster_fencingTokenKeyIsInTheSameSlotAsAnyKey() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       RedisClusterClient clients =
           RedisClusterClient.create(
@@ -228,7 +228,7 @@ final class FencedWritesIT {
   }
 
   @Test
-  void arguments_outOfRange_areRefused() {
+  void set_withTokenZeroOrASubMillisecondTtl_throwsIllegalArgumentException() {
     assertThatThrownBy(() -> set(0, A, "x"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("is 0");

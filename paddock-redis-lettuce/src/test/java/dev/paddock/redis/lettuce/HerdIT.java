@@ -32,7 +32,7 @@ final class HerdIT {
 
   @ParameterizedTest
   @EnumSource(ServerRelease.class)
-  void herd_onAColdKey_isOneLoad(ServerRelease version) throws Exception {
+  void thunderingHerd_onAMissingKey_loadsOnce(ServerRelease version) throws Exception {
     try (RedisServerProcess server = version.start()) {
       assertThat(herd(server.uri(), "")).isEqualTo(1);
     }

@@ -105,7 +105,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void message_afterReady_isAHintForEachSubscription() throws Exception {
+  void publishedMessage_notifiesEverySubscriptionOfItsChannel() throws Exception {
     AtomicInteger first = new AtomicInteger();
     AtomicInteger second = new AtomicInteger();
     AtomicInteger other = new AtomicInteger();
@@ -139,7 +139,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void callback_thatThrows_hurtsNoOther() throws Exception {
+  void subscriberCallbackThatThrows_otherSubscribersStillGetEveryMessage() throws Exception {
     AtomicInteger hints = new AtomicInteger();
     subscribe(
         () -> {
@@ -207,7 +207,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void subscription_closedBeforeTheServerConfirmed_completesReady() throws Exception {
+  void subscriptionClosedBeforeTheServerConfirmed_readyCompletesWithFalse() throws Exception {
     server.pause();
     HintSubscription subscription = transport.subscribe(CHANNEL, message -> {});
     subscription.close();
@@ -219,7 +219,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void manyThreads_onFewChannels_leaveNothingBehind() throws Exception {
+  void concurrentSubscribeAndClose_leaksNoSubscription() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(8);
     List<Future<?>> running = new ArrayList<>();
     for (int t = 0; t < 8; t++) {
@@ -249,7 +249,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void reconnect_subscribesAgain_andHints() throws Exception {
+  void reconnect_resubscribesAndNotifiesSubscribers() throws Exception {
     AtomicInteger hints = new AtomicInteger();
     HintSubscription first = subscribe(hints::incrementAndGet);
     proxy.reset();
@@ -264,8 +264,8 @@ final class HintChannelsIT {
 
   @ParameterizedTest
   @EnumSource(ProtocolVersion.class)
-  void reconnect_withManyChannels_takesNoConfirmationForAnothers(ProtocolVersion protocol)
-      throws Exception {
+  void reconnect_whileSubscribingToManyChannels_everyChannelStillGetsItsMessages(
+      ProtocolVersion protocol) throws Exception {
     RedisClient client = RedisClient.create();
     client.setOptions(ClientOptions.builder().protocolVersion(protocol).build());
     LettuceTransport another =
@@ -312,7 +312,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void serverRestart_subscribesAgain() throws Exception {
+  void serverRestart_restoresSubscriptionsMadeBeforeAndDuringTheOutage() throws Exception {
     AtomicInteger hints = new AtomicInteger();
     subscribe(hints::incrementAndGet);
     server.kill();
@@ -351,7 +351,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void ready_withoutConnection_isFalse_andLaterTrueAgain() throws Exception {
+  void subscriptionReady_isFalseWhileDisconnected_andTrueAfterReconnecting() throws Exception {
     proxy.refuse(true);
     AtomicInteger hints = new AtomicInteger();
     HintSubscription early = transport.subscribe(CHANNEL, message -> hints.incrementAndGet());
@@ -363,7 +363,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void ready_withoutAnswer_isFalseInTime() throws Exception {
+  void subscriptionReady_unresponsiveServer_isFalseAfterTheTimeout() throws Exception {
     transport.close();
     transport =
         open(
@@ -381,7 +381,7 @@ final class HintChannelsIT {
   }
 
   @Test
-  void channelArray_changedByTheCallerLater_changesNothing() throws Exception {
+  void subscription_isUnaffectedByLaterChangesToTheChannelNameArray() throws Exception {
     byte[] channel = bytes("mine");
     AtomicInteger hints = new AtomicInteger();
     HintSubscription subscription =

@@ -46,7 +46,7 @@ final class LeaseFaultsIT {
   }
 
   @Test
-  void scriptFlush_beforeTheRelease_isReleased() {
+  void release_afterScriptFlush_succeeds() {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       Lease lease = lock.tryAcquire("job", LONG).orElseThrow();
@@ -87,7 +87,7 @@ final class LeaseFaultsIT {
   }
 
   @Test
-  void clientPause_longerThanTheTimeout_isHeldOnceByOneOwnerAndNothingLeaks() {
+  void acquireRetried_duringALongClientPause_grantsOneLeaseAndLeaksNone() {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock hasty =
             LeaseLock.newBuilder()
@@ -111,7 +111,7 @@ final class LeaseFaultsIT {
   }
 
   @Test
-  void serverStopped_holderIsToldBeforeItsValidityEnds() throws InterruptedException {
+  void redisPaused_holderIsNotifiedThatTheLeaseIsLost() throws InterruptedException {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       CountDownLatch lost = new CountDownLatch(1);
@@ -140,8 +140,7 @@ final class LeaseFaultsIT {
   }
 
   @Test
-  void primaryKilledBeforeTheLeaseWasReplicated_hasASuccessorWithAGreaterTokenAndTheFenceHolds()
-      throws Exception {
+  void failoverLosesTheLease_nextHolderGetsAGreaterTokenAndOldWritesAreRejected() throws Exception {
     try (SentinelGroup group = SentinelGroup.start(Duration.ofSeconds(2));
         RedisServerProcess resource = RedisServerProcess.start();
         LeaseLock old = LeaseLock.connect(group.uri());
@@ -183,7 +182,7 @@ final class LeaseFaultsIT {
   }
 
   @Test
-  void acknowledgedByReplicas_isOnThemWhenItIsGrantedAndRefusedWithoutThem() {
+  void acquireWithReplicaAcks_succeedsOnlyIfEnoughReplicasHaveTheLease() {
     try (PrimaryWithReplicas servers = PrimaryWithReplicas.start(2);
         LeaseLock lock =
             LeaseLock.newBuilder()

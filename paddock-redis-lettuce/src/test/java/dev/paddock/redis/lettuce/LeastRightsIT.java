@@ -28,7 +28,7 @@ final class LeastRightsIT {
 
   @ParameterizedTest
   @EnumSource(ServerRelease.class)
-  void allOperations_withTheRights_areAllowed(ServerRelease version) throws Exception {
+  void allOperations_withTheMinimalAcl_areAllowed(ServerRelease version) throws Exception {
     try (RedisServerProcess server = version.start()) {
       String uri = LeastRights.grant(server, "cache", LeastRights.line("cache"));
       operations(uri);
@@ -78,7 +78,8 @@ final class LeastRightsIT {
 
   @ParameterizedTest
   @EnumSource(ServerRelease.class)
-  void waiters_withoutChannels_areAnsweredByPolls(ServerRelease version) throws Exception {
+  void waiters_withoutPubSubPermission_getTheValueByPolling(ServerRelease version)
+      throws Exception {
     try (RedisServerProcess server = version.start()) {
       String uri = LeastRights.grant(server, "deaf", LeastRights.lineWithoutChannels("deaf"));
       operations(uri);
@@ -96,7 +97,7 @@ final class LeastRightsIT {
   }
 
   @Test
-  void keysOutsideThePatterns_areRefused() {
+  void keyOutsideTheAclPatterns_invalidateThrowsNoperm_butGetReturnsTheLoadedValue() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       String uri = LeastRights.grant(server, "cache", LeastRights.line("cache"));
       try (Paddock paddock = Paddock.connect(uri)) {

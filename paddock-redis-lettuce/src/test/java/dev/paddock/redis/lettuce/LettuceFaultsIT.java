@@ -45,7 +45,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void blackHole_leavesTheStageOpen_untilTheConnectionGoes() throws Exception {
+  void droppedReplies_commandStaysPendingUntilAReconnect() throws Exception {
     proxy.blackHoleDown(true);
     CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
     waitUntil(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
@@ -58,7 +58,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void blackHole_thatLasts_isLeftForANewConnection() throws Exception {
+  void prolongedPacketLoss_replacesTheConnection() throws Exception {
     beImpatient();
     proxy.blackHoleUp(true);
     CompletableFuture<byte[]> first = transport.get(TEST_KEY).toCompletableFuture();
@@ -77,7 +77,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void shortCuts_failNoRead() throws Exception {
+  void briefDisconnects_failNoRead() throws Exception {
     List<CompletableFuture<byte[]>> reads = new ArrayList<>();
     for (int cut = 0; cut < 10; cut++) {
       Object node = transport.nodeOf(TEST_KEY);
@@ -95,7 +95,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void outage_failsCommandsUnsent_andBuildsUpNothing() throws Exception {
+  void outage_failsCommandsWithoutSendingOrQueueingThem() throws Exception {
     beImpatient();
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
@@ -129,7 +129,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void serverRestart_heals_andForgetsScripts() throws Exception {
+  void serverRestart_reconnects_andCachedScriptsAreGone() throws Exception {
     String sha = server.console().text("SCRIPT", "LOAD", INCR_SCRIPT);
     get(transport.evalsha(sha, SCRIPT_KEYS, EMPTY_ARRAY));
     Object node = transport.nodeOf(TEST_KEY);
@@ -144,7 +144,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   }
 
   @Test
-  void abortedConnections_inQuickSuccession_loseNoCommand() throws Exception {
+  void repeatedConnectionResets_everyPendingCommandStillRunsAtLeastOnce() throws Exception {
     List<CompletableFuture<List<byte[]>>> replies = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
       replies.add(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY).toCompletableFuture());

@@ -142,7 +142,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void store_ofTheProvider_opensAndCloses() {
+  void storeFromTheProvider_opensOneConnection_andReleasesItOnClose() {
     FillStore store =
         new LettuceStoreProvider()
             .factory(server.uri())
@@ -155,7 +155,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void user_withRightPassword_isLetIn() throws Exception {
+  void aclUser_withTheCorrectPassword_connects() throws Exception {
     LettuceTransport transport = open(as("alice", PASSWORD) + "/3", environment);
     assertThat(get(transport.get(KEY[0]))).isNull();
     assertThat(get(transport.eval(bytes("return {'x'}"), KEY, NONE))).hasSize(1);
@@ -164,14 +164,14 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void defaultUser_withRightPassword_isLetIn() throws Exception {
+  void defaultUser_withTheCorrectPassword_connects() throws Exception {
     LettuceTransport transport = open(as("", PASSWORD), environment);
     assertThat(get(transport.get(KEY[0]))).isNull();
     transport.close();
   }
 
   @Test
-  void wrongPassword_isSaid() {
+  void open_withAWrongPassword_errorNamesTheAddressAndSaysToCheckUserAndPassword() {
     assertThat(refusal(as("alice", PASSWORD + "x")))
         .hasMessageContaining("127.0.0.1:" + guarded.port())
         .hasMessageContaining("WRONGPASS")
@@ -180,28 +180,28 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void missingPassword_isSaid() {
+  void open_withoutTheRequiredPassword_errorSaysToConnectWithUserAndPassword() {
     assertThat(refusal("redis://127.0.0.1:" + guarded.port()))
         .hasMessageContaining("NOAUTH")
         .hasMessageEndingWith("connect with user and password");
   }
 
   @Test
-  void wrongDatabase_isSaid() {
+  void open_withADatabaseIndexOutOfRange_errorNamesTheIndex() {
     assertThat(refusal(server.uri() + "/99"))
         .hasMessageContaining("no database 99")
         .hasMessageContaining("DB index is out of range");
   }
 
   @Test
-  void missingRight_isSaid() {
+  void open_whenTheAclDeniesSelect_errorNamesTheDeniedCommand() {
     assertThat(refusal(as("fixed", PASSWORD) + "/1"))
         .hasMessageContaining("NOPERM")
         .hasMessageContaining("SELECT");
   }
 
   @Test
-  void portWithoutServer_isSaid() throws Exception {
+  void open_whenTheConnectionIsRefused_errorSaysSoAndNamesTheAddress() throws Exception {
     int port;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = socket.getLocalPort();
@@ -213,7 +213,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void unknownHost_isSaid() {
+  void open_withAnUnresolvableHost_errorNamesTheHost() {
     assertThat(refusal("redis://u:" + PASSWORD + "@no-such-host.invalid"))
         .hasMessageContaining("no-such-host.invalid:6379")
         .hasMessageContaining("host name");
@@ -234,13 +234,13 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void serverWithoutTls_isAskedWhetherItSpeaksIt() {
+  void tlsUriToAPlainServer_errorMentionsTls() {
     assertThat(refusal(server.uri().replace("redis:", "rediss:"), Duration.ofMillis(500)))
         .hasMessageContaining("TLS");
   }
 
   @Test
-  void sentinel_namedAsAServer_isSaid() throws Exception {
+  void sentinelGivenAsAServer_errorSuggestsTheSentinelScheme() throws Exception {
     try (FakeServer sentinel =
         new FakeServer(
             request ->
@@ -257,7 +257,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void serverThatIsStopped_endsWithTheConnectTimeout() {
+  void open_whileTheRedisProcessIsPaused_failsWithTheConnectTimeout() {
     server.pause();
     try {
       assertThat(refusal(server.uri(), Duration.ofMillis(300)))
@@ -268,7 +268,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void serverThatHangsUp_isSaid() {
+  void serverClosesTheConnection_errorNamesTheAddress() {
     FaultProxy proxy = FaultProxy.to(server.port());
     proxy.refuse(true);
     assertThat(refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + proxy.port()))
@@ -277,14 +277,14 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void serverThatSaysSomethingElse_isAStoreException() throws Exception {
+  void nonRedisServer_causesAStoreException() throws Exception {
     try (FakeServer web = new FakeServer(request -> "HTTP/1.1 400 Bad Request\r\n\r\n")) {
       refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + web.port(), Duration.ofSeconds(2));
     }
   }
 
   @Test
-  void version_tooOld_isSeenInHelloWithoutInfo() throws Exception {
+  void tooOldVersion_isDetectedFromHelloIfInfoIsDenied() throws Exception {
     try (FakeServer old =
         new FakeServer(
             request ->
@@ -298,7 +298,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void version_tooOldForResp3_isSaid() throws Exception {
+  void open_onRedis3WithoutTheHelloCommand_failsAndNamesTheServerVersion() throws Exception {
     allowLettuceToDebugReplies();
     try (FakeServer ancient =
         new FakeServer(
@@ -315,7 +315,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void userWithoutInfo_isLetIn() throws Exception {
+  void userDeniedInfo_connects() throws Exception {
     LettuceTransport transport = open(as("blind", PASSWORD), environment);
     assertThat(awaitFailure(transport.sendCommand("INFO", "server")))
         .isInstanceOf(RedisReplyException.class);
@@ -324,7 +324,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void userWithoutInfoAndHello_onResp2_isLetIn() throws Exception {
+  void userDeniedInfoAndHello_onResp2_connects() throws Exception {
     // In RESP3 the handshake itself is a HELLO.
     RedisClient client = RedisClient.create();
     client.setOptions(
@@ -342,7 +342,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void userWithoutChannels_worksWithoutHints() throws Exception {
+  void userDeniedPubSub_worksWithoutNotificationsAndWarnsOnce() throws Exception {
     LettuceTransport transport = open(as("deaf", PASSWORD), environment);
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
@@ -357,7 +357,7 @@ final class LettuceOpenIT {
   }
 
   @Test
-  void serverThatRepeatsThePassword_isNotRepeated() throws Exception {
+  void serverErrorEchoingThePassword_isRedacted() throws Exception {
     allowLettuceToDebugReplies();
     try (FakeServer echo =
         new FakeServer(request -> "-ERR unknown command, with args: " + request + "\r\n")) {
@@ -368,7 +368,7 @@ final class LettuceOpenIT {
 
   @Test
   @Tag("ci")
-  void passwordThatNoLongerHolds_isInNoExceptionOfACommand() throws Exception {
+  void aclUserDeletedWhileConnected_commandErrorsOmitThePassword() throws Exception {
     admin.command("ACL", "SETUSER", "leaver", "on", ">" + PASSWORD, "~*", "&*", "+@all");
     LettuceTransport transport =
         open(

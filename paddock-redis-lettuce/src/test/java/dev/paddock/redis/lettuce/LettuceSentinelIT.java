@@ -105,7 +105,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void sentinelsWithPassword_areAsked() throws Exception {
+  void sentinelsRequiringAPassword_resolveThePrimary() throws Exception {
     LettuceTransport transport = open(LettuceRedis.connect(uri(PASSWORD)), environment);
     assertThat(get(transport.eval(WRITE, KEY, NONE))).isEmpty();
     assertThat(group.primary().connect().text("GET", "k")).isEqualTo("1");
@@ -113,7 +113,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void sentinelsWithWrongPassword_areSaid() {
+  void open_withAWrongSentinelPassword_errorSaysThatSentinelAuthenticationFailed() {
     assertThat(refusal(LettuceRedis.connect(uri(PASSWORD + "x"))))
         .hasMessageContaining("mymaster of the Sentinels " + group.addresses())
         .hasMessageContaining("authentication with a Sentinel failed")
@@ -121,7 +121,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void nameThatTheSentinelsDoNotKnow_isSaid() {
+  void open_withAnUnknownPrimaryName_errorSaysThatTheSentinelsDoNotKnowIt() {
     assertThat(
             refusal(
                 LettuceRedis.connect(
@@ -131,7 +131,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void passwordOfThePrimaryThatIsWrong_isSaid() {
+  void wrongPrimaryPassword_isReportedWithoutBlamingTheSentinels() {
     assertThat(
             refusal(
                 LettuceRedis.connect(
@@ -141,7 +141,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void sentinelsThatAreNotThere_areSaid() {
+  void open_withAllSentinelsDown_errorSaysThatNoSentinelWasReachable() {
     assertThat(
             refusal(
                 LettuceRedis.connect(
@@ -151,7 +151,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void sentinelThatHangs_isPassedOver() throws Exception {
+  void hangingSentinel_isSkipped() throws Exception {
     RedisServerProcess first = group.sentinels().get(0);
     first.pause();
     try {
@@ -168,7 +168,7 @@ final class LettuceSentinelIT {
   }
 
   @Test
-  void failover_movesCommandsHintsAndClock() throws Exception {
+  void failover_movesCommandsAndSubscriptionsToTheNewPrimary() throws Exception {
     LettuceTransport transport = open(group.uri(), environment);
     AtomicInteger hints = new AtomicInteger();
     assertThat(get(transport.subscribe(K, message -> hints.incrementAndGet()).ready())).isTrue();
@@ -201,7 +201,7 @@ final class LettuceSentinelIT {
 
   @Test
   @Tag("full") // Waits for the Sentinels to demote the old primary.
-  void failover_movesAnApplicationsClient() throws Exception {
+  void failover_withTheApplicationsClient_movesCommandsToTheNewPrimary() throws Exception {
     RedisClient client = RedisClient.create();
     try {
       LettuceTransport transport =

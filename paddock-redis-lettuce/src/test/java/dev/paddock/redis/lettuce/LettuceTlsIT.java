@@ -154,13 +154,13 @@ final class LettuceTlsIT {
   }
 
   @Test
-  void plainUri_toATlsPort_isToldWhatToTry() {
+  void plainUri_toATlsPort_errorSuggestsRediss() {
     isRefused(LettuceRedis.connect("redis://127.0.0.1:" + tlsPort), "rediss://");
   }
 
   @Test
   @Tag("full") // Waits for the handshake timeout of 10 s.
-  void tlsUri_toAPlainPort_isToldWhatToTry() {
+  void tlsUri_toAPlainPort_errorSuggestsCheckingThePort() {
     isRefused(
         LettuceRedis.connect("rediss://127.0.0.1:" + server.port()),
         "TLS failed",

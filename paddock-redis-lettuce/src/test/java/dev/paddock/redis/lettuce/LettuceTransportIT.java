@@ -68,7 +68,8 @@ final class LettuceTransportIT {
 
   @ParameterizedTest
   @EnumSource(ProtocolVersion.class)
-  void commands_inBothProtocols_answer(ProtocolVersion protocol) throws Exception {
+  void getEvalTimeAndSubscribe_onResp2AndResp3_returnTheExpectedReplies(ProtocolVersion protocol)
+      throws Exception {
     RedisClient client = RedisClient.create();
     client.setOptions(ClientOptions.builder().protocolVersion(protocol).build());
     LettuceTransport transport =
@@ -129,7 +130,7 @@ final class LettuceTransportIT {
   }
 
   @Test
-  void oddScriptReplies_costNoConnection() throws Exception {
+  void unusualScriptReplyTypes_doNotDropTheConnection() throws Exception {
     LettuceTransport transport = open(server.uri(), environment);
     byte[][] key = {bytes("k")};
     Object node = transport.nodeOf(key[0]);
@@ -186,7 +187,7 @@ final class LettuceTransportIT {
   }
 
   @Test
-  void close_withoutAnySubscription_isQuick() {
+  void close_withoutAnySubscription_returnsBeforeItsFiveSecondTimeout() {
     LettuceTransport transport = open(server.uri(), environment);
     long start = System.nanoTime();
     transport.close();
@@ -229,7 +230,7 @@ final class LettuceTransportIT {
   }
 
   @Test
-  void close_withCommandsUnderWay_endsThem() throws Exception {
+  void close_failsInFlightCommandsWithAnUnknownOutcome() throws Exception {
     LettuceTransport transport = open(server.uri(), environment);
     server.pause();
     try {
@@ -247,7 +248,7 @@ final class LettuceTransportIT {
   }
 
   @Test
-  void applicationsClient_survivesTheStore() throws Exception {
+  void close_leavesTheApplicationsClientUsable() throws Exception {
     RedisClient client = RedisClient.create(server.uri());
     try {
       LettuceTransport transport =
@@ -275,7 +276,7 @@ final class LettuceTransportIT {
   }
 
   @Test
-  void applicationsClient_thatWasShutDown_isAStoreException() {
+  void open_withARedisClientThatWasShutDown_throwsStoreException() {
     RedisClient client = RedisClient.create(server.uri());
     client.shutdown(0, 2, TimeUnit.SECONDS);
     LettuceStoreFactory factory =
@@ -299,7 +300,7 @@ final class LettuceTransportIT {
 
   @Test
   @Tag("ci")
-  void primaryThatBecameAReplica_isLeftForANewConnection() throws Exception {
+  void primaryDemotedToReplica_triggersOneReconnect() throws Exception {
     // The clock stands still, so that the interval between reconnects never ends.
     LettuceTransport transport = open(server.uri(), new VirtualEnvironment(0));
     Object node = transport.nodeOf(bytes("k"));

@@ -38,7 +38,7 @@ final class LinkBacklogTest {
   }
 
   @Test
-  void slowServer_getsEveryCommandInOrder_withinTheWindow() {
+  void slowServer_getsEveryCommandInOrder_withinTheInFlightLimit() {
     send(2 * Link.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
       assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
@@ -53,7 +53,7 @@ final class LinkBacklogTest {
   }
 
   @Test
-  void silentServer_losesItsBacklogUnsent() {
+  void unresponsiveServer_queuedCommandsFailAsNotSent() {
     send(Link.MAX_IN_FLIGHT + 10);
     environment.advance(TIMEOUT);
     assertThat(sent).noneMatch(RedisCall::isDone);

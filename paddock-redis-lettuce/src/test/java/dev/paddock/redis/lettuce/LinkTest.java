@@ -69,7 +69,7 @@ final class LinkTest {
   }
 
   @Test
-  void command_whileUp_isSentAtOnce() {
+  void command_whileConnected_isSentImmediately() {
     RedisCall<byte[]> call = send();
 
     assertThat(wired).containsExactly(call);
@@ -77,7 +77,7 @@ final class LinkTest {
   }
 
   @Test
-  void command_soonAfterTheLoss_isSentAfterTheReconnect() {
+  void command_soonAfterADisconnect_isSentAfterTheReconnect() {
     link.onDisconnected();
     RedisCall<byte[]> first = send();
     environment.advance(BRIDGE.minusMillis(1));
@@ -91,7 +91,7 @@ final class LinkTest {
   }
 
   @Test
-  void command_atTheEndOfTheBridge_failsUnsent() {
+  void queuedCommand_reconnectGracePeriodEnds_failsAsNotSent() {
     link.onDisconnected();
     RedisCall<byte[]> call = send();
     environment.advance(BRIDGE);
@@ -102,7 +102,7 @@ final class LinkTest {
   }
 
   @Test
-  void command_longAfterTheLoss_failsAtOnce() {
+  void command_longAfterADisconnect_failsImmediately() {
     link.onDisconnected();
     environment.advance(BRIDGE);
     RedisCall<byte[]> call = send();
@@ -113,7 +113,7 @@ final class LinkTest {
   }
 
   @Test
-  void handshakeThatFails_duringTheOutage_bridgesNoAgain() {
+  void failedHandshake_duringAnOutage_doesNotRestartTheReconnectGracePeriod() {
     link.onDisconnected();
     environment.advance(BRIDGE);
     link.onDisconnected();
@@ -122,7 +122,7 @@ final class LinkTest {
   }
 
   @Test
-  void bridge_afterAReconnect_isOfFullLength() {
+  void secondDisconnect_getsAFullReconnectGracePeriod() {
     link.onDisconnected();
     environment.advance(BRIDGE.dividedBy(2));
     link.onConnected();
@@ -136,7 +136,7 @@ final class LinkTest {
   }
 
   @Test
-  void link_afterAnOutage_isUpAgain() {
+  void command_afterALongOutageEnds_isSent() {
     link.onDisconnected();
     environment.advance(BRIDGE.multipliedBy(100));
     link.onConnected();
@@ -145,7 +145,7 @@ final class LinkTest {
   }
 
   @Test
-  void link_closed_failsWaitingAndLaterCommands_forGood() {
+  void close_permanentlyFailsQueuedAndLaterCommands() {
     link.onDisconnected();
     RedisCall<byte[]> waiting = send();
     link.close();
@@ -160,7 +160,7 @@ final class LinkTest {
   }
 
   @Test
-  void commands_withoutReply_areBounded_whereverTheyAre() {
+  void pendingCommandLimit_countsBothSentAndQueuedCommands() {
     RedisCall<byte[]> first = send();
     RedisCall<byte[]> second = send();
     link.onDisconnected();
@@ -177,7 +177,7 @@ final class LinkTest {
   }
 
   @Test
-  void command_isCountedOnce_howeverOftenItEnds() {
+  void pendingCount_commandCompletedRepeatedly_dropsOnlyOnce() {
     RedisCall<byte[]> call = send();
     call.complete();
     call.complete();
@@ -190,7 +190,7 @@ final class LinkTest {
   }
 
   @Test
-  void reply_isTheValue() {
+  void reply_completesTheCommandWithItsValue() {
     RedisCall<byte[]> call = send();
     encode(call);
     call.getOutput().set(ByteBuffer.wrap(new byte[] {7}));
@@ -214,7 +214,7 @@ final class LinkTest {
   }
 
   @Test
-  void errorReply_withReadOnlyAnywhere_isReported() {
+  void errorReply_containingReadOnly_notifiesTheReadOnlyListener() {
     RedisCall<byte[]> call = send();
     call.getOutput().setError("ERR Error running script: -READONLY You can't write. @user:12");
     call.complete();
@@ -223,7 +223,7 @@ final class LinkTest {
   }
 
   @Test
-  void lostBeforeSending_certainlyDidNotHappen() {
+  void connectionLostBeforeSending_failsAsNotExecuted() {
     RedisCall<byte[]> call = send();
     call.completeExceptionally(new RedisException("Connection is closed"));
 
@@ -232,7 +232,7 @@ final class LinkTest {
   }
 
   @Test
-  void lostAfterSending_mayHaveHappened() {
+  void connectionLostAfterSending_failsWithAnUnknownOutcome() {
     RedisCall<byte[]> call = send();
     encode(call);
     call.completeExceptionally(new RedisException("Connection closed"));
@@ -241,7 +241,7 @@ final class LinkTest {
   }
 
   @Test
-  void closedAfterSending_mayHaveHappened_andIsNoCancellation() {
+  void cancelledByLettuceAfterSending_failsWithAnUnknownOutcome() {
     RedisCall<byte[]> call = send();
     encode(call);
     call.cancel();
@@ -251,7 +251,7 @@ final class LinkTest {
   }
 
   @Test
-  void errorReplyToTheHandshake_isNoReplyToTheCommand() {
+  void handshakeError_failsTheCommandAsNotExecuted() {
     RedisCall<byte[]> call = send();
     call.completeExceptionally(new RedisCommandExecutionException("WRONGPASS invalid"));
 
@@ -259,7 +259,7 @@ final class LinkTest {
   }
 
   @Test
-  void failure_thatHoldsThePassword_isNotShown() {
+  void errorMessageContainingThePassword_isRedacted() {
     RedisCall<byte[]> call = send();
     call.completeExceptionally(
         new RedisCommandExecutionException("ERR unknown command `AUTH`, with args: `hunter22`"));
@@ -268,7 +268,7 @@ final class LinkTest {
   }
 
   @Test
-  void lettuceThatThrows_failsTheCommand() {
+  void send_whenLettuceThrowsSynchronously_failsTheCommandAsNotExecuted() {
     wire =
         call -> {
           throw new IllegalStateException("event loop is shut down");
@@ -279,7 +279,7 @@ final class LinkTest {
   }
 
   @Test
-  void dependentStage_seesOurExceptions() {
+  void commandFailedByLettuce_chainedStageGetsAStoreExceptionAsTheCause() {
     RedisCall<byte[]> call = send();
     call.completeExceptionally(new RedisException("x"));
 
@@ -289,7 +289,7 @@ final class LinkTest {
   }
 
   @Test
-  void node_isTheSameUntilTheNextConnect() {
+  void connectionId_changesOnlyOnReconnect() {
     Object before = link.connectionId();
     link.onDisconnected();
     assertThat(link.connectionId()).isEqualTo(before);

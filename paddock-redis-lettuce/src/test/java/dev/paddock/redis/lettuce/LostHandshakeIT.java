@@ -37,7 +37,7 @@ final class LostHandshakeIT {
 
   @ParameterizedTest
   @EnumSource
-  void closedConnection_isTriedOnceMore(Client client) throws IOException {
+  void connectionClosedDuringTheHandshake_isRetriedOnce(Client client) throws IOException {
     try (RedisServerProcess redis = RedisServerProcess.start("--requirepass", "right");
         CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       AtomicInteger hangUps = new AtomicInteger(1);
@@ -57,7 +57,7 @@ final class LostHandshakeIT {
 
   /** If the refusal arrives before Lettuce listens for it, Lettuce finds an empty pipeline. */
   @Test
-  void connectionThatClosesBeforeLettuceListens_isTriedOnceMore() {
+  void connectionClosedBeforeTheHandshakeStarts_isRetriedOnce() {
     AtomicInteger losses = new AtomicInteger(1);
     NettyCustomizer losing =
         new NettyCustomizer() {

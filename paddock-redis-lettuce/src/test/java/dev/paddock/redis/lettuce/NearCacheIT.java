@@ -100,21 +100,21 @@ final class NearCacheIT {
   }
 
   @Test
-  void change_byAnotherProcess_endsWhatIsKept() {
+  void changeByAnotherProcess_evictsTheNearCacheEntry() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       changesByOthersAreSeenHere(server.uri());
     }
   }
 
   @Test
-  void change_onACluster_endsWhatIsKeptThoughItsChannelIsElsewhere() {
+  void changeByAnotherProcess_onACluster_evictsTheNearCacheEntry() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       changesByOthersAreSeenHere(cluster.uri());
     }
   }
 
   @Test
-  void change_whileMessagesAreCut_isSeenOnceTheyAreBack() {
+  void pubSubReconnect_dropsNearCacheEntriesThatMayHaveMissedAChange() {
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisClient client = RedisClient.create(server.uri());
         StatefulRedisConnection<String, String> connection = client.connect();

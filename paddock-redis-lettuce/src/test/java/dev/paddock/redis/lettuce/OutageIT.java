@@ -158,24 +158,24 @@ final class OutageIT {
   }
 
   @Test
-  void serverThatIsFrozen() throws InterruptedException {
+  void redisPaused_callsKeepSucceeding_andCachingResumes() throws InterruptedException {
     outage(server::pause, server::resume);
   }
 
   @Test
-  void serverThatIsKilled() throws InterruptedException {
+  void redisKilled_callsKeepSucceeding_andCachingResumes() throws InterruptedException {
     outage(server::kill, server::restart);
   }
 
   @Test
-  void serverThatIsMadeAReplica() throws InterruptedException {
+  void redisDemotedToReplica_callsKeepSucceeding_andCachingResumes() throws InterruptedException {
     outage(
         () -> server.console().command("REPLICAOF", "127.0.0.1", "1"),
         () -> server.console().command("REPLICAOF", "NO", "ONE"));
   }
 
   @Test
-  void serverThatIsFull() throws InterruptedException {
+  void redisOutOfMemory_callsKeepSucceeding_andCachingResumes() throws InterruptedException {
     outage(
         () -> server.console().command("CONFIG", "SET", "maxmemory", "1"),
         () -> server.console().command("CONFIG", "SET", "maxmemory", "0"));

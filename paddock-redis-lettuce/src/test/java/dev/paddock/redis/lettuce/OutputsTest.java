@@ -16,7 +16,7 @@ final class OutputsTest {
   }
 
   @Test
-  void list_ofBulkStrings_isDecodedByteForByte() {
+  void listReply_ofBulkStrings_isDecodedByteForByte() {
     FlatListOutput output = new FlatListOutput();
     output.multi(3);
     output.set(ByteBuffer.wrap(new byte[] {0, -1, 13, 10}));
@@ -29,7 +29,7 @@ final class OutputsTest {
   }
 
   @Test
-  void list_ofOtherTypes_doesNotThrow() {
+  void listReply_ofOtherTypes_isConvertedToText() {
     FlatListOutput output = new FlatListOutput();
     output.multi(5);
     output.set(Long.MIN_VALUE);
@@ -45,7 +45,7 @@ final class OutputsTest {
   }
 
   @Test
-  void list_empty_isEmpty() {
+  void listReply_emptyOrNil_isAnEmptyList() {
     FlatListOutput output = new FlatListOutput();
     output.multi(0);
     assertThat(output.get()).isEmpty();
@@ -55,7 +55,7 @@ final class OutputsTest {
   }
 
   @Test
-  void time_isMicroseconds() {
+  void timeReply_isDecodedAsMicroseconds() {
     ServerTimeOutput output = new ServerTimeOutput();
     output.multi(2);
     output.set(bytes("1764423456"));
@@ -65,7 +65,7 @@ final class OutputsTest {
   }
 
   @Test
-  void time_thatIsNoNumber_isAnError() {
+  void timeReply_notNumeric_isAnError() {
     ServerTimeOutput output = new ServerTimeOutput();
     output.multi(2);
     output.set(bytes("12a"));

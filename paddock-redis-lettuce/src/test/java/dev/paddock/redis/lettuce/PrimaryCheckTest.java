@@ -71,7 +71,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void commands_untilThePrimaryHasSaidSo_wait() {
+  void commands_waitUntilRoleConfirmsThePrimary() {
     begin(check);
     RedisCall<byte[]> early = send();
     assertThat(wired).isEmpty();
@@ -82,7 +82,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void replica_getsNoCommand_andTheNextPrimaryDoes() {
+  void connectedToAReplica_commandsWaitForAConnectionToThePrimary() {
     begin(check);
     sendAndForget();
     answer(REPLICA);
@@ -98,7 +98,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void clock_ofAnotherServer_isAnotherNode() {
+  void connectionId_afterAReconnect_changesOnlyOnceThePrimaryIsConfirmed() {
     begin(check);
     answer(PRIMARY);
     Object node = link.connectionId();
@@ -111,7 +111,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void noAnswerInTime_letsCommandsThrough() {
+  void roleCheckTimesOut_commandsAreSentAnyway() {
     // Shorter than the bridge, which would otherwise fail the waiting command first.
     Duration patience = BRIDGE.dividedBy(2);
     begin(new PrimaryCheck(environment, link, patience.toNanos(), this::role));
@@ -126,7 +126,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void noAnswerUntilTheBridgeIsOver_failsTheWaitingCommand_andLetsLaterOnesThrough() {
+  void roleCheckOutlastsTheGracePeriod_failsTheQueuedCommandButSendsLaterOnes() {
     begin(check);
     RedisCall<byte[]> waiting = send();
 
@@ -139,7 +139,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void noPermissionToAsk_letsCommandsThrough() {
+  void roleCommandDenied_commandsAreSentAnyway() {
     begin(check);
     RedisCall<byte[]> waiting = send();
 
@@ -150,7 +150,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void connectionThatCannotAsk_letsCommandsThrough() {
+  void roleCommandCannotBeSent_commandsAreSentAnyway() {
     closed = true;
     begin(check);
     RedisCall<byte[]> call = send();
@@ -160,7 +160,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void answerOfAFormerConnection_isIgnored() {
+  void roleReplyFromAnEarlierConnection_isIgnored() {
     begin(check);
     check.onDisconnected();
     check.onConnected();
@@ -174,7 +174,7 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void replicaThatSentinelsInsistOn_isUsedAsOne() {
+  void serverStillAReplicaAfterAllRetries_getsTheCommandsAnyway() {
     begin(check);
     for (int i = 1; i <= PrimaryCheck.MAX_RETRIES; i++) {
       answer(REPLICA);

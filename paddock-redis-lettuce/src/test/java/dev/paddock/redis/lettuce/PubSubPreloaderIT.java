@@ -40,7 +40,8 @@ final class PubSubPreloaderIT {
   }
 
   @Test
-  void newJvm_loadsTheClasses_withoutASecondConnection(@TempDir Path folder) throws Exception {
+  void newJvm_preloadsPubSubClasses_withoutASecondConnection(@TempDir Path folder)
+      throws Exception {
     Path output = folder.resolve("output");
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       long before = connections(redis);
@@ -76,7 +77,7 @@ final class PubSubPreloaderIT {
   }
 
   @Test
-  void preloadedProxy_isTheOneThatLettuceUses() {
+  void pregeneratedProxyClass_isTheClassOfLettucesStandalonePubSubSyncApi() {
     try (RedisServerProcess redis = RedisServerProcess.start();
         RedisClient client = RedisClient.create(redis.uri())) {
       assertThat(client.connectPubSub().sync().getClass())
@@ -85,7 +86,7 @@ final class PubSubPreloaderIT {
   }
 
   @Test
-  void preloadedClusterProxy_isTheOneThatLettuceUses() {
+  void pregeneratedProxyClass_isTheClassOfLettucesClusterPubSubSyncApi() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
         RedisClusterClient client = RedisClusterClient.create(cluster.nodes().get(0).uri())) {
       assertThat(client.connectPubSub().sync().getClass())

@@ -30,7 +30,7 @@ final class ReconnectDelayTest {
   }
 
   @Test
-  void delay_grows() {
+  void maximumDelay_growsFrom20MillisAtTheFirstAttemptToOver500AtTheTenth() {
     ReconnectDelay delay = new ReconnectDelay(new VirtualEnvironment(1));
     long first = 0;
     long tenth = 0;

@@ -28,7 +28,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void uri_complete_isRead() {
+  void uri_withAllParts_isParsed() {
     RedisURI uri =
         RedisUris.parse("rediss://al%40ice:s3cr%2Fet@cache.example:6400/7?verifyPeer=CA");
 
@@ -58,7 +58,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void uri_onlyPassword_isTheDefaultUsers() {
+  void uri_withOnlyAPassword_usesTheDefaultUser() {
     assertThat(credentials(RedisUris.parse("redis://:hunter22@localhost")).getPassword())
         .isEqualTo("hunter22".toCharArray());
     assertThat(credentials(RedisUris.parse("redis://:hunter22@localhost")).hasUsername()).isFalse();
@@ -72,7 +72,7 @@ final class RedisUrisTest {
     "redis://my_redis, my_redis:6379",
     "redis://127.0.0.1/3, 127.0.0.1:6379"
   })
-  void address_ofHost_isReadable(String uri, String address) {
+  void address_isFormattedAsHostAndPort(String uri, String address) {
     assertThat(RedisUris.address(RedisUris.parse(uri))).isEqualTo(address);
   }
 
@@ -154,7 +154,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void provider_accepts_itsSchemesOnly() {
+  void provider_acceptsOnlyRedisAndSentinelSchemes_withOrWithoutTls() {
     LettuceStoreProvider provider = new LettuceStoreProvider();
 
     assertThat(provider.accepts("redis://h")).isTrue();
@@ -175,7 +175,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void sentinelUri_complete_isRead() {
+  void sentinelUri_withAllParts_isParsed() {
     RedisURI uri =
         RedisUris.parse(
             "rediss-sentinel://al%40ice:s3cr%2Fet@h_1:1,h2/7?verifyPeer=CA&clientName=me#my-primary.1");
@@ -204,7 +204,7 @@ final class RedisUrisTest {
         "redis-sentinel://:pw@h1#m",
         "redis-sentinel://h1?sentinelMasterId=m"
       })
-  void sentinelUri_short_getsDefaults(String text) {
+  void minimalSentinelUri_defaultsToPort26379Database0AndNoTls(String text) {
     RedisURI uri = RedisUris.parse(text);
 
     assertThat(uri.getSentinelMasterId()).isEqualTo("m");
@@ -214,7 +214,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void redisUri_ofSentinels_isCopiedWhole() {
+  void copyOfASentinelUri_keepsEachSentinelsAddressTlsAndCredentials() {
     RedisURI sentinel = RedisURI.create("redis://watch:sesame@s1:1");
     RedisURI uri =
         RedisURI.builder()
@@ -271,7 +271,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void step_ofConnecting_isAShareOfTheWhole() {
+  void connectTimeout_isDividedAmongTheSentinelsAndThePrimary() {
     Duration whole = Duration.ofSeconds(10);
 
     assertThat(RedisUris.connectTimeoutPerServer(RedisUris.parse("redis://h"), whole))
@@ -282,7 +282,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void redisUri_changedLater_changesNothing() {
+  void validatedCopy_isUnaffectedByLaterChangesToTheOriginal() {
     RedisURI uri = RedisURI.create("localhost", 6379);
     RedisURI taken = RedisUris.validatedCopy(uri);
     uri.setDatabase(5);
@@ -308,7 +308,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void strings_ofWhatHoldsThePassword_doNotShowIt() {
+  void toString_ofUriAndStoreFactory_hidesThePassword() {
     RedisURI uri = RedisUris.parse("redis://user:hunter22@localhost");
 
     assertThat(uri.toString()).doesNotContain("hunter22");
@@ -317,7 +317,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void list_ofNodes_isOneUriForEach_withTheSameRest() {
+  void clusterSeedList_yieldsOneUriPerNodeWithSharedSettings() {
     String text = "rediss://al:pa%2Css@one:7000,two,[::1]:7002/0?verifyPeer=NONE&clientName=a,b";
     assertThat(RedisUriText.listsClusterSeeds(text)).isTrue();
     List<RedisURI> nodes = RedisUris.parseSeedList(text);
@@ -342,7 +342,7 @@ final class RedisUrisTest {
         "redis://localhost?clientName=a,b",
         "http://one,two"
       })
-  void uri_ofOneHost_isNoList(String text) {
+  void singleHostUri_isNotAClusterSeedList(String text) {
     assertThat(RedisUriText.listsClusterSeeds(text)).isFalse();
   }
 
@@ -356,14 +356,14 @@ final class RedisUrisTest {
         "redis://al:hunter22@one,two#x",
         "redis://al:hunter22@one,two?timeout=1s"
       })
-  void list_malformed_isRefusedWithoutItsPassword(String text) {
+  void clusterSeedList_malformed_isRejectedWithoutPrintingThePassword(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> LettuceRedis.connect(text))
         .satisfies(e -> assertThat(e).hasMessageNotContaining("hunter22").hasNoCause());
   }
 
   @Test
-  void seeds_takeAllButTheHostFromTheFirst() {
+  void clusterSeeds_inheritTlsAndCredentialsFromTheFirst() {
     RedisURI first = RedisUris.parse("rediss://al:hunter22@one:7000");
     List<RedisURI> seeds =
         RedisUris.validatedSeedCopies(List.of(first, RedisUris.parse("redis://two:7001")));
@@ -377,7 +377,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void redlock_list_isOneUriForEachServer() {
+  void redlockUri_yieldsOneUriPerServer() {
     List<RedisURI> plain =
         RedisUris.parseRedlock("redlock://ann:pa%2Fss@one:7000,two,[::1]:7002/3?clientName=a");
     List<RedisURI> tls = RedisUris.parseRedlock("REDLOCKS://one,two,three");
@@ -410,7 +410,7 @@ final class RedisUrisTest {
   }
 
   @Test
-  void redlock_sentinels_areRefused() {
+  void redlock_givenSentinelUris_throwsIllegalArgumentException() {
     String sentinel = "redis-sentinel://one,two#primary";
 
     assertThatIllegalArgumentException()

@@ -202,7 +202,7 @@ final class RedlockIT {
   // ---- servers that die
 
   @Test
-  void minorityKilled_goesOn_majorityKilled_refusesSoon() {
+  void acquire_succeedsWithTwoOfFiveServersKilled_andFailsFastWithThree() {
     start();
     LeaseLock lock = open();
     long first;
@@ -225,7 +225,7 @@ final class RedlockIT {
   }
 
   @Test
-  void restartedEmpty_doesNotVoteUntilItKnowsWhatTheOthersKnow() {
+  void serverRestartedEmpty_doesNotVoteUntilItHasRecoveredTheTokenCounters() {
     start();
     LeaseLock lock = open();
     for (int server : new int[] {0, 1, 2}) {
@@ -257,7 +257,7 @@ final class RedlockIT {
   }
 
   @Test
-  void restartedFromAnOlderSnapshot_withItsEpoch_doesNotVote() throws Exception {
+  void serverRestartedFromAnOldSnapshot_doesNotVoteUntilItHasCaughtUp() throws Exception {
     start();
     LeaseLock lock = open();
     servers.get(2).console().command("SAVE");
@@ -283,7 +283,7 @@ final class RedlockIT {
   }
 
   @Test
-  void acquireThatTheDriverSendsAgain_afterARestart_getsNoVote() throws Exception {
+  void acquireResentByLettuceAfterAServerRestart_getsNoVoteFromThatServer() throws Exception {
     commandTimeout = Duration.ofSeconds(30);
     start();
     LeaseLock lock = open();
@@ -310,7 +310,7 @@ final class RedlockIT {
   // ---- a server that hangs
 
   @Test
-  void clientPause_longerThanTheCommandTimeout_isHeldOnceAndLeavesNothing() {
+  void acquire_duringALongClientPause_failsAndLeaksNoLock() {
     start();
     commandTimeout = Duration.ofMillis(500);
     LeaseLock lock = open();
@@ -348,7 +348,7 @@ final class RedlockIT {
   // ---- releases that must get through
 
   @Test
-  void release_afterScriptFlushAndOutOfMemory_isReleased() {
+  void release_afterScriptFlushWhileOutOfMemory_freesTheLockOnEveryServer() {
     start();
     LeaseLock lock = open();
     Lease lease = acquire(lock);
@@ -432,7 +432,7 @@ final class RedlockIT {
   // ---- opening
 
   @Test
-  void connect_byUri_saysWhatToDoUntilBootstrapped() {
+  void acquire_beforeBootstrap_failsWithInstructions() {
     for (int i = 0; i < 3; i++) {
       servers.add(RedisServerProcess.start());
     }
@@ -484,7 +484,7 @@ final class RedlockIT {
   }
 
   @Test
-  void bootstrap_afterTheLossOfTooMany_waitsAndGoesOn() {
+  void bootstrap_afterAllServersLostTheirData_waitsOutOldLeasesAndKeepsTokenOrder() {
     start();
     LeaseLock lock = open();
     long first;
@@ -504,7 +504,7 @@ final class RedlockIT {
   }
 
   @Test
-  void serverAway_whenOpened_votesOnceItIsBack() {
+  void serverDownAtStartup_votesOnceItIsBack() {
     start();
     servers.get(0).kill();
     LeaseLock lock = open();
@@ -518,7 +518,7 @@ final class RedlockIT {
   }
 
   @Test
-  void serverThatIsNotFit_isRefusedWithWhatToChange() {
+  void misconfiguredServers_areRejectedWithAdvice() {
     for (int i = 0; i < SIZE; i++) {
       servers.add(RedisServerProcess.start());
     }

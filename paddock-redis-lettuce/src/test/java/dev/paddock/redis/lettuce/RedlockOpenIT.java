@@ -44,7 +44,7 @@ final class RedlockOpenIT {
   }
 
   @Test
-  void open_wrongPassword_saysSoAndDoesNotShowIt() {
+  void open_wrongPassword_isReportedWithoutPrintingIt() {
     servers.forEach(
         server -> server.console().command("ACL", "SETUSER", "app", "on", ">right", "+@all", "~*"));
     assertThatThrownBy(
@@ -60,7 +60,7 @@ final class RedlockOpenIT {
   }
 
   @Test
-  void open_nobodyListens_saysSo() {
+  void open_allServersDown_reportsTheRefusedConnection() {
     List<String> uris = uris("");
     servers.forEach(RedisServerProcess::kill);
     assertThatThrownBy(
@@ -70,7 +70,7 @@ final class RedlockOpenIT {
   }
 
   @Test
-  void acquire_deniedByAMajority_doesNotWait() {
+  void acquire_whenTheAclOfMostServersDeniesScripts_failsWithoutUsingItsWaitTime() {
     LettuceRedlock redlock = LettuceRedis.redlock(uris(""));
     redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
     try (LeaseLock lock = LeaseLock.newBuilder().store(redlock).build()) {
@@ -86,7 +86,7 @@ final class RedlockOpenIT {
   }
 
   @Test
-  void inspect_serversThatMayNotVote_doNotSayThatTheLeaseIsFree() {
+  void inspect_majorityOfServersLostTheirData_reportsUnknownInsteadOfFree() {
     LettuceRedlock redlock = LettuceRedis.redlock(uris(""));
     redlock.bootstrap(RedlockBootstrap.NEW_SERVERS);
     try (LeaseLock lock = LeaseLock.newBuilder().store(redlock).build()) {

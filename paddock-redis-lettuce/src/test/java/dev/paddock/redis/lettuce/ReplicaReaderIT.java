@@ -118,7 +118,7 @@ final class ReplicaReaderIT {
   }
 
   @Test
-  void missOnAReplica_isSettledByThePrimary() {
+  void missOnAReplica_isRecheckedOnThePrimary() {
     try (Paddock paddock =
         Paddock.newBuilder()
             .store(LettuceRedis.connect(primary().uri(), ReadFrom.REPLICA))
@@ -136,7 +136,7 @@ final class ReplicaReaderIT {
   }
 
   @Test
-  void replicaThatIsGone_isPassedOver() throws Exception {
+  void deadReplica_readsFallBackToThePrimary() throws Exception {
     LettuceTransport transport = transport();
     assertThat(text(get(transport.get(K)))).isEqualTo("v");
     replica().kill();
@@ -155,7 +155,7 @@ final class ReplicaReaderIT {
   }
 
   @Test
-  void replicaThatHangsAtTheStart_keepsNobodyFromThePrimary() {
+  void replicaHangingAtStartup_doesNotBlockUseOfThePrimary() {
     replica().pause();
     try (Paddock paddock =
         Paddock.newBuilder()
@@ -170,7 +170,7 @@ final class ReplicaReaderIT {
   }
 
   @Test
-  void replicaThatHangs_isPassedOver_andKeepsABoundedNumberOfCommands() throws Exception {
+  void hangingReplica_readsFallBackToThePrimary_andPendingReadsAreBounded() throws Exception {
     LettuceTransport transport = transport();
     replica().pause();
     // After the first timeout, reads go to the primary, so no timer may fire until all are sent.
@@ -194,7 +194,7 @@ final class ReplicaReaderIT {
   }
 
   @Test
-  void replicaThatIsLoadingOrRefuses_isPassedOver() throws Exception {
+  void replicaReplyingWithAnError_readsFallBackToThePrimary() throws Exception {
     LettuceTransport transport = transport();
     // A replica without its primary that may not serve stale data answers MASTERDOWN.
     replica().console().command("CONFIG", "SET", "replica-serve-stale-data", "no");

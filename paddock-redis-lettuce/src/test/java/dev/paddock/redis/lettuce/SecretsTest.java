@@ -19,7 +19,7 @@ final class SecretsTest {
       RedisUris.redactorFor(RedisUris.parse("redis://user:hun%2Fter22@localhost"));
 
   @Test
-  void cause_withoutPassword_isKept() {
+  void causeWithoutThePassword_isNotRedacted() {
     Exception harmless = new IllegalStateException("refused", new RuntimeException("closed"));
 
     assertThat(secrets.nullIfContainsPassword(harmless)).isSameAs(harmless);
@@ -27,7 +27,7 @@ final class SecretsTest {
   }
 
   @Test
-  void refusedConnection_insideOfWrappers_isSaidInPlainWords() {
+  void wrappedConnectException_isSummarizedInPlainWords() {
     Exception refused = new ConnectException("Connection refused: /127.0.0.1:6379");
 
     assertThat(Redactor.noOp().redactedSummary(new CompletionException(refused)))
@@ -46,7 +46,7 @@ final class SecretsTest {
   }
 
   @Test
-  void password_deepInTheChain_isFound() {
+  void exception_withThePasswordInANestedCauseOrSuppressedException_isDropped() {
     Exception cause = new IllegalStateException("a", new RuntimeException("hun/ter22"));
     Exception suppressing = new IllegalStateException("b");
     suppressing.addSuppressed(new RuntimeException("c", new Error("is hun/ter22")));
@@ -56,7 +56,7 @@ final class SecretsTest {
   }
 
   @Test
-  void chain_thatIsALoop_ends() {
+  void circularCauseChain_doesNotLoopForever() {
     Exception first = new IllegalStateException("a");
     Exception second = new IllegalStateException("b", first);
     first.initCause(second);
@@ -65,7 +65,7 @@ final class SecretsTest {
   }
 
   @Test
-  void nothing_isHiddenWithoutAPassword() {
+  void uriWithoutAPassword_redactsNothing() {
     Exception any = new IllegalStateException("hun/ter22");
 
     assertThat(RedisUris.redactorFor(RedisURI.create("localhost", 1)).nullIfContainsPassword(any))

@@ -125,7 +125,8 @@ final class ServerStatesIT {
   }
 
   @Test
-  void busyServer_withAScriptThatRunsLong_isNoMiss_andHeals() throws Exception {
+  void busyErrorFromALongScript_isReportedAsAStoreFailure_andCachingResumesAfterwards()
+      throws Exception {
     server.console().command("CONFIG", "SET", "busy-reply-threshold", "20");
     RedisCommands looping = server.connect();
     Future<?> loop = threads.submit(() -> looping.command("EVAL", "while true do end", "0"));
@@ -143,7 +144,7 @@ final class ServerStatesIT {
   }
 
   @Test
-  void loadingServer_isNoMiss_andHeals() throws Exception {
+  void loadingError_isNotTreatedAsAMiss_andRecovers() throws Exception {
     server.console().command("DEBUG", "POPULATE", "30000");
     server.console().command("CONFIG", "SET", "loading-process-events-interval-bytes", "1024");
     server.console().command("CONFIG", "SET", "key-load-delay", "1000");
@@ -159,7 +160,7 @@ final class ServerStatesIT {
   }
 
   @Test
-  void replicaInstead_readsGoOn_andMissesAreLoadedHere() throws Exception {
+  void primaryDemotedToReplica_hitsStillWork_andMissesLoadLocally() throws Exception {
     server.console().command("REPLICAOF", "127.0.0.1", "1");
     assertThat(load("known")).isEqualTo("known 1");
     assertThat(load("other")).isEqualTo("other 2");
@@ -179,7 +180,8 @@ final class ServerStatesIT {
   }
 
   @Test
-  void replicaInstead_isLeftByAnApplicationsClientToo() throws Exception {
+  void primaryDemotedToReplica_onASharedClient_reconnectsPaddocksConnectionButNotOthers()
+      throws Exception {
     RealTimeEnvironment environment = RealTimeEnvironment.create();
     RedisClient client = RedisClient.create();
     LettuceTransport transport =

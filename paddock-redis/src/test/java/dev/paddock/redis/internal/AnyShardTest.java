@@ -31,7 +31,7 @@ final class AnyShardTest {
   }
 
   @Test
-  void silentShard_isSkipped_andAvoidedNextTime() {
+  void unresponsiveShard_isSkipped_andAvoidedNextTime() {
     var answer = ask();
     timers.remove().run();
     asked.get("b").complete("time");
@@ -44,7 +44,7 @@ final class AnyShardTest {
   }
 
   @Test
-  void failures_countOnlyWhenEveryShardHasFailed() {
+  void request_failsOnlyAfterEveryShardHasFailed() {
     var answer = ask();
     for (String shard : List.of("a", "b", "c")) {
       assertThat(answer).isNotDone();
@@ -55,7 +55,7 @@ final class AnyShardTest {
   }
 
   @Test
-  void refusal_isFinal() {
+  void permissionError_failsWithoutTryingAnotherShard() {
     var answer = ask();
     asked.get("a").completeExceptionally(new RedisReplyException("NOPERM no scripts"));
 

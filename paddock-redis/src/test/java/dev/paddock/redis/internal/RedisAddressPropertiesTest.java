@@ -90,7 +90,7 @@ final class RedisAddressPropertiesTest {
   }
 
   @Test
-  void anySpelling_parsesToTheSameAddress() {
+  void uriVariants_inSchemeCaseWhitespaceAndDefaults_parseToTheSameAddress() {
     for (int i = 0; i < 2_000; i++) {
       RedisAddress address = address();
       String uri = typed(address);
@@ -107,7 +107,7 @@ final class RedisAddressPropertiesTest {
   }
 
   @Test
-  void unencodedPassword_neverBecomesAHostOrAMessage() {
+  void unencodedPassword_neverLeaksIntoAHostOrAnErrorMessage() {
     int refused = 0;
     for (int i = 0; i < 2_000; i++) {
       RedisAddress address = address();
@@ -124,7 +124,7 @@ final class RedisAddressPropertiesTest {
   }
 
   @Test
-  void anyTypo_isParsedOrRefusedClearly() {
+  void randomlyCorruptedUri_parsesToValidHosts_orIsRejectedWithoutShowingThePassword() {
     for (int i = 0; i < 5_000; i++) {
       StringBuilder uri = new StringBuilder(typed(address()));
       int at = random.nextInt(uri.length());

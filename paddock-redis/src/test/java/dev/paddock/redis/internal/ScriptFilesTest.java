@@ -31,13 +31,13 @@ final class ScriptFilesTest {
   }
 
   @Test
-  void inlineFieldPositions_fieldName_countsFromOneForLuaAndFromZeroForRedis() {
+  void headerFieldReference_isReplacedByAOneBasedLuaIndexOrAZeroBasedRedisOffset() {
     assertThat(ScriptFiles.inlineFieldPositions("NOTE.first, NOTE.last, NOTED_AT.offset"))
         .isEqualTo("217, 232, '199'");
   }
 
   @Test
-  void inlineFieldPositions_otherNames_changesNothing() {
+  void textThatOnlyResemblesAHeaderFieldReference_isLeftUnchanged() {
     String source = ". NO_EPOCH.first .. EPOCH.firsts .. record.last .. NOTE.";
 
     assertThat(ScriptFiles.inlineFieldPositions(source)).isEqualTo(source);

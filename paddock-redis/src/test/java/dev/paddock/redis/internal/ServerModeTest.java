@@ -30,12 +30,12 @@ final class ServerModeTest {
     "server_mode:standalone, false",
     "server_mode:cluster, true"
   })
-  void mode_ofEitherServer_isRead(String mode, boolean cluster) {
+  void clusterOrStandaloneMode_isReadFromInfo(String mode, boolean cluster) {
     assertThat(check("redis_version:7.2.4\r\n" + mode, "OK").isCluster()).isEqualTo(cluster);
   }
 
   @Test
-  void verbatimScriptReplication_isRefused() {
+  void serverThatReplicatesScriptsVerbatim_isRejected() {
     assertThatThrownBy(() -> check("redis_version:4.0.14", "VERBATIM"))
         .hasMessageContaining("lua-replicate-commands");
   }

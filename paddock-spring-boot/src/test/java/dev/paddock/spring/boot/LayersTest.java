@@ -104,7 +104,7 @@ final class LayersTest {
   }
 
   @Test
-  void internalPackages_useOnlyThoseBelowThem() {
+  void internalPackages_dependOnlyOnPackagesInLowerLayers() {
     List<JavaClass> internal =
         MAIN.stream().filter(type -> type.getPackageName().startsWith(INTERNAL)).toList();
 
@@ -116,7 +116,7 @@ final class LayersTest {
   }
 
   @Test
-  void writerAndAdoption_haveNoClassCycles() {
+  void writerAndAdoptionPackages_haveNoClassCycles() {
     SliceAssignment files =
         new SliceAssignment() {
           @Override
@@ -138,7 +138,7 @@ final class LayersTest {
   }
 
   @Test
-  void keysAndPermits_areClaimedOnlyByTheClaimLoop() {
+  void methodsThatDecideWhichCallerLoadsAKey_areCalledOnlyFromTheClaimLoopClass() {
     JavaClasses all =
         new ClassFileImporter()
             .importUrl(ClaimLoop.class.getProtectionDomain().getCodeSource().getLocation());
@@ -180,7 +180,7 @@ final class LayersTest {
   }
 
   @Test
-  void privateFields_areReadInOneClass() {
+  void reflectiveFieldAccess_isConfinedToSpringInternalsCodecsAndAot() {
     noClasses()
         .that()
         .resideOutsideOfPackages(INTERNAL + ".value", INTERNAL + ".aot")
@@ -193,7 +193,7 @@ final class LayersTest {
   }
 
   @Test
-  void adoption_needsNeitherLettuceNorJackson() {
+  void packagesForExistingCaches_dependOnNeitherLettuceNorJackson() {
     noClasses()
         .that()
         .resideInAnyPackage(

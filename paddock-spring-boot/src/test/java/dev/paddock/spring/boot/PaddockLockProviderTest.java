@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class PaddockLockProviderTest {
   @ParameterizedTest
   @CsvSource({"PT0S, 10", "PT1M, 30", "PT1H, 60"})
-  void lock_storeIsDown_retriesForHalfTheMinimumHold(Duration atLeast, int limitSeconds) {
+  void lock_whileRedisIsDown_retriesForHalfOfLockAtLeastFor_between10And60Seconds(
+      Duration atLeast, int limitSeconds) {
     AtomicLong now = new AtomicLong();
     AtomicInteger failures = new AtomicInteger();
     RealTimeEnvironment environment = RealTimeEnvironment.create();

@@ -47,7 +47,7 @@ final class SpringBasicsIT {
   }
 
   @Test
-  void job_thatStartsEverywhereWhileRedisStalls_runsOnce() {
+  void scheduledJob_startedOnAllInstancesWhileRedisStalls_runsOnce() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       instance(redis, "a")
           .run(

@@ -54,7 +54,7 @@ final class AdoptedGoldenFilesIT {
   }
 
   @Test
-  void metersAndJsonFields_areKept() throws Exception {
+  void releasedMeterNamesAndJsonFields_stillExist() throws Exception {
     // These were always zero for an adopted cache. GoldenFilesIT checks them for Paddock's own.
     Pattern ownCachesOnly =
         Pattern.compile(
@@ -68,7 +68,7 @@ final class AdoptedGoldenFilesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"blocking", "sync", "future", "syncFuture"})
-  void filledValues_areHits(String method) {
+  void valuesStoredByAnOlderRelease_areHits(String method) {
     assertThat(application.get(method, "loaded", "new")).isEqualTo("old");
     assertThat(application.get(method, "absent", "new")).isNull();
   }
@@ -81,7 +81,7 @@ final class AdoptedGoldenFilesIT {
     "syncFuture, loading-syncFuture",
     "blocking, repairing"
   })
-  void liveLease_makesCallersWaitUntilAnEviction(String method, String key) {
+  void leaseOfAnOlderRelease_makesCallersWaitUntilAnEviction(String method, String key) {
     String redisKey = "products::" + key;
     var call = CompletableFuture.supplyAsync(() -> application.get(method, key, "new"));
     await().atMost(TIMEOUT).until(() -> call.isDone() || keys.isAwaited(redisKey));
@@ -92,20 +92,20 @@ final class AdoptedGoldenFilesIT {
   }
 
   @Test
-  void releasedLease_isTakenAgain() {
+  void leaseFreedByAnOlderRelease_canBeAcquiredAgain() {
     assertThat(application.get("blocking", "failed", "new")).isEqualTo("new");
     keys.awaitValue("products::failed", "new");
   }
 
   @Test
-  void coolDown_continues() {
+  void failureBackoffStartedByAnOlderRelease_stillApplies() {
     assertThatThrownBy(() -> application.get("withCoolDown", "failed", "new"))
         .cause()
         .isInstanceOf(LoadFailedException.class);
   }
 
   @Test
-  void permitOfTheRelease_countsTowardTheLimit() {
+  void loadPermitHeldByAnOlderRelease_countsTowardTheLimit() {
     // The shared application may still hold the permits of an earlier test.
     try (RedisServerProcess own = RedisServerProcess.start();
         AdoptedApplication joining = Front.ADOPTED.start(own.uri())) {

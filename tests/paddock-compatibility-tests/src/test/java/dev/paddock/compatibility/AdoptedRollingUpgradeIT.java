@@ -63,7 +63,7 @@ final class AdoptedRollingUpgradeIT {
 
   @ParameterizedTest
   @EnumSource
-  void valuesAndRemovals_areShared(Removal removal) {
+  void cachedValuesAndTheirRemoval_areVisibleBetweenOldAndNewVersions(Removal removal) {
     first.get(method, key, "first");
     keys.awaitValue(redisKey, "first");
     assertThat(second.get(method, key, "second")).isEqualTo("first");
@@ -93,7 +93,7 @@ final class AdoptedRollingUpgradeIT {
 
   @ParameterizedTest
   @EnumSource
-  void removal_rejectsTheOtherVersionsFill(Removal removal) {
+  void removal_discardsTheOtherVersionsInFlightLoad(Removal removal) {
     first.startLoad(method, key);
     awaitFence(() -> remove(removal));
     assertThat(first.finishLoad("outdated")).isEqualTo("outdated");
@@ -102,7 +102,7 @@ final class AdoptedRollingUpgradeIT {
 
   @ParameterizedTest
   @EnumSource
-  void removal_startsANewLoadThatTheEarlierOneCannotFill(Removal removal) {
+  void removal_startsANewLoad_whoseValueTheEarlierLoadCannotOverwrite(Removal removal) {
     first.startLoad(method, key);
     awaitFence(() -> remove(removal));
     second.startLoad(method, key);
@@ -112,7 +112,7 @@ final class AdoptedRollingUpgradeIT {
   }
 
   @Test
-  void put_outlastsTheOtherVersionsLoad() {
+  void put_isNotOverwrittenByTheOtherVersionsLoad() {
     first.startLoad(method, key);
     second.put(key, "put");
     keys.awaitValue(redisKey, "put");

@@ -65,7 +65,7 @@ final class ChangeLogGoldenFilesIT {
   }
 
   @Test
-  void changesAfterATransactionBegan_keepItsValuesOut() {
+  void changesLoggedAfterATransactionBegan_preventCachingThoseKeys() {
     restoreOnThisServer(log.olderBy(Application.HOUR));
     log.hashes().get(CHANGE_LOG).keySet().removeAll(Set.of("since", "checked", "generation"));
     log.olderBy(AHEAD).restore(redis.console());
@@ -73,13 +73,13 @@ final class ChangeLogGoldenFilesIT {
   }
 
   @Test
-  void changesBeforeATransactionBegan_letItsValuesIn() {
+  void changesLoggedBeforeATransactionBegan_doNotPreventCaching() {
     restoreOnThisServer(log.olderBy(Application.HOUR));
     assertThat(storedByATransaction()).containsExactly("evicted", "untouched", "cleared");
   }
 
   @Test
-  void transactionOlderThanTheLog_storesNothing() {
+  void transactionOlderThanTheChangeLog_cachesNothing() {
     restoreOnThisServer(log.olderBy(AHEAD));
     assertThat(storedByATransaction()).isEmpty();
   }

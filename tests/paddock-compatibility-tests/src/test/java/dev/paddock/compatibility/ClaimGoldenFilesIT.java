@@ -35,7 +35,8 @@ final class ClaimGoldenFilesIT {
   }
 
   @Test
-  void claimedRows_rejectEarlierHolders() throws Exception {
+  void rowsFencedByAnOlderRelease_rejectLowerTokensAndTheSameTokenFromAnotherOwner()
+      throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
         Statement sql = connection.createStatement()) {
       sql.execute(Files.readString(release.file("claimed-rows.sql")));
@@ -46,7 +47,8 @@ final class ClaimGoldenFilesIT {
   }
 
   @Test
-  void claimedKeys_rejectEarlierHolders() throws Exception {
+  void redisKeysFencedByAnOlderRelease_rejectLowerTokensAndTheSameTokenFromAnotherOwner()
+      throws Exception {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Application application = new Application(redis.uri())) {
       release.snapshot("claimed-keys.json").restore(redis.console());

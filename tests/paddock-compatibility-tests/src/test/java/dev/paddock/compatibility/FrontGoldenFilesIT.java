@@ -58,14 +58,14 @@ final class FrontGoldenFilesIT {
   }
 
   @Test
-  void liveLease_makesCallersWaitUntilAnEviction() {
+  void leaseOfAnOlderRelease_makesCallersWaitUntilAnEviction() {
     CompletableFuture<String> call = waitForTheLease();
     application.evict("key");
     assertThat(call).succeedsWithin(TIMEOUT).isEqualTo("new");
   }
 
   @Test
-  void endOfTheLoad_givesWaitersItsValue() {
+  void loadFinishedByAnOlderRelease_givesWaitersItsValue() {
     CompletableFuture<String> call = waitForTheLease();
     // The lease stays, as after a late fill, so that nothing else can end the wait.
     if (Front.withSignals().contains(front)) {

@@ -58,28 +58,28 @@ final class GoldenFilesIT {
   }
 
   @Test
-  void springProperties_areKept() throws IOException {
+  void releasedSpringProperties_stillExist() throws IOException {
     release.assertNamesKept("spring-properties.txt", PublicNames.springProperties());
   }
 
   @Test
-  void meters_areKept() throws IOException {
+  void releasedMeterNames_stillExist() throws IOException {
     release.assertNamesKept("meters.txt", PublicNames.meters(application));
   }
 
   @Test
-  void cliOptions_areKept() throws IOException {
+  void releasedCliOptions_stillExist() throws IOException {
     release.assertNamesKept("cli-options.txt", PublicNames.cliOptions());
   }
 
   @Test
-  void jsonFields_areKept() throws Exception {
+  void releasedJsonFields_stillExist() throws Exception {
     release.assertNamesKept("json-fields.txt", PublicNames.jsonFields(deployment));
     release.assertNamesKept("report-fields.txt", PublicNames.reportFields());
   }
 
   @Test
-  void values_areHits() {
+  void valuesStoredByAnOlderRelease_areHits() {
     assertThat(application.get("loaded", "new")).isEqualTo("old");
     assertThat(application.get("grüße {1}", "new")).isEqualTo("old");
     assertThat(application.get("put", "new")).isEqualTo("old");
@@ -90,14 +90,14 @@ final class GoldenFilesIT {
   }
 
   @Test
-  void expiredValue_isStale() {
+  void expiredValueStoredByAnOlderRelease_isReturnedAndFlaggedAsStale() {
     assertThat(application.texts.lookup("stale").stale()).isTrue();
     assertThat(application.texts.lookup("stale").value()).isEqualTo("old");
     assertThat(application.texts.lookup("put").stale()).isFalse();
   }
 
   @Test
-  void tagMarkers_stillInvalidate() {
+  void tagInvalidationsOfAnOlderRelease_stillApply() {
     assertThat(application.getIfPresent("outdated")).isNull();
     assertThat(application.cleared.getIfPresent("key")).isNull();
     if (release != Release.FIRST) {
@@ -115,14 +115,14 @@ final class GoldenFilesIT {
   }
 
   @Test
-  void storedTag_canBeInvalidated() {
+  void invalidateTag_removesAValueTaggedByAnOlderRelease() {
     assertThat(application.getIfPresent("tagged")).isEqualTo("old");
     application.invalidateTag("tagged");
     assertThat(application.getIfPresent("tagged")).isNull();
   }
 
   @Test
-  void springValues_areHits() {
+  void springValuesStoredByAnOlderRelease_areHits() {
     Catalog catalog = application.catalog;
     assertThat(catalog.book("1", "new")).isEqualTo(OLD_BOOK);
     assertThat(catalog.book("put", "new")).isEqualTo(OLD_BOOK);
@@ -147,7 +147,7 @@ final class GoldenFilesIT {
   }
 
   @Test
-  void fillLease_preventsASecondLoad() {
+  void loadLeaseOfAnOlderRelease_preventsASecondLoad() {
     Cache<String, String> texts = application.texts;
     var impatient = texts.options().maxWait(Duration.ofMillis(100));
     assertThatThrownBy(() -> texts.get("loading", key -> "new", impatient))
@@ -155,27 +155,27 @@ final class GoldenFilesIT {
   }
 
   @Test
-  void locks_areStillHeld() {
+  void locksOfAnOlderRelease_areStillHeld() {
     assertThat(application.tryLock(deployment.redis.uri(), "held")).isNull();
     assertThat(application.tryLock(deployment.redlockUri, "held")).isNull();
   }
 
   @Test
-  void fencingCounters_continue() {
+  void fencingTokens_continueAboveThoseOfAnOlderRelease() {
     for (String uri : List.of(deployment.redis.uri(), deployment.redlockUri)) {
       assertThat(application.tryLock(uri, "counted")).as(uri).asLong().isGreaterThan(HIGH_TOKEN);
     }
   }
 
   @Test
-  void redisFence_rejectsEarlierHolders() {
+  void fencedKeyOfAnOlderRelease_rejectsOlderFencingTokens() {
     assertThat(deployment.writeFenced(6, OWNER).accepted()).isFalse();
     assertThat(deployment.writeFenced(7, OTHER_OWNER).accepted()).isFalse();
     assertThat(deployment.writeFenced(7, OWNER).accepted()).isTrue();
   }
 
   @Test
-  void fenceTable_rejectsEarlierHolders() throws Exception {
+  void fenceTableOfAnOlderRelease_rejectsOlderFencingTokens() throws Exception {
     FenceTable table = FenceTable.create();
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
         Statement statement = connection.createStatement()) {

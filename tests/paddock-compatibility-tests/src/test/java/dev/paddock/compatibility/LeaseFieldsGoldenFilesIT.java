@@ -46,7 +46,7 @@ final class LeaseFieldsGoldenFilesIT {
   }
 
   @Test
-  void noteOfAnOverdueHedge_startsTheSecondHedge() {
+  void olderReleasesLeaseWithTwoOverdueLoads_letsACallerStartAThirdInParallel() {
     release.snapshot("notes.json").olderBy(Duration.ofMinutes(1)).restore(redis.console());
     String epoch = keys.epoch("hedged::key");
 
@@ -61,7 +61,7 @@ final class LeaseFieldsGoldenFilesIT {
   }
 
   @Test
-  void noteOfAQueuedLoad_preventsAHedge() {
+  void olderReleasesLoadQueuedForAPermit_callerTimesOutWithoutStartingAParallelLoad() {
     release.snapshot("notes.json").olderBy(Duration.ofMinutes(1)).restore(redis.console());
     assertThatThrownBy(() -> application.get("withHedgingAndLoadLimit", "key", "new"))
         .cause()
@@ -69,7 +69,7 @@ final class LeaseFieldsGoldenFilesIT {
   }
 
   @Test
-  void refreshOfAValueThatWasDeletedEarly_isNotAwaited() {
+  void olderReleasesRefresh_valueDeletedBeforeItsExpiry_callerDoesNotWait() {
     release.snapshot("early-refresh.json").restore(redis.console());
     assertThat(application.get("withEarlyRefresh", "key", "new")).isEqualTo("old");
 
@@ -79,7 +79,7 @@ final class LeaseFieldsGoldenFilesIT {
   }
 
   @Test
-  void refreshOfAValueThatHasExpired_isAwaited() {
+  void olderReleasesRefresh_valueExpired_callerWaitsForIt() {
     // The value lasted for two minutes, and the lease lasts for five.
     release.snapshot("early-refresh.json").olderBy(Duration.ofMinutes(2)).restore(redis.console());
     redis.console().command("DEL", "refreshed::key");

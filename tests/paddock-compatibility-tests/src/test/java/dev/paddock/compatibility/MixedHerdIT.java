@@ -56,7 +56,7 @@ final class MixedHerdIT {
   }
 
   @Test
-  void failedLoad_leavesEveryCallerWithAValue() {
+  void firstLoadFails_waitersOfBothVersionsStillGetAValue() {
     startHerd("found");
     first.failLoad();
     assertThat(answers(first)).containsOnly("found");
@@ -64,7 +64,7 @@ final class MixedHerdIT {
   }
 
   @Test
-  void absentRow_answersEveryCaller() {
+  void nullResult_isReturnedToCallersOfBothVersions() {
     startHerd(null);
     assertThat(first.finishLoad(null)).isNull();
     assertThat(answers(first)).containsOnly("null");

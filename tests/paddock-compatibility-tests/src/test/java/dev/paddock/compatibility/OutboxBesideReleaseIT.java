@@ -75,7 +75,8 @@ final class OutboxBesideReleaseIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"+info", "-info"})
-  void bothVersions_seeEachOthersChanges_andNoOthers(String permission) throws IOException {
+  void changeLog_showsEachVersionTheKeysTheOtherChanged_andOtherKeysAsUnchanged(String permission)
+      throws IOException {
     redis.console().command("ACL", "SETUSER", "default", permission);
     released('Q', "first use");
     isUnchanged("first use", 0);
@@ -95,7 +96,8 @@ final class OutboxBesideReleaseIT {
   }
 
   @Test
-  void logThatTheReleaseCreatesAgain_vouchesForNoEarlierReader() throws IOException {
+  void changeLogDeletedAndRecreatedByAnOlderRelease_stillReportsAnEarlierKeyAsChanged()
+      throws IOException {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> !redis.console().text("INFO", "server").contains("uptime_in_seconds:0"));
@@ -109,7 +111,7 @@ final class OutboxBesideReleaseIT {
 
   /** Otherwise the relays of the two versions would keep repeating each other's rows. */
   @Test
-  void generation_isTheOneThatTheReleaseComputes() {
+  void redisGenerationId_matchesTheOneAnOlderReleaseComputes() {
     String ids =
         redis
             .console()

@@ -37,7 +37,7 @@ final class OutboxGoldenFilesIT {
   }
 
   @Test
-  void newAndClaimedRows_areDeliveredAndThoseOfAnotherServerRepeated() throws Exception {
+  void rowsOfAnOlderRelease_areDelivered_andRedeliveredAfterARedisServerChange() throws Exception {
     Set<String> handled = ConcurrentHashMap.newKeySet();
     try (OutboxDatabase database = restore("outbox");
         Application application = new Application(redis.uri())) {
@@ -67,7 +67,7 @@ final class OutboxGoldenFilesIT {
 
   @ParameterizedTest
   @EnumSource
-  void springRows_areDelivered(OutboxManager manager) throws Exception {
+  void springOutboxRowsOfAnOlderRelease_areDelivered(OutboxManager manager) throws Exception {
     try (OutboxDatabase database = restore(manager.files());
         AdoptedApplication application = manager.start(redis.uri(), database.dataSource)) {
       await().atMost(TIMEOUT).until(database::isDelivered);

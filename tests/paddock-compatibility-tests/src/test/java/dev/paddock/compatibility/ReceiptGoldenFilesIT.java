@@ -77,7 +77,8 @@ final class ReceiptGoldenFilesIT {
     "CONFIRMING, unconfirmed",
     "RECEIPT_4, reloaded"
   })
-  void value_isAHit(Stage stage, String value) {
+  void valueStoredByAnOlderRelease_isAHitBeforeDuringAndAfterAReloadForAnExternalDelete(
+      Stage stage, String value) {
     restore(stage);
     assertThat(application.get(METHOD, KEY, "new")).isEqualTo(value);
   }
@@ -93,7 +94,8 @@ final class ReceiptGoldenFilesIT {
     "RECEIPT_3,   shared shared confirmed confirmed",
     "RECEIPT_4,   shared confirmed confirmed confirmed"
   })
-  void unseenDeletes_continueTheReleasesCountOfConfirmingLoads(Stage stage, String expected) {
+  void repeatedExternalDeletes_limitOfThreeDoubleLoadsInARow_countsAnOlderReleasesToo(
+      Stage stage, String expected) {
     restore(stage);
     String loads =
         Stream.generate(() -> deletes.deleteAndReload() ? "confirmed" : "shared")
@@ -104,7 +106,7 @@ final class ReceiptGoldenFilesIT {
 
   @ParameterizedTest
   @EnumSource
-  void eviction_removesTheReceiptSoThatTheNextLoadIsShared(Stage stage) {
+  void eviction_removesAnOlderReleasesDeleteDetectionKey_soTheNextLoadRunsOnce(Stage stage) {
     // A process that has noticed the other tests' deletes has the key in doubt.
     application.close();
     application = front.start(redis.uri());
@@ -119,7 +121,7 @@ final class ReceiptGoldenFilesIT {
   }
 
   @Test
-  void abandonedReload_leavesTheNextLoadToBeConfirmed() {
+  void olderReleasesReloadLeaseExpired_waiterLoadsAgainAfterTheNextLoad() {
     // The lease lasts for five minutes.
     release
         .snapshot(Stage.RELOADING.file())
@@ -129,7 +131,7 @@ final class ReceiptGoldenFilesIT {
   }
 
   @Test
-  void waiter_whenTheReleaseStoresAnUnconfirmedValue_confirmsIt() {
+  void waiter_olderReleaseStoresAPossiblyOutdatedValue_loadsAgain() {
     var call = waitForTheReload();
     restore(Stage.UNCONFIRMED);
     assertThat(call).succeedsWithin(TIMEOUT).isEqualTo("own");
@@ -138,7 +140,7 @@ final class ReceiptGoldenFilesIT {
   }
 
   @Test
-  void waiter_whileTheReleaseConfirms_waitsForTheConfirmedValue() {
+  void waiter_whileAnOlderReleaseReloadsAnOutdatedValue_waitsForTheReload() {
     var call = waitForTheReload();
     restore(Stage.CONFIRMING);
     awaitPoll(call);

@@ -98,12 +98,12 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void value_isAHitForTheRelease() {
+  void valueStoredByThisVersion_isAHitForTheOlderRelease() {
     assertThat(released.get(method, key, "loaded")).isEqualTo("stored");
   }
 
   @Test
-  void putOfTheRelease_replacesTheValue() {
+  void putByTheOlderRelease_replacesTheValue() {
     released.put(key, "put");
 
     keys.awaitValue(redisKey, "put");
@@ -112,14 +112,14 @@ final class ReceiptsBesideReleaseIT {
 
   @ParameterizedTest(name = "release loads: {0}")
   @ValueSource(booleans = {true, false})
-  void evictionByTheRelease_isFollowedByOneLoad(boolean releaseLoads) {
+  void evictionByTheOlderRelease_isFollowedByOneLoad(boolean releaseLoads) {
     released.evict(key);
 
     assertNextHerdLoadsOnce(FLEET.process(releaseLoads));
   }
 
   @Test
-  void clearByTheRelease_isFollowedByOneLoad() {
+  void clearByTheOlderRelease_isFollowedByOneLoad() {
     assumeFalse(front.isAside(), "a cache-aside has no clear");
     released.clear();
 
@@ -127,7 +127,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void loadOfTheRelease_afterAPlainDelete_isSharedAndStored() {
+  void olderReleasesLoad_afterAnExternalDelete_isSharedAndStored() {
     assumeFalse(releaseConfirms, "this release confirms such a load");
     deletePlainly();
 
@@ -135,7 +135,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void loadOfTheRelease_afterAPlainDelete_isFencedByItsEviction() {
+  void olderReleasesLoad_afterAnExternalDelete_isDiscardedByItsEviction() {
     deletePlainly();
     released.startLoad(method, key);
 
@@ -146,7 +146,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void loadOfThisVersion_afterAPlainDelete_isConfirmedOnceAndNotByTheRelease() {
+  void newVersionsLoadAfterAnExternalDelete_isRunAgainByOneNewVersionWaiterAndNoOldOne() {
     assumeFalse(releaseConfirms, "this release may run the confirming load");
     deletePlainly();
     current.startLoad(method, key);
@@ -163,7 +163,8 @@ final class ReceiptsBesideReleaseIT {
 
   @ParameterizedTest(name = "release loads: {0}")
   @ValueSource(booleans = {true, false})
-  void load_afterAPlainDelete_isConfirmedOnceByEitherVersion(boolean releaseLoads) {
+  void loadAfterAnExternalDelete_isRunAgainByExactlyOneWaiterAcrossBothVersions(
+      boolean releaseLoads) {
     assumeTrue(releaseConfirms, "this release ignores receipts");
     AdoptedOperations loader = FLEET.process(releaseLoads);
     deletePlainly();
@@ -181,7 +182,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void waiterOfTheRelease_confirmsTheLoadOfThisVersion() {
+  void olderReleasesWaiter_afterAnExternalDelete_repeatsThisVersionsLoad() {
     assumeTrue(releaseConfirms, "this release ignores receipts");
     deletePlainly();
     current.startLoad(method, key);
@@ -195,7 +196,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void confirmingLoad_isFencedByAnEvictionOfTheRelease() {
+  void secondLoadAfterAnExternalDelete_isDiscardedByAnOlderReleasesEviction() {
     ConfirmingLoad load = startConfirmingLoad();
 
     evictInRelease();
@@ -205,7 +206,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void confirmingLoad_isOutlastedByAPutOfTheRelease() {
+  void secondLoadAfterAnExternalDelete_doesNotOverwriteAnOlderReleasesPut() {
     ConfirmingLoad load = startConfirmingLoad();
 
     released.put(key, "put");
@@ -216,7 +217,7 @@ final class ReceiptsBesideReleaseIT {
   }
 
   @Test
-  void confirmingLoad_thatAPlainDeleteOvertakes_doesNotAnswerTheRelease() {
+  void secondLoad_outdatedByAnotherExternalDelete_isNotServedToTheOlderRelease() {
     ConfirmingLoad load = startConfirmingLoad();
     deletePlainly();
 

@@ -82,7 +82,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void valuesAndInvalidations_areShared() {
+  void loadsPutsAndInvalidations_areVisibleBetweenOldAndNewVersions() {
     first.get(key, "first");
     assertThat(second.get(key, "second")).isEqualTo("first");
     first.put(key, Recorder.LONG_TEXT);
@@ -92,7 +92,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void springValuesAndEvictions_areShared() {
+  void springCachingAndEviction_areVisibleBetweenOldAndNewVersions() {
     first.getAnnotated(key, "first");
     assertThat(second.getAnnotated(key, "second")).isEqualTo("first");
     second.evictAnnotated(key);
@@ -100,7 +100,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void springValueStoredByFields_isSharedAfterOneReloadByTheFirstRelease() {
+  void immutableObjectCachedThroughSpring_isAHitForBothVersionsAfterAtMostOneReload() {
     first.getAnnotatedImmutable(key, "first");
     String shared = release == Release.FIRST && !releaseFirst ? "second" : "first";
     assertThat(second.getAnnotatedImmutable(key, "second")).isEqualTo(shared);
@@ -119,7 +119,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void invalidation_rejectsTheOtherVersionsFill() {
+  void invalidation_discardsTheOtherVersionsInFlightLoad() {
     first.startLoad(key);
     second.invalidate(key);
     first.finishLoad("outdated");
@@ -127,7 +127,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void tagInvalidation_reachesTheOtherVersion() {
+  void invalidateTag_removesAValueCachedByTheOtherVersion() {
     first.get(key, "first");
     assertThat(first.getIfPresent(key)).isEqualTo("first");
     second.invalidateTag(key);
@@ -135,7 +135,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void lostMarker_revivesNothingInThisVersion() {
+  void lostTagTimestampKey_doesNotReviveInvalidatedValues() {
     first.get(key, "first");
     second.invalidateTag(key);
     deployment.redis.console().command("DEL", "pdk:tag:texts:" + key);
@@ -150,7 +150,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void put_reachesTheOtherVersionsNearCache() {
+  void put_replacesTheValueInTheOtherVersionsNearCache() {
     await()
         .atMost(TIMEOUT)
         .until(
@@ -176,7 +176,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void lock_staysWithItsHolderThroughARefusalAndAnExtension() {
+  void lock_staysWithItsHolderAfterACompetingAttemptAndAnExtension() {
     for (String uri : List.of(deployment.redis.uri(), deployment.redlockUri)) {
       first.tryLock(uri, key);
       assertThat(second.tryLock(uri, key)).as(uri).isNull();
@@ -254,7 +254,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void claim_rejectsTheReleasesFormerHolderAndKeepsItsValue() {
+  void keyFencedByTheNewHolderWithoutAWrite_rejectsTheOlderReleasesWriteAndKeepsItsValue() {
     assumeTrue(releaseFirst, "a release cannot claim");
     first.tryLock(deployment.redis.uri(), key);
     assertThat(first.writeFenced(key, "first")).isEqualTo("accepted");
@@ -268,7 +268,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void floor_rejectsTheOtherVersionsHolderButNotTheNext() {
+  void raiseTokenFloor_rejectsFencedWritesOfTheOtherVersionsHolderButNotOfTheNextHolder() {
     String token = first.tryLock(deployment.redis.uri(), key);
     assertThat(second.raiseFloor(key, token)).isEqualTo("accepted");
     assertThat(first.writeFenced(key, "first")).isEqualTo("rejected by " + token);

@@ -49,7 +49,7 @@ final class TallyGoldenFilesIT {
 
   @ParameterizedTest
   @CsvSource({"UNCACHED, 0, 1", "UNCACHED, 1, 2", "FAILURE, 0, 2", "TIMED_OUT, 0, 2"})
-  void waiter_afterAnUncachedResultOrTwoFailures_runsItsOwnMethod(
+  void waiter_olderReleasesLoadIsNotCachedOrFailsTwice_stopsWaitingAndLoadsItself(
       Outcome outcome, int before, int after) {
     var call = startWaiter(outcome, before);
     restore(outcome, after);
@@ -65,7 +65,7 @@ final class TallyGoldenFilesIT {
 
   @ParameterizedTest
   @EnumSource
-  void waiter_arrivingAfterTheLoadsEnded_ignoresThem(Outcome outcome) {
+  void waiter_keepsWaitingDespiteFailedOrUncachedLoadsFromBeforeItArrived(Outcome outcome) {
     assertKeepsWaiting(startWaiter(outcome, 2), outcome, 2);
   }
 
@@ -74,7 +74,7 @@ final class TallyGoldenFilesIT {
    */
   @ParameterizedTest
   @EnumSource
-  void load_afterOneOfTheRelease_leavesTheTallyThatTheReleaseDoes(Outcome outcome) {
+  void failedOrUncachedLoad_updatesTheLeasesCountersExactlyAsAnOlderReleaseDoes(Outcome outcome) {
     restore(outcome, 2);
     String expected = keys.tally(outcome.redisKey());
     assertThat(expected).isNotEmpty();
@@ -89,7 +89,7 @@ final class TallyGoldenFilesIT {
   }
 
   @Test
-  void exclusiveFlagAfterTheTally_makesTheNextGrantStartAnEpoch() {
+  void expiredExclusiveLeaseOfAnOlderRelease_nextLoadStartsANewLeaseGeneration() {
     release.snapshot("exclusive.json").olderBy(Duration.ofMinutes(10)).restore(redis.console());
     String epoch = keys.epoch("products::key");
 

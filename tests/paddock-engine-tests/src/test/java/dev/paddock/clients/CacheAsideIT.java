@@ -142,7 +142,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void keysBytesAndTtls_areThoseOfHandWrittenCode() {
+  void storedKeysValuesAndTtls_matchHandWrittenCacheAsideCode() {
     CacheAside<String, String> aside = builder().build();
     redis.command("SET", "user:1", "theirs");
 
@@ -168,7 +168,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void herd_loadsOnce_andSharesNoInstance() {
+  void concurrentMisses_loadOnce_andEachCallerGetsItsOwnCopy() {
     List<CacheAside<String, byte[]>> fleet =
         List.of(
             paddock(server.uri()).cacheAside("a", Codecs.bytes()).build(),
@@ -189,7 +189,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @ParameterizedTest
   @CsvSource({",true,new", "AUTO,false,old", "ALWAYS,false,new", "NEVER,true,old"})
-  void callerAfterAPlainDelete_getsTheNewValue_ifTheLoadIsConfirmed(
+  void get_afterExternalDeleteDuringALoad_getsNewValueOnlyWithConfirmLoads(
       @Nullable ConfirmLoads setting, boolean wasCached, String expected) {
     CacheAside<String, String> aside =
         (setting == null ? builder() : builder().confirmLoads(setting)).build();
@@ -207,7 +207,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void confirmLoads_setTwice_isRefused() {
+  void builder_confirmLoadsOptionSetTwice_throwsIllegalStateException() {
     CacheAsideBuilder<String> builder = builder().confirmLoads(ConfirmLoads.NEVER);
 
     assertThat(catchThrowable(() -> builder.confirmLoads(ConfirmLoads.AUTO)))
@@ -216,7 +216,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void changeDuringALoad_keepsItsValueOut() {
+  void deleteOrWrite_duringALoad_preventsStoringTheLoadedValue() {
     CacheAside<String, String> aside = builder().build();
     CacheAside<String, String> other = builder().build();
 
@@ -236,7 +236,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void rejectedValue_isReplacedByOneLoad_withItsOwnTtl() {
+  void valueRejectedByHitIf_isReloadedOnce_andStoredWithItsOwnTtl() {
     ValuePolicy<String> policy =
         ValuePolicy.of(String.class)
             .hitIf(minutes -> !minutes.isEmpty())
@@ -259,7 +259,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void resultThatFailsTheHitTest_isNotStored_andEachCallerLoadsOnce() {
+  void loadedValueRejectedByHitIf_isNotStored_andEachCallerLoadsOnce() {
     ValuePolicy<String> policy = ValuePolicy.of(String.class).hitIf(text -> text.length() > 1);
     CacheAside<String, String> aside = builder().build();
     redis.command("SET", "k", "");
@@ -273,7 +273,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void deleteAllAndDeleteMatching_deleteTheirKeys_andStopTheirLoads() {
+  void deleteAllAndDeleteMatching_deleteKeys_andDiscardTheirInFlightLoads() {
     CacheAside<String, String> aside = builder().build();
     CacheAside<String, String> other = builder().build();
     redis.command("EVAL", "for i = 1, 2500 do redis.call('SET', 'user:' .. i, 'v') end", "0");
@@ -297,7 +297,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void loaderThatUsesItsOwnKey_worksAsByHand() {
+  void loaderThatGetsPutsOrDeletesItsOwnKey_completesAndItsResultIsStored() {
     CacheAside<String, String> aside = builder().loadLimit("database", 1).build();
 
     assertThat(aside.get("a", TTL, () -> aside.get("a", TTL, () -> "in") + "+out"))
@@ -313,7 +313,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void nullResult_isNotStored_andItsWaitersLoadTogether() {
+  void nullResult_isNotStored_andWaitersLoadConcurrently() {
     CacheAside<String, String> aside = builder().build();
     Call first = loading(() -> aside.get("k", TTL, alike(() -> held(null))));
     CountDownLatch together = new CountDownLatch(4);
@@ -367,7 +367,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void interrupt_endsOnlyThatCall() {
+  void interruptingOneCaller_doesNotFailOtherCallers() {
     CacheAside<String, String> aside = builder().build();
     Call leader = loading(() -> aside.get("k", TTL, alike(() -> held("first"))));
     Call leaving = Call.start(() -> aside.get("k", TTL, alike(() -> held("second")))).claimed();
@@ -383,7 +383,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void keyOfAnotherType_isAnError_andStays() {
+  void get_keyOfAnotherRedisType_throwsAndKeepsTheKey() {
     CacheAside<String, String> aside = builder().build();
 
     for (String moment : List.of("during the load", "before it")) {
@@ -397,7 +397,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void valueThatCannotBeDecoded_throws_andStays() {
+  void get_undecodableValue_throwsAndKeepsTheValue() {
     Codec<Integer> numbers =
         new Codec<>() {
           @Override
@@ -419,7 +419,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void maxWaitAndLoadLimit_apply() {
+  void get_maxWaitOrLoadLimitExceeded_throws() {
     CacheAside<String, String> aside =
         builder().maxWait(Duration.ofMillis(50)).loadLimit("database", 1).build();
     // It has no short maxWait, so that a slow machine still grants its permit in time.
@@ -455,7 +455,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void earlyRefresh_makesOnlyItsCallerWait() {
+  void earlyRefresh_blocksOnlyTheRefreshingCaller() {
     CacheAside<String, String> aside = refreshing();
     Call refresher = refreshOf(aside);
 
@@ -467,7 +467,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void earlyRefresh_doesNotUndoAPlainDelete() {
+  void earlyRefresh_keyDeletedByAnotherClient_doesNotRestoreIt() {
     Call refresher = refreshOf(refreshing());
 
     redis.command("DEL", "k");
@@ -478,7 +478,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void earlyRefreshThatFailsOrFindsNothing_returnsTheHit() {
+  void earlyRefresh_failsOrReturnsNull_returnsTheCachedValue() {
     List<CacheAside.ValueLoader<String, IOException>> results =
         List.of(
             () -> null,
@@ -509,7 +509,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void earlyRefreshThatReadsItsOwnKey_reachesTheSource() {
+  void earlyRefresh_loaderReadsItsOwnKey_runsTheNestedLoader() {
     CacheAside<String, String> aside = refreshing();
 
     until(() -> "new".equals(aside.get("k", TTL, () -> aside.get("k", TTL, () -> "new"))));
@@ -518,7 +518,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void badInput_isRejected() {
+  void zeroTtlDuplicateCacheNameOrUseAfterClose_throws() {
     Paddock paddock = paddock(server.uri());
     CacheAside<String, String> aside = paddock.cacheAside("users", Codecs.string()).build();
 
@@ -532,7 +532,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void failedDelete_hidesTheOldValue_andIsReplayed() {
+  void failedDelete_hidesTheOldValue_andIsRetried() {
     CacheAside<String, String> aside = builder().build();
     aside.put("k", "old");
     redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
@@ -548,7 +548,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @Test
   @Tag("full")
-  void withoutRedis_aHerdLoadsOnce_untilItConnectsOrAnswersAgain() {
+  void redisDown_concurrentMissesLoadOnce_andCachingResumesOnRecovery() {
     FaultProxy proxy = closing(FaultProxy.to(server.port()));
     proxy.refuse(true);
     Paddock paddock =
@@ -575,7 +575,7 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   @Test
-  void otherDatabase_hasTheValue() {
+  void uriWithDatabaseNumber_storesTheValueInThatDatabase() {
     paddock(server.uri() + "/3").cacheAside("users", Codecs.string()).build().get("k", () -> "v");
 
     try (RedisCommands third = server.connect()) {
@@ -587,7 +587,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @Test
   @Tag("full")
-  void cluster_takesAnyKey() {
+  void cluster_keysWithAnyBracesOrEmpty_areCachedAndDeleted() {
     RedisClusterProcess cluster = closing(RedisClusterProcess.start());
     CacheAside<String, String> aside =
         paddock(cluster.uri()).cacheAside("users", Codecs.string()).build();
@@ -606,7 +606,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void deleteMatching_whereScriptsSeeAnotherShard_findsAllKeys() throws IOException {
+  void deleteMatching_proxyHidesKeysFromScripts_stillDeletesAllMatches() throws IOException {
     CloudRedisProxy endpoint = closing(new CloudRedisProxy(server.port()));
     endpoint.hideKeysFromScripts();
     IntStream.range(0, 2_500)

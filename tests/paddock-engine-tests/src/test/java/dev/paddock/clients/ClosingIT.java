@@ -58,7 +58,7 @@ final class ClosingIT {
   }
 
   @Test
-  void close_inMidWork_leavesNoFutureThreadConnectionSubscriptionOrFillLease() throws Exception {
+  void close_withWorkInProgress_leaksNoFuturesThreadsConnectionsOrLeases() throws Exception {
     server.console().command("FLUSHALL");
     Set<Thread> before = new HashSet<>(Thread.getAllStackTraces().keySet());
     Paddock loading = paddock();

@@ -144,7 +144,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void connect_withTheUriOfACluster_works() {
+  void connect_withAClusterUri_loadsOnceAndStoresTheValueInTheCluster() {
     Cache<String, String> cache =
         cache(Paddock.newBuilder().store(client.store(cluster.uri())).build());
     assertThat(cache.get("connect", this::load)).isEqualTo("value of connect");
@@ -154,7 +154,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void herd_overManySlots_loadsEachKeyOnce() throws Exception {
+  void concurrentMisses_acrossManySlots_loadEachKeyOnce() throws Exception {
     List<Cache<String, String>> caches = List.of(cache(), cache(), cache());
     int keys = 24;
     CountDownLatch open = new CountDownLatch(0);
@@ -196,7 +196,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void slotMoves_stageByStageUnderAHerd_stillOneLoad() throws Exception {
+  void callersArrivingThroughoutASlotMigration_shareOneLoad() throws Exception {
     String key = "mid-herd";
     List<Cache<String, String>> caches = List.of(cache(), cache(), cache());
     CountDownLatch gate = new CountDownLatch(1);
@@ -236,7 +236,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void slotOnItsWay_withoutEnd_coldKeyIsStillLoadedOnceAndStored() throws Exception {
+  void slotStuckInMigration_missingKeyIsStillLoadedOnceAndStored() throws Exception {
     String key = "cold-on-its-way";
     Duration second = Duration.ofSeconds(1);
     List<Cache<String, String>> caches =
@@ -267,7 +267,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void masterDies_inMidLoad_allAreAnswered() throws Exception {
+  void masterDies_duringALoad_allCallersGetTheValue() throws Exception {
     String key = "dies";
     // The lease may outlive the master on its replica, and nobody can free it in the outage.
     Duration second = Duration.ofSeconds(1);
@@ -344,7 +344,7 @@ final class ClusterPaddockIT {
   }
 
   @Test
-  void waiter_withoutAnyTimer_isWokenByTheHint() throws Exception {
+  void waiter_withPollingStopped_isWokenByPubSub() throws Exception {
     String key = "hint";
     Cache<String, String> loading = cache();
     HeldTimers timers = new HeldTimers();
@@ -376,7 +376,7 @@ final class ClusterPaddockIT {
           + " +pexpire +spublish";
 
   @Test
-  void user_withTheLeastRights_getsValuesHintsAndRedirections() throws Exception {
+  void userWithMinimalAcl_canCacheSubscribeAndFollowRedirects() throws Exception {
     List<Object> words = new ArrayList<>(List.of("ACL", "SETUSER", "shop"));
     words.addAll(List.of(RIGHTS.split(" ", -1)));
     cluster.console().command(words.toArray());

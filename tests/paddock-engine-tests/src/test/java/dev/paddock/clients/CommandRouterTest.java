@@ -73,7 +73,8 @@ final class CommandRouterTest implements CommandRouter.ServerLookup<String> {
 
   @ParameterizedTest
   @CsvSource({"true, b ASKING_ONE_KEY", "false, a PLAIN"})
-  void oneKeyIsDeclared_onlyWhereAskMeansThatBothHaveMoved(boolean version7, String third) {
+  void tryAgainAfterAnAskRedirect_resendsWithOneKeyOnRedis7_otherwiseToTheOriginalNode(
+      boolean version7, String third) {
     this.version7 = version7;
     assertThat(send()).isNotDone();
     refuse("ASK 1 b:1");
@@ -84,7 +85,7 @@ final class CommandRouterTest implements CommandRouter.ServerLookup<String> {
 
   @ParameterizedTest
   @ValueSource(strings = {"TRYAGAIN", "CLUSTERDOWN", "READONLY", "MOVED 1 a:1"})
-  void lastingRefusal_isRetriedAfterALongQueue_andReportedInTheEnd(String error) {
+  void persistentErrorReply_afterLongQueueing_isRetriedThenReported(String error) {
     CompletableFuture<String> result = send();
     environment.advance(TIMEOUT.multipliedBy(10));
     for (int i = 0; i < 20; i++) {
@@ -97,7 +98,7 @@ final class CommandRouterTest implements CommandRouter.ServerLookup<String> {
 
   @ParameterizedTest
   @ValueSource(strings = {"LOADING", "READONLY"})
-  void unknownOutcome_staysUnknownWhenTheRetryIsRefused(String error) {
+  void lostReply_retryIsRejected_stillReportsTheLostReply(String error) {
     CompletableFuture<String> result = send();
     primary = "b";
     reply.completeExceptionally(new StoreException("reply lost", null, true));

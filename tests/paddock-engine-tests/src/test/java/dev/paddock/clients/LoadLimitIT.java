@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 /** A fleet-wide load limit with blocking callers on real servers. */
 final class LoadLimitIT extends ClientSuite {
   @Test
-  void fullServer() throws Exception {
+  void loadLimit_whileRedisIsOutOfMemory_stillCapsConcurrentLoadsAcrossProcesses()
+      throws Exception {
     RedisServerProcess server = closing(RedisServerProcess.start());
     server.console().command("CONFIG", "SET", "maxmemory", "1");
     assertLimits(client.store(server.uri()));
@@ -34,7 +35,7 @@ final class LoadLimitIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void cluster() throws Exception {
+  void loadLimit_onACluster_isEnforced() throws Exception {
     RedisClusterProcess cluster = closing(RedisClusterProcess.start());
     assertLimits(client.store(cluster.uri()));
   }

@@ -41,7 +41,7 @@ final class LockRecoveryIT extends ClientSuite {
   }
 
   @Test
-  void release_resentAfterAReconnect_isUnknown() {
+  void release_resentAfterAReconnect_reportsUnknownOutcome() {
     FaultProxy proxy = closing(FaultProxy.to(server.port()));
     LeaseLock lock = lock(proxy.uri());
     lock.tryAcquire("job", LEASE).orElseThrow().close();
@@ -56,7 +56,7 @@ final class LockRecoveryIT extends ClientSuite {
   }
 
   @Test
-  void token_afterLosingACounterAheadOfTheClock_stillGrows() {
+  void fencingToken_afterAFlushLosesACounterThatWasAheadOfTheClock_stillIncreases() {
     LeaseLock lock = lock(server.uri());
     lock.tryAcquire("job", LEASE).orElseThrow().close();
     // Beyond 2^53, where Lua's numbers lose digits.

@@ -90,7 +90,7 @@ final class ManagedClusterIT extends ClientSuite {
 
   @ParameterizedTest
   @ValueSource(strings = {"ip", "hostname", "unknown-endpoint"})
-  void cacheScripts_followAsk(String endpointType) {
+  void cacheScripts_duringSlotMigration_followAskRedirects(String endpointType) {
     String key = client + endpointType;
     beginMigrating(bytes("c:" + key));
     announce(endpointType);
@@ -104,7 +104,7 @@ final class ManagedClusterIT extends ClientSuite {
   }
 
   @Test
-  void leaseScripts_workWhileTheirSlotMigrates() {
+  void lock_whileItsSlotMigrates_canBeExtendedReleasedAndAcquiredAgain() {
     LeaseLock lock = lock(cluster.uri());
     String name = "job-" + client;
     Lease held = lock.tryAcquire(name, LEASE).orElseThrow();

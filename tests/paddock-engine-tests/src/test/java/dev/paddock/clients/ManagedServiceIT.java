@@ -74,7 +74,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void proxyThatHangsUpOnAScriptWithoutAKey_works() {
+  void proxyThatDisconnectsOnKeylessScripts_cachingAndLockingStillSucceed() {
     endpoint.commandRewriter =
         words ->
             words.get(0).startsWith("EVAL") && words.get(2).equals("0")
@@ -99,7 +99,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void demotedPrimary_isLeftAfterOneFailedWrite() {
+  void demotedPrimary_clientReconnectsAfterAtMostOneFailedWrite() {
     RedisServerProcess old = closing(RedisServerProcess.start());
     endpoint.backendPort = old.port();
     Cache<String, String> cache = cache(endpoint.uri()).build();
@@ -116,7 +116,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void endpointThatLagsBehindAFailover_isRetriedAfterTwoSeconds() {
+  void endpointStillPointingAtAReplica_clientReconnectsAfterTwoSecondsAndWritesSucceed() {
     endpoint.backendPort =
         closing(RedisServerProcess.start("--replicaof", "127.0.0.1", "" + server.port())).port();
     ManualClock clock = closing(new ManualClock());
@@ -154,7 +154,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void closedConnections_failNoCall() {
+  void connectionsClosedByTheServer_causeNoFailedCalls() {
     Cache<String, String> cache = cache(endpoint.uri()).build();
     LeaseLock lock = lock(endpoint.uri());
     assertCaches(cache, "k");
@@ -217,21 +217,21 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void timeAsIntegers_isAccepted() {
+  void timeCommandReturningIntegers_isAccepted() {
     endpoint.reportTimeAsIntegers();
 
     assertWorks(endpoint.uri());
   }
 
   @Test
-  void version60_isAccepted() {
+  void serverReportingVersion6dot0_isAccepted() {
     endpoint.fakeRedisVersion("6.0");
 
     assertWorks(endpoint.uri());
   }
 
   @Test
-  void proxyWithoutAdministrativeCommands_works() {
+  void proxyWithoutHelloInfoClientConfigOrSubscribe_cachingAndLockingStillSucceed() {
     Set<String> missing = Set.of("HELLO", "INFO", "CLIENT", "CONFIG", "SUBSCRIBE");
     endpoint.commandRewriter =
         words -> missing.contains(words.get(0)) ? commandFailingWith("ERR unknown command") : words;
@@ -240,7 +240,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void timeRefusedInScripts_isNamedAtConnect() {
+  void connect_serverForbidsTimeInScripts_failsNamingTheCause() {
     endpoint.commandRewriter =
         words ->
             words.get(0).equals("EVAL") && words.get(2).equals("0")
@@ -251,7 +251,7 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void disabledScripting_isNamedAtConnect() {
+  void connect_scriptingDisabled_failsNamingTheCause() {
     endpoint.commandRewriter =
         words ->
             words.get(0).startsWith("EVAL") ? commandFailingWith("ERR unknown command") : words;
@@ -270,7 +270,7 @@ final class ManagedServiceIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void shardedPublish_stillReachesNearCaches() {
+  void serverThatShardsPublishBySlot_stillInvalidatesNearCaches() {
     String sharded =
         """
      local real = redis
@@ -302,13 +302,13 @@ final class ManagedServiceIT extends ClientSuite {
   }
 
   @Test
-  void urisAsTyped_connect() {
+  void uri_withoutSchemeOrWithWhitespace_connects() {
     assertWorks("127.0.0.1:" + server.port());
     assertWorks(" valkey://127.0.0.1:" + server.port() + "/2\n");
   }
 
   @Test
-  void urisAsTyped_areParsedOrTheMistakeIsNamed() {
+  void uri_valkeyAndIpv6FormsAreParsed_andMistakesAreExplained() {
     assertThat(client.store("valkeys://localhost")).isNotNull();
     assertThat(client.store("redis-sentinel://[::1]:26379,[::1]:26380/0#main")).isNotNull();
     assertThatThrownBy(() -> client.store("localhost:70000")).hasMessageContaining("port must be");

@@ -36,7 +36,7 @@ final class OneShardClusterIT extends ClientSuite {
   }
 
   @Test
-  void seedDies_andItsReplicaTakesOver_cachesAndLocksRecover() throws IOException {
+  void onlyPrimaryDies_andItsReplicaTakesOver_putsAndLocksSucceedAgain() throws IOException {
     String busPort = freePort();
     RedisServerProcess seed = node(busPort);
     RedisConsole replica = node(freePort()).console();

@@ -50,7 +50,7 @@ final class OverloadIT extends ClientSuite {
   }
 
   @Test
-  void burst_isQueuedAndLoadsNoCachedKey() {
+  void burstOfReads_whileRedisIsPaused_isQueuedWithoutReloadingCachedKeys() {
     int keys = 20_000;
     Cache<String, String> cache = cache(server.uri()).build();
     cache.put("seed", "cached");
@@ -79,7 +79,7 @@ final class OverloadIT extends ClientSuite {
   }
 
   @Test
-  void partOfALargeReply_isProgress_butSendingIsNot() {
+  void timeSinceRedisLastResponded_isResetByAPartialReply_butNotBySendingACommand() {
     StoreKey key = StoreKey.of(bytes("large"));
     server.console().command("SET", "large", new byte[1 << 20]);
     ManualClock clock = closing(new ManualClock());
@@ -110,7 +110,7 @@ final class OverloadIT extends ClientSuite {
 
   @ParameterizedTest
   @CsvSource({"true, 100, 1, 0", "true, 500, 1, 3", "false, 130, 1, 0", "false, 130, 1048576, 1"})
-  void serverBuildingLargeReplies_getsExtraTimeouts(
+  void timeout_whenLargeRepliesAreExpected_isExtended(
       boolean bulk, int count, int lastValueBytes, int extra) {
     server.console().command("SET", "last", new byte[lastValueBytes]);
     ManualClock clock = closing(new ManualClock());

@@ -161,7 +161,7 @@ final class PlannedFailoverIT {
   }
 
   @Test
-  void failover_forAUserWhoMayOnlyAskForTheAddress_movesCachesLocksAndSubscriptions() {
+  void failover_withMinimalSentinelAcl_movesCachesLocksAndSubscriptions() {
     group.sentinels().forEach(each -> allow(each, "+sentinel|get-master-addr-by-name"));
     List<Instance> instances = start(group.sentinels());
     instances.forEach(each -> each.cache.put("k", "old"));
@@ -184,7 +184,7 @@ final class PlannedFailoverIT {
   }
 
   @Test
-  void failover_whileSentinelsHangRestartOrLagBehind_isFollowed() {
+  void failover_whileSentinelsHangRestartOrLagBehind_clientsMoveToTheNewPrimary() {
     RedisServerProcess hanging = group.sentinels().get(1);
     RedisServerProcess lagging = group.sentinels().get(2);
     group.sentinels().forEach(each -> allow(each, "+sentinel"));

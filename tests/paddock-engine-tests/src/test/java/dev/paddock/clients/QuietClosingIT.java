@@ -47,7 +47,7 @@ final class QuietClosingIT extends ClientSuite {
   }
 
   @Test
-  void close_whileReconnecting_isQuiet() {
+  void close_whileReconnecting_logsNoWarning() {
     List<LeaseLock> locks = Stream.generate(() -> lock(server.uri())).limit(8).toList();
     subscribe(locks.get(0));
     server.kill();
@@ -56,7 +56,7 @@ final class QuietClosingIT extends ClientSuite {
   }
 
   @Test
-  void close_justBeforeAConnectionAttempt_isQuiet() {
+  void close_justBeforeAConnectionAttempt_logsNoWarning() {
     Assumptions.assumeTrue(client == Client.LETTUCE, "Jedis has no event loop that could end");
     AtomicBoolean armed = new AtomicBoolean();
     CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -90,7 +90,7 @@ final class QuietClosingIT extends ClientSuite {
   }
 
   @Test
-  void close_afterTheApplicationShutItsClientDown_isQuiet() {
+  void close_afterTheApplicationShutItsClientDown_logsNoWarning() {
     Assumptions.assumeTrue(client == Client.LETTUCE, "Jedis does not warn about closing twice");
     RedisClient own = RedisClient.create();
     LeaseLock lock = lock(LettuceRedis.leasesUsing(own, RedisURI.create(server.uri())), LIMIT);

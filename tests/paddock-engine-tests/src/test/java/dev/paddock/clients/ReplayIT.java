@@ -57,7 +57,7 @@ final class ReplayIT extends ClientSuite {
   }
 
   @Test
-  void rejectedWrites_areReplayedBeforeTheNextRead() {
+  void writesRejectedByRedis_oldValuesAreNotReadBack_andAreInvalidatedAfterRecovery() {
     Cache<String, String> cache = cache(server.uri()).tagLag(Duration.ZERO).build();
     requireReplicas(server, 1);
     try {
@@ -118,7 +118,7 @@ final class ReplayIT extends ClientSuite {
 
   @Test
   @Tag("ci")
-  void lostConnection_isFollowedByAReplayWithoutTraffic() {
+  void failedInvalidations_afterReconnect_areRetriedInTheBackground() {
     FaultProxy proxy = closing(FaultProxy.to(server.port()));
     Cache<String, String> cache =
         strings(paddock(client.store(proxy.uri()), Duration.ofSeconds(1)))

@@ -101,12 +101,12 @@ final class SentinelFailoverIT {
   }
 
   @Test
-  void primaryKilled_inMidLoad_answersAllCallers_andHeals() throws Exception {
+  void primaryKilled_duringALoad_answersAllCallersAndRecovers() throws Exception {
     failover_inMidLoad(group::killPrimary);
   }
 
   @Test
-  void failoverByCommand_inMidLoad_answersAllCallers_andHeals() throws Exception {
+  void manualFailover_duringALoad_answersAllCallersAndRecovers() throws Exception {
     failover_inMidLoad(group::failover);
   }
 
@@ -179,7 +179,8 @@ final class SentinelFailoverIT {
   }
 
   @Test
-  void primaryKilled_underLoad_failsNoRead_andLoadsAreBounded() throws Exception {
+  void primaryKilledDuringContinuousReads_noReadFails_andLoadsStopAfterTheFailover()
+      throws Exception {
     int keys = 20;
     AtomicInteger loads = new AtomicInteger();
     AtomicBoolean stop = new AtomicBoolean();
@@ -231,7 +232,7 @@ final class SentinelFailoverIT {
   }
 
   @Test
-  void primaryThatHangs_isLeft_andWhenItGoesOnItsWritesReachNobody() throws Exception {
+  void hungPrimary_isReplaced_andClientsIgnoreItWhenItResumes() throws Exception {
     Member member = members.get(0);
     member.cache.put("k", "before");
     group.awaitSync();
@@ -257,7 +258,7 @@ final class SentinelFailoverIT {
   }
 
   @Test
-  void oldPrimary_thatComesBackAndTakesWrites_misleadsNobody() throws Exception {
+  void oldPrimary_restartsAndAcceptsWrites_isIgnoredByClients() throws Exception {
     Member member = members.get(0);
     member.cache.put("k", "before");
     group.awaitSync();

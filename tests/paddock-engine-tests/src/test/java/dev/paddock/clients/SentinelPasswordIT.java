@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class SentinelPasswordIT {
   @ParameterizedTest
   @EnumSource
-  void sentinelThatWantsAPassword_getsAdviceAboutItsOwnCredentials(
+  void passwordProtectedSentinel_errorExplainsHowToSetTheSentinelPassword(
       Client client, @TempDir Path folder) throws IOException {
     Path config = Files.writeString(folder.resolve("sentinel.conf"), "requirepass s3cret\n");
     List<String> command =

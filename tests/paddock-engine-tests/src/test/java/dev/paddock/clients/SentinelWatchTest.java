@@ -122,7 +122,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void opening_whileSentinelsDisagreeOrHang_takesTheHighestEpoch() {
+  void start_whileSentinelsDisagreeOrHang_usesPrimaryWithHighestEpoch() {
     two.hangs = true;
     three.name("b", 1);
 
@@ -156,7 +156,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void onlySentinelThatKnows_failsForAMoment_andTheStoreStays() {
+  void onlyUpToDateSentinel_failsBriefly_clientStaysOnTheNewPrimary() {
     open();
     one.name("b", 1);
     environment.advance(POLL);
@@ -168,7 +168,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void sentinelsThatWereSetUpAgain_areFollowedDespiteTheirLowerEpoch() {
+  void failover_afterTheSentinelsWereResetToALowerConfigEpoch_stillSwitchesPrimary() {
     all.forEach(each -> each.name("a", 7));
     open();
     all.forEach(each -> each.failure = new IOException("reset"));
@@ -186,7 +186,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void move_thatFails_isReportedOnce_andTriedAgain() {
+  void failedSwitchToNewPrimary_isLoggedOnceAndRetried() {
     open();
     refusing = true;
     try (Warnings warnings = new Warnings()) {
@@ -217,7 +217,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void opening_whenNoSentinelLetsTheUserIn_saysSo() {
+  void start_allSentinelsRejectTheCredentials_reportsAuthenticationFailure() {
     all.forEach(each -> each.failure = new RedisReplyException("NOAUTH Authentication required"));
 
     assertThat(failures.translate((Exception) catchThrowable(watch.start()::join)))
@@ -225,7 +225,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void opening_whenOneSentinelWantsAPasswordAndTheOthersAreDown_namesThePassword() {
+  void start_oneSentinelNeedsAPasswordAndOthersAreDown_reportsAuthFailure() {
     all.forEach(each -> each.failure = new IOException("refused"));
     one.failure = new RedisReplyException("NOAUTH Authentication required");
 
@@ -234,7 +234,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void opening_whenTheOnlySentinelThatAnswersKnowsNoSuchPrimary_saysSo() {
+  void start_onlyReachableSentinelDoesNotKnowThePrimary_reportsUnknownName() {
     all.forEach(each -> each.failure = new IOException("refused"));
     one.failure = null;
     one.primary = null;
@@ -256,7 +256,7 @@ final class SentinelWatchTest {
   }
 
   @Test
-  void quietGroup_costsEachSentinelFourCommandsASecond_untilTheWatchIsClosed() {
+  void polling_withoutFailover_sendsEachSentinelFourCommandsPerSecondUntilClosed() {
     open();
     all.forEach(each -> each.questions = 0);
     environment.advance(SECOND);

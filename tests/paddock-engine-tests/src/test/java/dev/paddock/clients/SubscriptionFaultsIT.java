@@ -69,7 +69,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
   }
 
   @Test
-  void fullServer_isNamedAsTheCauseOnce() {
+  void subscribe_redisOutOfMemory_logsTheCauseOnce() {
     AtomicInteger refusals = new AtomicInteger();
     onSubscribe(
         () -> {
@@ -104,7 +104,7 @@ final class SubscriptionFaultsIT extends ClientSuite {
   }
 
   @Test
-  void missingPermission_getsAclAdvice() {
+  void missingSubscribePermission_logsAclAdvice() {
     server.console().command("ACL", "SETUSER", "default", "resetchannels");
     nearCache();
 

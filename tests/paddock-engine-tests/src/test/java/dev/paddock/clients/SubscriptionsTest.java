@@ -96,7 +96,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void reconnect_whileConnecting_replacesThatConnectionToo() {
+  void reconnect_duringAConnectionAttempt_discardsThatConnectionAndOpensAnother() {
     HintSubscription subscription = subscribe();
 
     subscriptions.reconnect();
@@ -123,7 +123,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void backoff_holdsForNewListeners_andEndsWithTheLast() {
+  void reconnectBackoff_appliesToNewListeners_andStopsWhenTheLastOneCloses() {
     HintSubscription first = subscribe();
     server().onConnectionFailed(new ConnectException());
     assertThat(first.ready()).isCompletedWithValue(false);
@@ -152,7 +152,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void replacedConnection_changesNothing() {
+  void eventsFromAReplacedConnection_areIgnored() {
     established();
     PubSubConnection.Listener old = server();
     dropAndRestore();
@@ -164,7 +164,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void slotThatLeaves_endsTheSubscriptionWithoutRefusal() {
+  void slotMovedToAnotherNode_reportsTheSubscriptionAsLostNotRefused() {
     established();
     server().onSubscriptionChanged(CHANNEL, false);
     subscribe();
@@ -175,7 +175,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void missingPermission_endsANewSubscription() {
+  void firstSubscribe_rejectedWithNoperm_isReportedAsRefusedAndNotRetried() {
     subscribe();
     accept();
     server().onCommandRejected(CHANNEL, "NOPERM no access");
@@ -201,7 +201,7 @@ final class SubscriptionsTest {
   }
 
   @Test
-  void refusedUnsubscribe_leavesNothingBehind() {
+  void rejectedUnsubscribe_stillRemovesTheChannel() {
     established().close();
     server().onCommandRejected(CHANNEL, "NOPERM no access");
 

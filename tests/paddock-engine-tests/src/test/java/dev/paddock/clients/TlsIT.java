@@ -29,7 +29,8 @@ final class TlsIT extends ClientSuite {
   }
 
   @Test
-  void issuerAndHostName_areVerified_unlessTheUriSaysOtherwise() throws IOException {
+  void untrustedIssuerOrWrongHostName_failsToConnectUnlessVerifyPeerRelaxesTheCheck()
+      throws IOException {
     String port = freePort();
     start(port);
     assertThatThrownBy(() -> cache("valkeys://127.0.0.1:" + port))

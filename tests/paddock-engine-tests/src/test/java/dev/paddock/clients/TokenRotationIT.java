@@ -37,7 +37,7 @@ final class TokenRotationIT extends ClientSuite {
   private record Stores(StoreFactory values, LeaseStoreFactory leases, Runnable rotate) {}
 
   @Test
-  void rotation_reachesEveryConnection_withoutAFailedCall() {
+  void credentialRotation_reachesEveryConnection_withoutAFailedCall() {
     RedisServerProcess server = closing(RedisServerProcess.start());
     for (String user : List.of("old", "new")) {
       server.console().command("ACL", "SETUSER", user, "on", ">token-" + user, "~*", "&*", "+@all");

@@ -30,7 +30,7 @@ final class TopologyRefreshTest {
   }
 
   @Test
-  void reads_whileAPrimaryStaysDown_slowDownUntilItIsBack() {
+  void topologyRefreshes_backOffWhileCommandsKeepFailing_andSpeedUpAfterAQuietPeriod() {
     assertThat(readsWhileCommandsFail(Duration.ofMinutes(1))).isBetween(60, 120);
 
     environment.advance(Duration.ofSeconds(2));

@@ -32,7 +32,7 @@ final class CandidateIT {
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   @Test
-  void campaign_leaderStopsFailsOrLosesItsLease_electsAgainWithAGreaterToken() throws Exception {
+  void election_leaderStopsFailsOrLosesItsLease_electsAgainWithAGreaterToken() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock one = connect(server);
         LeaseLock two = connect(server)) {

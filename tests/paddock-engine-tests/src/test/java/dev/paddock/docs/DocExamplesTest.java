@@ -201,12 +201,12 @@ final class DocExamplesTest {
   }
 
   @Test
-  void knownLimits_fitOnOnePage() throws IOException {
+  void knownLimitsPage_hasFewerThan1000Words() throws IOException {
     assertThat(text(ROOT.resolve("docs/reference/limits.md")).split("\\s+")).hasSizeLessThan(1000);
   }
 
   @Test
-  void commands_inTheScripts_areInTheAcl() throws IOException {
+  void redisCommandsUsedInLuaScripts_areInTheDocumentedAcl() throws IOException {
     Set<String> used = new TreeSet<>();
     List<Path> scripts = files(path -> path.toString().endsWith(".lua"));
     for (Path script : scripts) {

@@ -29,7 +29,7 @@ final class PagesTest {
       """;
 
   @Test
-  void blocks_ofOneLanguage_leaveOthersOut() {
+  void codeBlocks_filteredByLanguage_excludeOtherLanguages() {
     String page =
         """
         ```java
@@ -46,29 +46,29 @@ final class PagesTest {
   }
 
   @Test
-  void blocks_mentionedInsideAnotherBlock_areNotTaken() {
+  void codeBlocks_languageMentionedInAnotherBlock_doesNotMatchThatBlock() {
     assertThat(Pages.blocks("```md\nsee java\n```\n```java\nint a;\n```\n", "java"))
         .containsExactly("int a;\n");
   }
 
   @Test
-  void block_withOtherIndentationAndImports_occurs() {
+  void codeBlock_withDifferentIndentationAndImports_matchesTheSource() {
     assertThat(Pages.occursIn("import x.Y;\n\nfirst();\nsecond( 1, 2 );\n", List.of("", SOURCE)))
         .isTrue();
   }
 
   @Test
-  void block_withOneChangedLine_doesNotOccur() {
+  void codeBlock_withOneChangedLine_doesNotMatchTheSource() {
     assertThat(Pages.occursIn("first();\nsecond( 1, 3 );\n", List.of(SOURCE))).isFalse();
   }
 
   @Test
-  void block_whoseLinesAreNotContiguous_doesNotOccur() {
+  void codeBlock_withNonContiguousLines_doesNotMatchTheSource() {
     assertThat(Pages.occursIn("void m() {\nsecond( 1, 2 );\n", List.of(SOURCE))).isFalse();
   }
 
   @Test
-  void block_spreadOverTwoSources_doesNotOccur() {
+  void codeBlock_spreadOverTwoSourceFiles_doesNotMatch() {
     assertThat(Pages.occursIn("first();\nlast();\n", List.of(SOURCE, "last();"))).isFalse();
   }
 
@@ -101,7 +101,7 @@ final class PagesTest {
   }
 
   @Test
-  void headings_insideBlocks_areNone() {
+  void headings_insideCodeBlocks_areIgnored() {
     assertThat(Pages.headings("# One\n```sh\n# comment\n```\n## Two\n"))
         .containsExactly("One", "Two");
   }
@@ -112,7 +112,7 @@ final class PagesTest {
   }
 
   @Test
-  void redisCommands_ofAllThreeWaysToCall_areFound() {
+  void redisCommands_viaCallPcallOrWriteHelper_areFound() {
     assertThat(
             Pages.redisCommands(
                 "redis.call('TIME') redis.pcall('SET', V) write('DEL', L) x == 'SOFT'"))
@@ -126,7 +126,7 @@ final class PagesTest {
   }
 
   @Test
-  void messages_inTheirColumnOrAsAPhrase_areFound() {
+  void quotedErrorMessages_inATableColumnOrAsAPhrase_areExtracted() {
     String page =
         """
         | Message contains | Fix |

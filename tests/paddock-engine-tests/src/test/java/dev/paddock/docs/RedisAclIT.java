@@ -44,7 +44,7 @@ final class RedisAclIT {
   private static final Duration LONG = Duration.ofMinutes(1);
 
   @Test
-  void standalone() throws IOException {
+  void documentedAcl_onAStandaloneServer_isSufficient() throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       check(List.of(server), server.uri() + "/2", "database");
     }
@@ -52,7 +52,7 @@ final class RedisAclIT {
 
   @Test
   @Tag("ci")
-  void cluster() throws IOException {
+  void documentedAcl_onACluster_isSufficient() throws IOException {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       check(cluster.nodes(), cluster.uri(), "cluster");
     }
@@ -60,14 +60,14 @@ final class RedisAclIT {
 
   @Test
   @Tag("full")
-  void sentinel() throws IOException {
+  void documentedAcl_withSentinel_isSufficient() throws IOException {
     try (SentinelGroup group = SentinelGroup.start()) {
       check(group.servers(), group.uri(), "sentinel");
     }
   }
 
   @Test
-  void fencedWrite() throws IOException {
+  void documentedAcl_forFencedWrites_isSufficient() throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "fences");
       FencedWrite write =

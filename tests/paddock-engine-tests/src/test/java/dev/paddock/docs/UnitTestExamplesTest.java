@@ -25,7 +25,7 @@ final class UnitTestExamplesTest {
   }
 
   @Test
-  void title_askedForByTwoProcesses_isLoadedOnce() throws Exception {
+  void sameKeyRequestedByTwoSimulatedProcesses_isLoadedOnce() throws Exception {
     try (InMemoryPaddock kit = InMemoryPaddock.virtual(1)) {
       Cache<Long, String> here = titles(kit.paddock());
       Cache<Long, String> there = titles(kit.newProcess());
@@ -36,7 +36,7 @@ final class UnitTestExamplesTest {
   }
 
   @Test
-  void title_pastItsTimeToLive_isServedStaleAndRefreshed() throws Exception {
+  void valuePastItsTtl_isServedStaleAndThenRefreshed() throws Exception {
     try (InMemoryPaddock kit = InMemoryPaddock.virtual(1)) {
       Cache<Long, String> titles = titles(kit.paddock());
       assertThat(kit.call(() -> titles.get(42L, id -> "old"))).isEqualTo("old");

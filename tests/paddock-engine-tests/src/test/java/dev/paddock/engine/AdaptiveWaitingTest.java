@@ -131,7 +131,7 @@ final class AdaptiveWaitingTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 5})
-  void hungLoad_isHedgedOnceInTheFleet(int processes) {
+  void hungLoad_makesExactlyOneWaiterAcrossAllProcessesStartAHedgedLoad(int processes) {
     for (int i = 0; i < processes; i++) {
       node();
     }
@@ -151,7 +151,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hungLoad_withoutHistory_isHedgedAfterFiveSeconds() {
+  void hungLoad_withNoKnownLoadTime_startsAHedgedLoadAfterFiveSeconds() {
     start(cold(builder -> builder.adaptiveWaiting(true)), HUNG, PLAIN);
     List<Answer> waiters = herd(PLAIN);
 
@@ -163,7 +163,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hungLoad_byDefault_isTheOnlyLoad() {
+  void hungLoad_byDefault_waitersTimeOutWithoutStartingASecondLoad() {
     start(cold(builder -> builder), HUNG, PLAIN);
     List<Answer> waiters = herd(CONNECTED);
 
@@ -174,7 +174,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void holderThatSaysNothingAboutItsLoad_isHedgedByTheWaitersOwnHistory() {
+  void hungLoad_holderPublishesNoLoadTime_waiterTimesItsHedgedLoadByItsOwnPastLoads() {
     Node adaptive = node();
     start(cold(builder -> builder), HUNG, PLAIN);
 
@@ -185,7 +185,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void slowSource_getsHedgesAtDoublingIntervals_howeverTheProcessesArrive() {
+  void slowLoad_withCallersArrivingFromTenProcesses_startsOnlyTwoHedgedLoads() {
     for (int i = 0; i < 10; i++) {
       node();
     }
@@ -204,7 +204,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void oneStall_doesNotDelayTheNextHedge() {
+  void hungLoad_afterOneVerySlowLoad_waitersStillGetAValueWithinTwoSeconds() {
     Node node = node();
     fleet.source.takes = ofSeconds(6);
     herd(PLAIN);
@@ -219,7 +219,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void keyThatIsAlwaysSlow_soonStopsBeingHedged() {
+  void keyThatAlwaysLoadsSlowly_stopsTriggeringHedgedLoadsAfterThreeMisses() {
     Node node = node();
     for (int loads : List.of(3, 3, 2, 1, 1)) {
       loaders.clear();
@@ -237,7 +237,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void loadsThatLostToTheirHedges_doNotDelayTheNextHedge() {
+  void repeatedSlowLoadsOvertakenByBackupLoads_doNotDelayLaterHedgedLoads() {
     Node node = node();
     for (int expiry = 0; expiry < 20; expiry++) {
       node.invalidate("k");
@@ -250,7 +250,7 @@ final class AdaptiveWaitingTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void waiterWithAConnection_loadsAfterOneUsualLoadTime(boolean elsewhere) {
+  void waiterHoldingADbConnection_loadsItselfAfterOneTypicalLoadTime(boolean elsewhere) {
     Node holder = node();
     Node other = node();
     get(holder, "earlier", "earlier", CONNECTED);
@@ -268,7 +268,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void herdInsideTransactions_loadsOnce() {
+  void concurrentMisses_insideTransactions_loadOnce() {
     node();
     node();
     fleet.source.takes = ofMillis(900);
@@ -281,7 +281,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hedge_goesToAWaiterWithAConnection_inAnyProcess() {
+  void backupForAHungLoad_isRunByAWaiterHoldingADbConnection_evenInAnotherProcess() {
     Node holder = node();
     Node other = node();
     start(holder, HUNG, CONNECTED);
@@ -295,7 +295,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hedges_goToALockHolder_thenInTurnToTheOldestAndTheNewestWaiter() {
+  void backupsForAHungLoad_areRunByALockHolderThenTheOldestThenTheNewestWaiter() {
     Node node = node();
     fleet.source.takes = HUNG;
     for (String name : List.of("first", "oldest", "locking", "other", "newest")) {
@@ -314,7 +314,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void callOfAnotherMethod_loadsBesideTheHolder_whoseResultIsStored() {
+  void hedgedLoadByADifferentMethod_answersItsCallerButTheLeaseHoldersResultIsCached() {
     Node node = node();
     start(node, ofSeconds(3), PLAIN);
     fleet.source.change();
@@ -327,7 +327,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hedgedLoad_isNotStoredAfterAnInvalidation() {
+  void invalidation_duringASlowLoadAndItsHedgedLoad_neitherResultIsCached() {
     Node node = node();
     start(node, ofSeconds(3), PLAIN);
     herd(PLAIN);
@@ -344,7 +344,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void hedgedLoad_waitsForAPermit() {
+  void backupForASlowLoad_waitsForALoadLimitPermit() {
     Node node = node(builder -> builder.loadLimit("db", 1));
     start(node, ofSeconds(5), PLAIN);
     List<Answer> waiters = herd(PLAIN);
@@ -357,7 +357,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void loadQueuedForAPermit_isHedgedOnlyOnceItRuns() {
+  void timeQueuedForALoadLimitPermit_doesNotCountTowardsStartingAHedgedLoad() {
     Node a = node(builder -> builder.loadLimit("db", 2));
     Node b = node(builder -> builder.loadLimit("db", 2));
     fleet.source.takes = ofSeconds(8);
@@ -378,7 +378,7 @@ final class AdaptiveWaitingTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void outage_firstResultAnswersEveryone(boolean hung) {
+  void redisDown_firstLoadToFinishAnswersAllWaiters(boolean hung) {
     Node node = node();
     fleet.redis.setInterceptor(request -> RequestFate.BROKEN_BEFORE);
     Duration slow = ofSeconds(5);
@@ -393,7 +393,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void keyWhoseResultsAreNotShared_isBypassedUntilOneIsStored() {
+  void keyWithUncachedResults_callersSkipWaitingUntilAResultIsStored() {
     Node node = node(builder -> builder.shareUncachedResults(false));
     fleet.source.onLoad = LoadContext::skipCaching;
     herd(PLAIN);
@@ -417,7 +417,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void bypass_endsByItself_andNeverWaitsForAnotherProcess() {
+  void afterAnUncachedResult_callersTemporarilyLoadWithoutWaitingForOtherProcesses() {
     Node node = node();
     start(node(), ofMillis(900), PLAIN);
     fleet.source.onLoad = LoadContext::skipCaching;
@@ -437,7 +437,7 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
-  void bypassOfAFailingKey_lastsAsLongAsTheFailures() {
+  void keyWhoseLoadsFail_callersSkipWaitingUntilTheFailuresStop() {
     Node node = node();
     fleet.source.failure = new IllegalStateException("down");
     List<Answer> answers = new ArrayList<>();

@@ -52,7 +52,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void failedReads_shareOneLoad_andSendNothing() {
+  void concurrentCallers_afterFailedRedisReads_shareOneLoadAndSendNoCommands() {
     fleet.advance(ofSeconds(1));
     fleet.redis.resetCommandCounts();
     Grant grant = a.granted(claimInProcess());
@@ -74,7 +74,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void permit_afterAReadWithoutReply_costsNoTimeout() {
+  void acquirePermit_duringASuspectedOutage_doesNotWaitForARedisTimeout() {
     AdoptedNode b = limited("b");
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
 
@@ -88,7 +88,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void suspectedOutage_whileRedisAnswers_keepsTheLimit() {
+  void outageSuspectedButRedisResponds_callerStillWaitsForTheCrossProcessLoadLimit() {
     AdoptedNode b = limited("b");
     AdoptedNode c = limited("c");
     c.granted(c.coordinator.acquirePermit(true, Claimant.UNKNOWN));
@@ -118,7 +118,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void callerWhoseReadWorked_getsALeaseBesideTheInProcessLoad() {
+  void callerThatReachesRedis_duringAnotherCallersLeaselessLoad_loadsAndStoresItsValue() {
     a.granted(claimInProcess());
     assertThat(a.fill(a.grant("k"), "v")).isEqualTo(Grant.Fill.STORED);
   }
@@ -139,7 +139,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void waiter_getsAValueThatAFullRedisHasRefused() {
+  void waiter_redisOutOfMemoryRejectsTheValue_stillGetsTheValue() {
     Grant load = a.grant("k");
     fleet.advance(ofMillis(10));
     Claim waiter = a.claim("k");
@@ -150,7 +150,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void hungInProcessLoad_isHedged() {
+  void hungLoadDuringAnOutage_oneWaiterLoadsAndTheOtherGetsItsValue() {
     a.granted(claimInProcess());
     Claim older = claimInProcess();
     Claim newer = claimInProcess();
@@ -161,7 +161,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void breaker_opensAfterThreeTimeoutsInARow_forThatShardOnly() {
+  void circuitBreaker_opensAfterThreeConsecutiveTimeouts_forThatShardOnly() {
     timeOut(2);
     circuit.recordReply();
     timeOut(2);
@@ -178,7 +178,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void openBreaker_keepsOneProbeWaiting_andClosesWithTheFirstReply() {
+  void openCircuitBreaker_sendsOneProbeAtATime_andClosesOnTheFirstReply() {
     timeOut(3);
     assertThat(probes).hasSize(1);
     fleet.advance(ofSeconds(10));
@@ -201,7 +201,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void callersCarryOn_onlyOnceOneHasInThisOutage() {
+  void circuitBreaker_remembersThatCallersIgnoreReadErrors_onlyForTheCurrentOutage() {
     circuit.onReadErrorIgnored();
     timeOut(3);
     assertThat(circuit.callersIgnoreReadErrors()).isFalse();
@@ -213,7 +213,7 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void timeoutsOfTheEngine_failNoReadOfTheApplication() {
+  void timeoutsOfInternalCommands_doNotFailTheApplicationsReads() {
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     for (int key = 0; key < 4; key++) {
       a.fill(a.grant("k" + key), "v");

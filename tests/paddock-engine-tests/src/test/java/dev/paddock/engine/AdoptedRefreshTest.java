@@ -98,7 +98,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void hotKey_withUnchangedData_isRefreshedOncePerTtlInTheFleet_andNeverExpires() {
+  void hotKeyWithUnchangedData_isRefreshedOncePerTtlAcrossProcesses() {
     AdoptedNode[] nodes =
         IntStream.range(0, 4)
             .mapToObj(i -> node("n" + i, builder -> builder.earlyRefresh(1)))
@@ -113,7 +113,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0.1, 0.7})
-  void earlyRefreshAt_refreshesAtThatFraction_alsoInAProcessThatDidNotLoad(double part) {
+  void earlyRefreshAt_refreshesAtThatFractionOfTheTtl_inAnyProcess(double part) {
     set("k", TTL.toMillis());
 
     traffic(Duration.ofSeconds(30), "k", at(part, "a"), at(part, "b"));
@@ -128,7 +128,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void rarelyReadKey_isRefreshedByEarlyRefreshAt_butCostsNothingWithEarlyRefresh() {
+  void rarelyReadKey_isRefreshedByFixedFractionButNotByProbabilisticRefresh() {
     AdoptedNode fraction = at(0.2, "a");
     AdoptedNode beta = node("b", builder -> builder.earlyRefresh(1));
     fraction.await(fraction.grant("loaded here").fill(bytes("old"), TTL));
@@ -160,7 +160,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void valueThatAnotherClientDeletes_doesNotComeBack() {
+  void valueDeletedByAnotherClient_duringARefresh_isNotRestored() {
     AdoptedNode a = at(0.5, "a");
     age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
@@ -174,7 +174,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void missAfterSuchADelete_doesNotWaitForTheRefresh(boolean adaptive) {
+  void missAfterAnExternalDelete_doesNotWaitForTheRunningRefresh(boolean adaptive) {
     AdoptedNode a = node("a", builder -> builder.earlyRefreshAt(0.5).adaptiveWaiting(adaptive));
     age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
@@ -189,7 +189,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void refreshThatOutlastsTheValue_answersTheMissesThatWaitForIt() {
+  void valueExpiresDuringARefresh_waitingCallersGetTheRefreshedValue() {
     AdoptedNode a = at(0.5, "a");
     AdoptedNode b = at(0.5, "b");
     age(a, "k", 100);
@@ -206,7 +206,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void evictionOrForeignWrite_duringARefresh_wins() {
+  void evictionOrExternalWrite_duringARefresh_isNotOverwritten() {
     AdoptedNode a = at(0.5, "a");
     AdoptedNode b = at(0.5, "b");
     b.await(b.grant("written").fill(bytes("old"), TTL));
@@ -225,7 +225,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void failedOrVetoedRefresh_backsOffLocally_andLeavesTheValueAndItsTtl(boolean fails) {
+  void failedOrSkippedRefresh_backsOffLocally_andKeepsTheValueAndItsTtl(boolean fails) {
     ttl = () -> Duration.ofSeconds(100);
     AdoptedNode a = at(0.1, "a");
     age(a, "k", 20_000);
@@ -244,7 +244,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void failedRefresh_startsNoCoolDownForTheMissesAtExpiry() {
+  void failedRefresh_startsNoFailureBackoffForMissesAtExpiry() {
     AdoptedNode a =
         new AdoptedNode(fleet, "a", Duration.ofMinutes(1), builder -> builder.earlyRefreshAt(0.5));
     age(a, "k", 100);
@@ -260,7 +260,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void ttlThatCountsDownToAFixedMoment_isNeverRefreshed(boolean fraction) {
+  void valueWithAFixedExpiryTime_isNeverRefreshed(boolean fraction) {
     long end = millis() + 5_000;
     ttl = () -> Duration.ofMillis(end - millis());
     AdoptedNode a = fraction ? at(0.5, "a") : node("a", builder -> builder.earlyRefresh(1));
@@ -283,7 +283,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void callerInATransaction_leavesTheRefreshToTheNextOne() {
+  void callerInATransaction_leavesTheRefreshToTheNextCaller() {
     AdoptedNode a = at(0.5, "a");
     age(a, "k", 3_000);
 
@@ -314,7 +314,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void sourceThatHangs_holdsUpOnlyAFewCallers() {
+  void hungSource_blocksAtMostEightRefreshingCallers() {
     ttl = () -> Duration.ofHours(10);
     AdoptedNode first = at(0.5, "a");
     List<AdoptedNode> caches =
@@ -353,7 +353,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1_500, 60_000})
-  void expiryThatAnotherClientChanges_duringARefresh_stands(long millis) {
+  void ttlChangedByAnotherClient_duringARefresh_rejectsTheRefreshedValue(long millis) {
     AdoptedNode a = at(0.5, "a");
     age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
@@ -365,7 +365,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void fullRedis_startsNoRefresh() {
+  void redisOutOfMemory_startsNoRefresh() {
     AdoptedNode a = at(0.5, "a");
     age(a, "k", 3_000);
     fleet.redis.setOutOfMemory(true);
@@ -393,7 +393,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void hitOfASecondMethod_duringARefreshOfUnchangedData_changesNothing() {
+  void hitFromASecondMethod_duringARefresh_doesNotPreventStoringIt() {
     AdoptedNode a = at(0.5, "a");
     fillAfter(a, a.grant("k"), LOAD, "old");
     Grant refresh = refresh(a, "k");
@@ -405,7 +405,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"k", "another key"})
-  void unchangedBytes_farQuickerThanAMiss_doNotRenewTheValue(String missed) {
+  void refreshReturningTheOldValueFarFasterThanANormalLoad_isNotStored(String missed) {
     AdoptedNode a = at(0.1, "a");
     fillAfter(a, a.grant(missed), LOAD, "old");
     set("k", TTL.toMillis());
@@ -419,7 +419,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void missWhoseLoaderSetsTheKeyItself_isMeasured_andAQuickLoadOfAnotherKeyDoesNotHideIt() {
+  void loadTime_loaderSetsTheKeyItself_isStillRecordedForThatKey() {
     AdoptedNode a = at(0.5, "a");
     fillAfter(a, a.grant("quick"), Duration.ZERO, "v");
     Grant miss = a.grant("k");
@@ -430,7 +430,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void missThatFails_isNoMeasurement() {
+  void failedLoad_isNotRecordedAsTheLoadTime() {
     AdoptedNode a = at(0.5, "a");
     Grant miss = a.grant("k");
     fleet.advance(Duration.ofSeconds(5));
@@ -441,7 +441,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void falseAlarm_costsOneMiss_whichGivesANewMeasurement() {
+  void earlyRefresh_afterOneUnusuallySlowLoad_letsTheKeyExpireOnlyOnce() {
     AdoptedNode a = at(0.5, "a");
     fillAfter(a, a.grant("k"), LOAD.multipliedBy(10), "old");
 
@@ -452,7 +452,7 @@ final class AdoptedRefreshTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void processThatHasSeenNoMiss_storesUnchangedBytes_unlessTheyTookARoundTrip(boolean quick) {
+  void refreshReturningTheOldValue_withNoKnownLoadTime_isStoredUnlessItTookNoTime(boolean quick) {
     AdoptedNode a = at(0.5, "a");
     set("k", TTL.toMillis());
 
@@ -461,7 +461,7 @@ final class AdoptedRefreshTest {
   }
 
   @Test
-  void jitter_spreadsKeys_andIsTheSameInEveryProcess() {
+  void ttlJitter_spreadsTtlsEvenlyAcrossKeys_andGivesAKeyTheSameTtlInEveryProcess() {
     AdoptedNode a = node("a", builder -> builder.jitter(0.2));
     AdoptedNode b = node("b", builder -> builder.jitter(0.2));
     int[] perQuarter = new int[4];

@@ -167,7 +167,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {K, ALL})
-  void failedEviction_isReplayedAndSparesALaterPut(String range) {
+  void failedEviction_isRetriedWithoutDeletingALaterPut(String range) {
     set("c::other", "old");
     evictDuringAnOutage(range, "c::other");
     putNow(K, "new");
@@ -182,7 +182,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {K, ALL})
-  void readerThatOutwaitsAPut_distrustsWhatWasEvictedBefore(String range) {
+  void read_timesOutWaitingForAPutAfterAFailedEviction_isAMiss(String range) {
     set(K, "old");
     evictDuringAnOutage(range);
     a.writes.putInBackground(put(K, "new"), CompletableFuture::new);
@@ -192,7 +192,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void readerThatOutwaitsAPut_otherwiseTakesWhatIsStored() {
+  void read_timesOutWaitingForAPut_returnsTheStoredValue() {
     set(K, "old");
     a.writes.putInBackground(put(K, "new"), CompletableFuture::new);
 
@@ -201,7 +201,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {K, ALL})
-  void evictionThatFailsWhileALaterPutRuns_stillGuardsReads(String range) {
+  void evictionThatFailsWhileALaterPutRuns_stillHidesTheOldValue(String range) {
     set(K, "old");
     WriteSequencer.Write eviction = a.writes.begin(eviction(range));
     a.writes.begin(put(K, "new"));
@@ -212,7 +212,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void failedClearOfALoad_stillRemovesThatLoadsKey() {
+  void clearThatFailsInsideALoader_stillMakesThatLoadersKeyReadAsAMiss() {
     Grant load = a.grant(K);
     set(K, "old");
     WriteSequencer.Write clear = a.writes.begin(eviction(ALL, load));
@@ -224,7 +224,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void failedClear_ofAWriterThatCannotSpareKeys_givesWayToALaterPut() {
+  void failedClearViaACustomWriter_thenAPut_keepsThePutAndReadsOldKeysAsMisses() {
     redis.direct = false;
     set("c::other", "old");
     evictDuringAnOutage(ALL);
@@ -239,7 +239,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void close_replaysWhatIsQueued() {
+  void close_retriesQueuedEvictions() {
     set(K, "old");
     evictDuringAnOutage(K);
 
@@ -250,7 +250,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void close_duringAnOutage_endsAndQueuesNothingMore() {
+  void close_duringAnOutage_returnsAndLaterFailedEvictionsAreNotQueuedForRetry() {
     evictDuringAnOutage(K);
     redis.down = true;
 
@@ -262,7 +262,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void putDuringTheClose_waitsForAnEarlierEviction_untilTheCloseHasEnded() {
+  void putDuringClose_waitsForAnEarlierEvictionUntilCloseCompletes() {
     redis.holding = true;
     a.writes.evictInBackground(eviction(K));
     CompletableFuture<?> closing = a.node.paddock.closeAsync();
@@ -278,7 +278,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {K, ALL})
-  void evictionByTheLoadItself_doesNotFenceIt(String range) {
+  void evictionByTheLoaderItself_doesNotPreventStoringItsResult(String range) {
     Grant load = a.grant(K);
     // Enough other keys to share the load's stamp.
     for (int i = 0; i < 5_000; i++) {
@@ -295,7 +295,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void putByTheLoadItself_isReplacedByItsResultOrStaysOnAFullRedis(boolean full) {
+  void putByTheLoaderItself_isReplacedByItsResultUnlessRedisIsOutOfMemory(boolean full) {
     Grant load = a.grant(K);
     fleet.redis.setOutOfMemory(full);
     a.await(a.writes.begin(put(K, "put", load)).revoke());
@@ -307,7 +307,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void evictionByTheLoadItself_doesNotUndoAnEarlierOneThatFailed() {
+  void evictionByTheLoaderItself_afterAFailedEviction_resultIsStillRejected() {
     Grant load = a.grant(K);
     evictDuringAnOutage(K);
 
@@ -317,7 +317,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void evictionByASecondLoadOfItsEpoch_deletesTheRecord_asOlderVersionsNeed() {
+  void evictionByALoaderThatTookOverAFailedLoad_deletesTheLeaseKey() {
     Grant first = a.grant(K);
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Claim next = b.claim(K);
@@ -331,7 +331,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void evictionByALoadWithoutALease_fencesTheOtherLoadsOfItsProcess() {
+  void evictionByALoadWithoutALease_rejectsResultsOfOtherLocalLoads() {
     fleet.redis.setOutOfMemory(true);
     Grant first = a.grant(K);
     first.deferFill(Duration.ofMillis(1));
@@ -345,7 +345,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3_600})
-  void clear_fencesADeferredLoadWithoutALease(int secondsLater) {
+  void clear_beforeALeaselessLoadsPostponedStore_rejectsThatStore(int secondsLater) {
     fleet.redis.setOutOfMemory(true);
     Grant load = a.grant(K);
     load.deferFill(Duration.ofMillis(1));
@@ -386,7 +386,8 @@ final class AdoptedWritesTest {
     "put, true", "evict, true", "run, true", "clear, true", "fence, true",
     "put, false", "evict, false", "run, false", "clear, false", "fence, false"
   })
-  void writeOnOneRoute_stopsLoadsOnTheOther(String write, boolean direct) {
+  void writeThroughOneKindOfCacheWriter_rejectsResultsOfLoadsRunningThroughTheOther(
+      String write, boolean direct) {
     redis.direct = direct;
     String route = direct ? "" : KeyRange.SIGNAL_PREFIX;
     String loaded = direct ? SIGNALLED : K;
@@ -411,7 +412,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {K, ALL})
-  void evictionByALoadOfTheOtherRoute_doesNotFenceIt(String range) {
+  void evictionByTheLoaderItself_viaAnotherKindOfWriter_stillStoresItsResult(String range) {
     Grant load = a.grant(SIGNALLED);
 
     a.writes.evictInBackground(eviction(range, load));
@@ -420,7 +421,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void clear_leavesTheLeasesOfACacheWhoseNameEndsAlike() {
+  void clear_keepsTheLeasesOfACacheWhoseNameHasTheSameSuffix() {
     Grant load = a.grant("abc::k");
 
     a.writes.evictInBackground(eviction(ALL));
@@ -429,7 +430,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void backgroundPut_isSentAlthoughItsRevocationHasTimedOut() {
+  void backgroundPut_leaseRevocationTimesOut_isStillSent() {
     redis.down = true;
 
     putNow(K, "new");
@@ -438,7 +439,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void putThatExpiresDuringALoad_hasStillStoppedIt() {
+  void putThatExpiresDuringALoad_stillPreventsStoringTheLoadedValue() {
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant load = b.grant(K);
 
@@ -451,7 +452,8 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @CsvSource({"PT59S, 1", "PT1M, 0", "PT0S, 0", "PT-1S, 0", ", 0"})
-  void put_revokesOnlyIfALoadMayOutliveIt_andStopsThatLoadEitherWay(Duration ttl, int commands) {
+  void putDuringALoad_isNeverOverwritten_andRevokesTheLeaseOnlyForATtlUnderAMinute(
+      Duration ttl, int commands) {
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant load = b.grant(K);
     boolean revokes = a.writes.putMustRevokeLeases(ttl, redis, List.of());
@@ -466,14 +468,14 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void putWithoutExpiry_revokesInsideALoader_andOnTheSignalledRoute() {
+  void putWithoutTtl_insideALoaderOrViaACustomWriter_mustRevokeLeases() {
     assertThat(a.writes.putMustRevokeLeases(null, redis, List.of(a.grant(K)))).isTrue();
     redis.direct = false;
     assertThat(a.writes.putMustRevokeLeases(null, redis, List.of())).isTrue();
   }
 
   @Test
-  void putThatRevokesNothing_stillStopsALoadWithoutALease() {
+  void putThatRevokesNoLease_stillRejectsTheResultOfALoadWithoutALease() {
     fleet.redis.setOutOfMemory(true);
     Grant load = a.grant(K);
 
@@ -485,7 +487,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void eviction_isOneCommand() {
+  void eviction_deletesTheValueAndItsLeasesInOneCommand() {
     a.writes.evictInBackground(eviction(K));
     a.writes.run(eviction(K), Supplier::get, null, false);
 
@@ -495,7 +497,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void evictionAcrossSlots_revokesTheOtherRouteWithoutWaiting(boolean knownCluster) {
+  void eviction_leaseKeysInDifferentSlots_sendsTwoDeletesConcurrently(boolean knownCluster) {
     redis = new Connection(knownCluster);
     redis.refusal = keys -> keys.size() > 2 ? "CROSSSLOT Keys don't hash to the same slot" : "";
     set(K, "old");
@@ -510,7 +512,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void aclThatForbidsTheOtherRoute_stillGetsOneCommandThatFences() {
+  void eviction_aclForbidsOneLeaseKey_deletesTheValueAndTheOtherLeaseTogether() {
     redis.refusal =
         keys -> keys.contains(lease(SIGNALLED)) ? "NOPERM No permissions to access a key" : "";
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
@@ -526,7 +528,8 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void deferredLoadThatEvictsItsKey_isStored_wheneverItsLeaseIsFreed(boolean freedFirst) {
+  void loadThatEvictsItsOwnKeyAndStoresLater_isStoredEvenAfterItsLeaseWasReleased(
+      boolean freedFirst) {
     Grant load = a.grant(K);
     load.deferFill(Duration.ofSeconds(2));
     fleet.advance(Duration.ofSeconds(freedFirst ? 3 : 1));
@@ -539,7 +542,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void putOfAConfirmingLoadThatStoresNothing_needsNoConfirmation() {
+  void putByALoaderRecheckingAfterAnExternalDelete_isServedWithoutAnotherLoad() {
     a.fill(a.grant(K), "first");
     fleet.redis.command("DEL", K);
     a.fill(a.grant(K), "unconfirmed");
@@ -554,7 +557,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void aclThatForbidsAllLeases_stillDeletesTheValue() {
+  void eviction_aclForbidsAllLeaseKeys_stillDeletesTheValue() {
     redis.refusal = keys -> keys.equals(List.of(K)) ? "" : "NOPERM No permissions to access a key";
     set(K, "old");
 
@@ -564,7 +567,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void fenceOfManyKeys_goesInBatches_andIsAwaitedWhileRedisAnswers() {
+  void revokeLeases_ofManyKeys_sendsBatchesAndDoesNotTimeOutWhileRepliesKeepArriving() {
     List<KeyRange> keys = IntStream.range(0, 5_000).mapToObj(i -> range("c::" + i)).toList();
     redis.holding = true;
 
@@ -585,7 +588,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void overflow_clearsOnlyAnExclusivePrefix(boolean exclusive) {
+  void retryQueueOverflow_clearsTheCacheOnlyIfItsPrefixIsExclusive(boolean exclusive) {
     redis.exclusive = exclusive;
     set(K, "old");
     set("c::untouched", "v");
@@ -600,7 +603,7 @@ final class AdoptedWritesTest {
 
   @Tag("ci")
   @Test
-  void overflow_byTheSizeOfLongKeys_hidesTheKeyThatWasNotQueued() {
+  void failedEviction_tooLargeForTheRetryQueue_stillMakesItsKeyReadAsAMiss() {
     redis.exclusive = false;
     String first = K + "1".repeat(17 << 20);
     String second = K + "2".repeat(17 << 20);
@@ -612,7 +615,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void failedClear_sparesOnlyTheLongKeyThatWasPutLater() {
+  void retriedClear_keepsAKeyPutSince_butDeletesOneWithTheSameLongPrefix() {
     String beginning = K + "k".repeat(1_000);
     set(beginning + "1", "old");
     evictDuringAnOutage(ALL);
@@ -625,7 +628,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void overflow_isNotForgottenWhenAnEarlierClearSucceeds() {
+  void evictionDroppedFromAFullRetryQueue_keyIsStillAMissAfterAnEarlierClearCompletes() {
     redis.exclusive = false;
     set(K, "old");
     evictDuringAnOutage("c::1", "c::2", "c::3");
@@ -639,7 +642,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void overflow_ofALaterEviction_isNoSuccessForAnEarlierOne() {
+  void runningEviction_whenALaterOneOverflowsTheRetryQueue_isNotReportedAsSuccessful() {
     // Only an eviction of two steps can be overtaken between them.
     redis.direct = false;
     set(K, "old");
@@ -656,7 +659,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void clears_beyondTheBound_areDistrustedInsteadOfQueued() {
+  void failedClears_beyondTheQueueLimit_makeReadsMissInsteadOfQueueing() {
     redis.exclusive = false;
     set("c::1100:k", "old");
     for (int i = 1; i <= 1_100; i++) {
@@ -668,7 +671,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void queuedClear_withTooManyLaterPuts_givesUpInsteadOfRemovingThem() {
+  void queuedClear_withTooManyLaterPuts_isDroppedAndKeepsThosePuts() {
     evictDuringAnOutage(ALL);
     for (int i = 0; i <= 100_000; i++) {
       a.writes.begin(put("c::" + i, "v")).succeeded();
@@ -685,7 +688,8 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"evicts", "puts", "evicts and is succeeded"})
-  void loadThatWritesItsKey_fencesALoadThatBorrowedItsLease(String holder) {
+  void loaderThatPutsOrEvictsItsOwnKey_storesItsResult_andAConcurrentLoadsIsRejected(
+      String holder) {
     AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
     Grant own = a.grant(K);
     Grant beside =

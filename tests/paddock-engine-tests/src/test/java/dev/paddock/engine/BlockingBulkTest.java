@@ -113,7 +113,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void checkedException_isTheCauseOfAFailureForEachKey() {
+  void getAll_loaderThrowsACheckedException_failsAllKeysWithItAsTheCause() {
     Exception cause = new IOException("disk");
     assertThatThrownBy(
             () ->
@@ -130,7 +130,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void loaderThatAsksForOneOfItsKeys_failsAtOnce() {
+  void bulkLoader_requestsOneOfItsOwnKeys_failsAsRecursive() {
     assertThatThrownBy(
             () ->
                 cache.getAll(
@@ -146,7 +146,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void error_reachesItsThreadAsItIs_andTheWaitersAsAFailure() throws Exception {
+  void errorInLoader_isRethrownToItsCaller_andWrappedForWaiters() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<Map<String, String>> leader =
@@ -173,7 +173,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void interruptedWaiter_leavesAndKeepsItsFlag() throws Exception {
+  void interruptedWaiter_throwsAndKeepsItsInterruptFlag() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<String> single =
@@ -215,7 +215,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void interruptedBeforeItsLoad_givesItsLeasesBack() throws Exception {
+  void getAll_interruptedBeforeLoading_releasesItsLeases() throws Exception {
     Cache<String, String> mine =
         memory
             .paddock()
@@ -253,7 +253,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void interruptedLoader_endsItsOwnCall_andFollowersLoad() throws Exception {
+  void interruptedLoader_failsItsOwnCall_andAWaiterLoadsInstead() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     AtomicReference<Thread> thread = new AtomicReference<>();
     FutureTask<Map<String, String>> batch =
@@ -278,7 +278,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void close_inMidLoad_leavesTheLoaderItsEnd() throws Exception {
+  void close_duringALoad_loadingCallerGetsItsValuesButNothingIsStored() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);
     FutureTask<Map<String, String>> batch =
@@ -305,7 +305,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void invalidateAll_hasHappenedWhenItReturns() {
+  void invalidateAll_removesTheKeysBeforeItReturns() {
     cache.getAll(keys(25), (keys, context) -> echo(keys));
     cache.invalidateAll(keys(24));
     assertThat(keys(24)).allMatch(key -> cache.lookup(key).isMissing());
@@ -314,7 +314,7 @@ final class BlockingBulkTest {
   }
 
   @Test
-  void storm_ofBatchesInAnyOrder_answersEverybodyAndLoadsEachKeyOnce() throws Exception {
+  void concurrentBatches_inAnyKeyOrder_allCompleteAndLoadEachKeyOnce() throws Exception {
     Map<String, AtomicInteger> loads = new ConcurrentHashMap<>();
     List<FutureTask<Map<String, String>>> tasks = new ArrayList<>();
     List<Cache<String, String>> caches = new ArrayList<>(List.of(cache));

@@ -106,7 +106,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void close_inMidLoad_leavesTheLoadersCallerItsValue() throws Exception {
+  void close_duringALoad_loadingCallerStillGetsItsValue() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);
     FutureTask<String> leader =
@@ -133,7 +133,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void close_calledByAListener_returns() throws Exception {
+  void close_calledByAListener_doesNotDeadlock() throws Exception {
     AtomicReference<Paddock> toClose = new AtomicReference<>();
     try (Paddock paddock =
         Paddock.newBuilder()
@@ -181,7 +181,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void interruptedWaiter_leavesAndKeepsItsFlagWhileTheOthersAreServed() throws Exception {
+  void interruptedWaiter_throwsAndKeepsItsInterruptFlag_othersGetTheValue() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<String> leader =
@@ -220,7 +220,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void interruptedLeader_endsItsOwnCallAndAFollowerLoads() throws Exception {
+  void interruptedLoader_failsItsOwnCall_andAWaiterLoadsInstead() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     AtomicReference<Thread> thread = new AtomicReference<>();
     AtomicBoolean flag = new AtomicBoolean();
@@ -252,7 +252,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void leaderInterruptedAfterItsLoad_stillStoresItsValue() {
+  void callerInterruptedAfterItsLoad_stillStoresTheValue() {
     String value =
         cache.get(
             "k",
@@ -266,7 +266,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void error_reachesItsThreadAsItIsAndTheWaitersAsAFailure() throws Exception {
+  void errorInLoader_isRethrownToItsCaller_andWrappedForWaiters() throws Exception {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<String> leader =
@@ -292,7 +292,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void checkedException_isTheCauseOfAFailureOfItsOwnForEachCaller() {
+  void checkedExceptionInLoader_isWrappedInLoadFailedException() {
     Exception cause = new java.io.IOException("disk");
     assertThatThrownBy(
             () ->
@@ -307,7 +307,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void loaderThatAsksForItsOwnKey_failsAtOnce() {
+  void loader_requestsItsOwnKey_failsAsRecursive() {
     assertThatThrownBy(() -> cache.get("k", key -> cache.get(key, inner -> "never")))
         .isInstanceOf(LoadFailedException.class)
         .hasCauseInstanceOf(RecursiveLoadException.class);
@@ -324,7 +324,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void storm_ofCallersInterruptsAndInvalidations_answersEverybody() throws Exception {
+  void concurrentGetsInterruptsAndInvalidations_everyCallReturns() throws Exception {
     AtomicInteger running = new AtomicInteger();
     List<Throwable> unexpected = Collections.synchronizedList(new ArrayList<>());
     List<Thread> threads = new ArrayList<>();
@@ -378,7 +378,7 @@ final class BlockingCallTest {
   }
 
   @Test
-  void asynchronousLoadThatNeverEnds_isGivenUpForABlockingCallerToo() throws Exception {
+  void asyncLoadThatNeverCompletes_timesOutForBlockingCallersToo() throws Exception {
     Cache<String, String> bounded =
         memory
             .paddock()
@@ -398,7 +398,7 @@ final class BlockingCallTest {
 
   @Test
   @SuppressWarnings("NullAway") // What a loader without null checks may do.
-  void asynchronousLoaderWithoutAStage_failsWithAWordOnWhy() {
+  void asyncLoaderReturningNull_failsWithAClearMessage() {
     assertThatThrownBy(() -> cache.get("k", Loader.async(key -> null)))
         .isInstanceOf(LoadFailedException.class)
         .cause()

@@ -156,7 +156,7 @@ final class BulkTest {
   }
 
   @Test
-  void keysThatAreEqualButStoredApart_allHaveTheirAnswer() {
+  void equalKeysWithDifferentRedisKeys_areEachLoadedAndStored() {
     Node node = fleet.node("a", Fleet::usual);
     Cache<Name, String> names =
         node.paddock
@@ -179,7 +179,7 @@ final class BulkTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 24, 100, 1_000})
-  void coldKeys_costOneReadTheirLeasesAndOneLoadInTwoRoundTripsBesidesTheFills(int count) {
+  void uncachedKeys_needOneLoadAndThreeRoundTrips(int count) {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1_000));
     fleet.countFromHere();
     fleet.redis.setInterceptor(
@@ -198,7 +198,7 @@ final class BulkTest {
 
   @ParameterizedTest
   @ValueSource(ints = {24, 100, 1_000})
-  void warmKeys_costOneRead(int count) {
+  void cachedKeys_needOneMget(int count) {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1_000));
     fill(node, keys(count));
     fleet.redis.resetCommandCounts();
@@ -211,7 +211,7 @@ final class BulkTest {
   }
 
   @Test
-  void moreKeysThanTheLimit_goThroughInChunks() {
+  void getAll_withMoreKeysThanMaxBulkSize_readsAndLoadsInChunks() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(10));
     fleet.countFromHere();
     var answer = getAll(node, keys(25));
@@ -222,7 +222,7 @@ final class BulkTest {
   }
 
   @Test
-  void thousandChunks_thatEndAtOnce_doNotNest() {
+  void thousandChunks_completingImmediately_doNotOverflowTheStack() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1));
     node.cache.setEnabled(false);
     table.takes = Duration.ZERO;
@@ -232,7 +232,7 @@ final class BulkTest {
   }
 
   @Test
-  void someKeysCached_onlyTheOthersAreLoaded_andTheOrderIsThatOfTheKeys() {
+  void someKeysCached_loadsOnlyTheOthers_andKeepsTheKeyOrder() {
     Node node = fleet.node("a", Fleet::usual);
     node.put("k2", "cached");
     var answer = getAll(node, List.of("k3", "k2", "k1", "k3"));
@@ -259,7 +259,7 @@ final class BulkTest {
   }
 
   @Test
-  void corruptValue_isAMissOfItsKeyAlone() {
+  void corruptValue_isAMissForThatKeyOnly() {
     Node node = fleet.node("a", Fleet::usual);
     fill(node, keys(3));
     fleet.redis.command("SET", "c:k1", "garbage");
@@ -275,7 +275,7 @@ final class BulkTest {
   }
 
   @Test
-  void switchedOffCache_goesToTheLoaderOnce() {
+  void disabledCache_callsTheLoaderOnceAndSendsNoCommands() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     node.cache.setEnabled(false);
@@ -287,7 +287,7 @@ final class BulkTest {
   }
 
   @Test
-  void expectedMisses_skipTheRead() {
+  void expectMissOption_skipsTheInitialRead() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     var answer =
@@ -301,7 +301,7 @@ final class BulkTest {
   // ---------------------------------------------------------------- others
 
   @Test
-  void oppositeOrder_inTwoProcesses_neverBlockEachOther() {
+  void oppositeKeyOrder_inTwoProcesses_doesNotDeadlock() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     // The first acquires of a come before those of b, the last ones after them.
@@ -332,7 +332,7 @@ final class BulkTest {
   }
 
   @Test
-  void oppositeOrder_inOneProcess_loadsEachKeyOnce() {
+  void concurrentGetAlls_inOneProcessWithOppositeKeyOrders_loadEachKeyOnce() {
     Node a = fleet.node("a", Fleet::usual);
     List<String> reversed = new ArrayList<>(keys(24));
     Collections.reverse(reversed);
@@ -345,7 +345,7 @@ final class BulkTest {
   }
 
   @Test
-  void keyThatAnotherLoads_isWaitedForOnlyAfterTheOwnOnesAreStored() {
+  void keyLoadedByAnotherProcess_doesNotDelayStoringTheOtherKeys() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofSeconds(2);
@@ -363,7 +363,7 @@ final class BulkTest {
   }
 
   @Test
-  void singleCallers_joinTheKeysOfABatch() {
+  void singleKeyGets_duringABulkLoad_shareItsResults() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     var batch = getAll(a, keys(24));
@@ -378,7 +378,7 @@ final class BulkTest {
   }
 
   @Test
-  void holderThatFails_leavesItsKeyToTheBatchThatWaited() {
+  void loadFailsInAnotherProcess_waitingBatchLoadsThatKey() {
     Node a = fleet.node("a", b -> Fleet.usual(b).coolDown(Duration.ZERO));
     Node b = fleet.node("b", x -> Fleet.usual(x).coolDown(Duration.ZERO));
     fleet.source.takes = Duration.ofMillis(500);
@@ -393,7 +393,7 @@ final class BulkTest {
   }
 
   @Test
-  void holderOfManyKeysThatFails_leavesThemToFewLoads_eachWithinTheLimit() {
+  void bulkLoadFailsInAnotherProcess_waiterReloadsInFewChunksWithinMaxBulkSize() {
     Node a = fleet.node("a", x -> Fleet.usual(x).maxBulkSize(10).coolDown(Duration.ZERO));
     Node b = fleet.node("b", x -> Fleet.usual(x).coolDown(Duration.ZERO));
     table.failure = new IllegalStateException("source down");
@@ -412,7 +412,7 @@ final class BulkTest {
   }
 
   @Test
-  void processesInAHerd_loadEachKeyOnce() {
+  void concurrentGetAll_inSeveralProcesses_loadsEachKeyOnce() {
     List<CompletableFuture<Map<String, String>>> answers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       Node node = fleet.node("n" + i, Fleet::usual);
@@ -441,7 +441,7 @@ final class BulkTest {
   }
 
   @Test
-  void keysNotReturned_withoutNegativeEntries_areReleasedAtOnce() {
+  void keysNotReturned_negativeCachingOff_haveTheirLeasesReleasedImmediately() {
     Node node = fleet.node("a", b -> Fleet.usual(b).negativeTimeToLive(Duration.ZERO));
     Node other = fleet.node("b", Fleet::usual);
     table.missing.add("k1");
@@ -454,7 +454,7 @@ final class BulkTest {
   }
 
   @Test
-  void failedLoad_failsItsKeysAndKeepsTheOthers() {
+  void failedLoad_failsOnlyTheKeysThatWereNotCached() {
     Node node = fleet.node("a", Fleet::usual);
     node.put("k1", "cached");
     table.failure = new IllegalStateException("no connection");
@@ -484,7 +484,7 @@ final class BulkTest {
   }
 
   @Test
-  void loaderThatReturnsNull_failsWithAWord() {
+  void loaderReturningNull_failsWithAClearMessage() {
     Node node = fleet.node("a", Fleet::usual);
     var answer =
         node.cache.tryGetAllAsync(
@@ -499,7 +499,7 @@ final class BulkTest {
   }
 
   @Test
-  void valuesHandedOver_areStoredWhileTheLoadGoesOn_andFailuresTouchNoOtherKey() {
+  void perKeyResults_areStoredDuringTheLoad_andAFailureAffectsOnlyItsKey() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     table.onLoad =
@@ -525,7 +525,7 @@ final class BulkTest {
   }
 
   @Test
-  void waitThatIsOver_endsTheKeyByItself() {
+  void maxWaitExceededForOneKey_failsOrFallsBackForThatKeyOnly() {
     Node a = fleet.node("a", x -> Fleet.usual(x).maxWait(Duration.ofMillis(500)));
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofSeconds(3);
@@ -550,7 +550,7 @@ final class BulkTest {
   // ---------------------------------------------------------------- stale
 
   @Test
-  void staleValues_areServedAtOnceAndRefreshedTogether() {
+  void staleValues_areServedImmediatelyAndRefreshedInOneLoad() {
     Node node = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     fill(node, keys(24));
     fleet.advance(Duration.ofSeconds(10));
@@ -570,7 +570,7 @@ final class BulkTest {
   }
 
   @Test
-  void staleValues_thatAnotherProcessRefreshes_areLeftToIt() {
+  void staleValue_beingRefreshedByAnotherProcess_isNotRefreshedAgain() {
     Node a = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     Node b = fleet.node("b", x -> Fleet.usual(x).serveStaleFor(Duration.ofMinutes(1)));
     fill(a, keys(4));
@@ -586,7 +586,7 @@ final class BulkTest {
   }
 
   @Test
-  void staleValues_foundByTheAcquire_areRefreshedInTheBackground() {
+  void staleValues_withExpectMiss_areServedAndRefreshedInTheBackground() {
     Node node = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     fill(node, keys(4));
     fleet.advance(Duration.ofSeconds(10));
@@ -602,7 +602,7 @@ final class BulkTest {
   // ---------------------------------------------------------------- invalidation
 
   @Test
-  void invalidation_duringABulkLoad_isNotUndone() {
+  void keyInvalidatedDuringABulkLoad_isReloaded_whileTheOtherKeysAreStored() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     var batch = getAll(a, keys(24));
@@ -624,7 +624,7 @@ final class BulkTest {
   }
 
   @Test
-  void invalidateAll_takesAllKeysInOnePipeline() {
+  void invalidateAll_pipelinesItsKeysInChunks() {
     Node a = fleet.node("a", Fleet::usual);
     fill(a, keys(1_000));
     fleet.countFromHere();
@@ -644,7 +644,7 @@ final class BulkTest {
   }
 
   @Test
-  void invalidateAll_thatFailsForSomeKeys_triesAllAndTellsTogether() {
+  void invalidateAll_someKeysFail_triesAllAndReportsOneCombinedError() {
     Node a = fleet.node("a", Fleet::usual);
     fill(a, keys(4));
     fleet.redis.setInterceptor(
@@ -669,7 +669,7 @@ final class BulkTest {
   }
 
   @Test
-  void invalidateAll_thatFailsForAKeyOfAnEarlyChunk_goesOn() {
+  void invalidateAll_failureInAnEarlyChunk_stillProcessesLaterChunks() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(2));
     fill(a, keys(6));
     fleet.redis.setInterceptor(
@@ -688,7 +688,7 @@ final class BulkTest {
   // ---------------------------------------------------------------- faults
 
   @Test
-  void storeThatIsGone_costsTheProtectionAndStillOneLoad() {
+  void redisDown_concurrentCallsStillLoadEachKeyOnce() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     var answer = getAll(node, keys(24));
@@ -701,7 +701,7 @@ final class BulkTest {
   }
 
   @Test
-  void storeThatDoesNotAnswer_isWaitedForOnce() {
+  void unresponsiveRedis_delaysGetAllByOnlyOneTimeout() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     var answer = getAll(node, keys(24));
@@ -727,7 +727,7 @@ final class BulkTest {
   }
 
   @Test
-  void maxLoadTime_endsTheKeysOfALoaderThatHangs() {
+  void hungLoader_failsItsKeysAfterMaxLoadTime() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxLoadTime(Duration.ofSeconds(2)));
     table.takes = Duration.ofSeconds(20);
     var answer = tryGetAll(a, keys(3));
@@ -739,7 +739,7 @@ final class BulkTest {
   }
 
   @Test
-  void loaderThatHangs_holdsUpALaterKeyForNoLongerThanMaxLoadTime() {
+  void hungLoader_delaysALaterKeyByAtMostMaxLoadTime() {
     Node a =
         fleet.node(
             "a", x -> Fleet.usual(x).maxLoadTime(Duration.ofSeconds(2)).coolDown(Duration.ZERO));
@@ -760,7 +760,7 @@ final class BulkTest {
   }
 
   @Test
-  void close_endsTheReadAndGivesTheLeasesBack() {
+  void close_failsAPendingGetAllAndReleasesItsLeases() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     var answer = getAll(a, keys(24));
@@ -777,7 +777,7 @@ final class BulkTest {
 
   @Test
   @Tag("ci")
-  void manyChunks_ofAClosedPaddock_failWithoutNesting() {
+  void manyChunks_afterClose_failWithoutOverflowingTheStack() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1));
     a.close();
     var answer = getAll(a, keys(100_000));
@@ -788,7 +788,7 @@ final class BulkTest {
   }
 
   @Test
-  void cancelledRead_beforeItsLoad_leavesItsKeysToOthers() {
+  void getAll_cancelledBeforeLoading_letsOtherCallersLoadItsKeys() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(
         request ->
@@ -810,7 +810,7 @@ final class BulkTest {
   // ---------------------------------------------------------------- beside other options
 
   @Test
-  void limitOfLoads_doesNotHoldUpTheKeysOfOneBatch() {
+  void maxConcurrentLoads_countsABatchAsOneLoad() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1).maxQueuedLoads(1));
     List<String> keys = keys(20);
     CompletableFuture<Map<String, String>> all = getAll(node, keys);
@@ -821,7 +821,7 @@ final class BulkTest {
   }
 
   @Test
-  void softLoadTimeout_givesTheOldValues_andTheLoadGoesOn() {
+  void softLoadTimeoutExceeded_returnsStaleValues_andStoresTheNewOnesLater() {
     Node node =
         fleet.node(
             "a",
@@ -858,7 +858,7 @@ final class BulkTest {
   }
 
   @Test
-  void failingLoad_givesTheOldValues() {
+  void failedLoad_withFailSafe_returnsTheStaleValues() {
     Node node = fleet.node("a", b -> Fleet.usual(b).failSafeFor(Duration.ofMinutes(1)));
     List<String> keys = keys(5);
     fill(node, keys);
@@ -870,7 +870,7 @@ final class BulkTest {
   }
 
   @Test
-  void outage_isBridgedByWhatWasLoadedInIt() {
+  void redisDown_valuesLoadedDuringTheOutageAreReused() {
     Node node = fleet.node("a", Fleet::usual);
     List<String> keys = keys(5);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
@@ -884,7 +884,7 @@ final class BulkTest {
   }
 
   @Test
-  void storeThatHangs_isNotAskedWhileTheBreakerIsOpen() {
+  void unresponsiveRedis_isSkippedWhileTheCircuitBreakerIsOpen() {
     Node node = fleet.node("a", b -> Fleet.usual(b).outageTimeToLive(Duration.ZERO));
     List<String> keys = keys(5);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);

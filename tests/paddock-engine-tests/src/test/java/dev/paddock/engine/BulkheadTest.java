@@ -51,7 +51,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void loadsOfOneCache_runNoMoreThanSoManyAtOnce_andAllAreLoaded() {
+  void maxConcurrentLoads_limitsConcurrency_andAllKeysAreLoaded() {
     Node node = fleet.node("a", BulkheadTest::four);
     List<Answer> answers = getKeys(node, "k", 40);
     fleet.advance(Duration.ofSeconds(3));
@@ -65,7 +65,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void withoutALimit_allRunAtOnce() {
+  void noLimit_allLoadsRunConcurrently() {
     Node node = fleet.node("a", Fleet::usual);
     getKeys(node, "k", 40);
     fleet.advance(Duration.ofSeconds(1));
@@ -73,7 +73,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void loadThatStandsInLine_keepsItsLease_soNobodyElseLoadsThatKey() {
+  void queuedLoad_keepsItsLease_soNoOtherProcessLoadsThatKey() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1));
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofSeconds(2);
@@ -90,7 +90,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void callerThatHasWaitedLongEnough_leavesTheLine_andItsLeaseIsGivenBack() {
+  void queuedCaller_exceedsMaxWait_leavesTheQueueAndReleasesItsLease() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1).maxWait(LONG_ENOUGH));
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofSeconds(3);
@@ -109,7 +109,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void fullLine_refusesTheLoad_withWhatOtherwiseSays() {
+  void fullQueue_rejectsTheLoad_withAnExceptionOrTheFallback() {
     UnaryOperator<CacheBuilder<String, String>> small =
         b -> Fleet.usual(b).maxConcurrentLoads(1).maxQueuedLoads(1);
     Node a = fleet.node("a", small);
@@ -133,7 +133,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void fullLine_servesAStaleValueThatWasKeptForThis() {
+  void fullQueue_withFailSafe_servesTheStaleValue() {
     Node node =
         fleet.node(
             "a",
@@ -152,7 +152,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void refreshThatIsRefused_isNotAskedForAtEachStaleHit() {
+  void rejectedRefresh_isNotRetriedOnEveryStaleHit() {
     Node node =
         fleet.node(
             "a",
@@ -181,7 +181,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void loadsOfAllCaches_shareTheLimitOfTheProcess() {
+  void processWideMaxConcurrentLoads_capsTheLoadsOfTwoCachesTogether() {
     fleet.paddockSettings = builder -> builder.maxConcurrentLoads(3);
     Node node = fleet.node("a", Fleet::usual);
     Cache<String, String> other = node.paddock.cache("other", Codecs.string()).build();
@@ -195,7 +195,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void cacheThatIsFull_doesNotHoldUpTheOthers() {
+  void cacheAtItsLoadLimit_doesNotBlockOtherCaches() {
     fleet.paddockSettings = builder -> builder.maxConcurrentLoads(3);
     Node node = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1));
     Cache<String, String> other = node.paddock.cache("other", Codecs.string()).build();
@@ -207,7 +207,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void whileTheStoreIsGone_theLimitHolds() {
+  void redisDown_loadLimitStillApplies() {
     Node node = fleet.node("a", BulkheadTest::four);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     List<Answer> answers = getKeys(node, "k", 20);
@@ -217,7 +217,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void loadsThatFail_orAreGivenUp_giveTheirPlacesBack() {
+  void failedOrTimedOutLoads_releaseTheirPermits() {
     Node node =
         fleet.node(
             "a", b -> Fleet.usual(b).maxConcurrentLoads(1).maxLoadTime(Duration.ofSeconds(1)));
@@ -237,7 +237,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void cancelledCaller_leavesTheLine() {
+  void cancelledCaller_leavesTheQueue() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1));
     node.get("k0");
     fleet.env.run();
@@ -251,7 +251,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void cancelledCaller_givesPlaceAndLeaseBackWhileTheOthersStillLoad() {
+  void cancelledCaller_freesItsQueueSlotAndLeaseWhileOtherLoadsRun() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1).maxQueuedLoads(1));
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofSeconds(5);
@@ -271,7 +271,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void closing_endsTheLine() {
+  void close_endsQueuedCallsWithoutLoading() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxConcurrentLoads(1));
     List<Answer> answers = getKeys(node, "k", 3);
     fleet.env.run();
@@ -282,7 +282,7 @@ final class BulkheadTest {
   }
 
   @Test
-  void limits_outOfRange_areRefused() {
+  void zeroMaxConcurrentLoadsOrNegativeMaxQueuedLoads_throwsIllegalArgumentException() {
     Paddock.Builder builder = Paddock.newBuilder();
     assertThatIllegalArgumentException()
         .isThrownBy(() -> builder.maxConcurrentLoads(0))

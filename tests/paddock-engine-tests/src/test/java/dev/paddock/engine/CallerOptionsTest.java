@@ -36,7 +36,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void refreshOnCaller_onlyTheWinnerWaits() {
+  void refreshOnCaller_onlyTheRefreshingCallerWaits() {
     Node a = staleNode("a");
     Node b = staleNode("b");
     Answer winner = a.get("k");
@@ -52,7 +52,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void refreshOnCaller_early_fallsBackToTheOldValue() {
+  void refreshOnCaller_earlyRefreshFails_returnsTheCachedValue() {
     Node a = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.05).refreshOnCaller(true));
     a.put("k", "old");
     fleet.advance(ofSeconds(1));
@@ -81,7 +81,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void taskDecorator_reachesBackgroundAndBulkLoads() {
+  void taskDecorator_propagatesAThreadLocalToBackgroundRefreshesAndBulkLoads() {
     Node a =
         fleet.node(
             "a",
@@ -133,7 +133,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void unsharedFailure_isRetriedOnceForAllWaiters() {
+  void failedLoad_withResultSharingOff_isRetriedOnceForAllWaiters() {
     Node a = fleet.node("a", b -> b.shareUncachedResults(false).coolDown(ZERO));
     fleet.source.failure = new IllegalStateException();
     Answer first = a.get("k");
@@ -147,7 +147,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void unsharedResults_costEachCallerOneLoad_andAShortWait() {
+  void skippedOrFailedLoads_withResultSharingOff_eachCallerRunsItsOwnLoadPromptly() {
     Node a = fleet.node("a", b -> b.shareUncachedResults(false).coolDown(ZERO));
     fleet.source.onLoad = LoadContext::skipCaching;
     List<Answer> skipped = a.getMany("k", 20);
@@ -162,7 +162,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void processes_doNotQueueBehindLoadsThatStoreNothing() {
+  void loaderThatSkipsCaching_callersInTwelveProcesses_doNotWaitForEachOtherInTurn() {
     fleet.source.onLoad = LoadContext::skipCaching;
     List<Answer> all = IntStream.range(0, 12).mapToObj(i -> fleet.node("n" + i).get("k")).toList();
     fleet.advance(ofSeconds(1));
@@ -170,7 +170,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void refresh_takesCallOptions() {
+  void refresh_withATtlInItsCallOptions_storesTheValueWithThatTtl() {
     Node a = fleet.node("a");
     a.watch(
         "k",
@@ -180,7 +180,7 @@ final class CallerOptionsTest {
   }
 
   @Test
-  void lateCallersOfASkippedValue_shareTheNextLoadWithoutReading() {
+  void callersArrivingDuringALoadThatSkipsCaching_shareOneMoreLoadWithoutAnotherRedisGet() {
     Node a = fleet.node("a");
     fleet.source.onLoad = LoadContext::skipCaching;
     a.get("k");

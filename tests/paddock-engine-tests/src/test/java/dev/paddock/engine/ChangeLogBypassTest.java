@@ -69,7 +69,8 @@ final class ChangeLogBypassTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void logAloneFails_firstCallerWaitsBriefly_andTheOthersNotAtAll(boolean silent) {
+  void changeLogUnreachableButCacheReachable_firstCallWaitsBrieflyAndLaterCallsSkipTheLog(
+      boolean silent) {
     long before = now();
     onlyTheLog(silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT);
 
@@ -83,7 +84,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void logThatReturns_vouchesForNoReaderFromBefore_inAnyProcess() {
+  void changeLogReachableAgain_reportsKeysAsChangedToOtherProcessesReadsBegunInTheOutage() {
     onlyTheLog(RequestFate.LOST_REQUEST);
     await(log.record(SUBJECT, ANONYMOUS_WRITER, TARGET));
     env.advance(Duration.ofMinutes(1));
@@ -99,7 +100,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void refusal_isLearned_althoughTheFirstRequestGetsNoAnswer() {
+  void serverRefusesTheChangeLog_afterAConnectionFailure_logIsMarkedUnavailable() {
     // Only the second kind of failure counts as a refusal.
     AtomicBoolean refusing = new AtomicBoolean();
     ChangeLog starting = ChangeLog.open(fleet.newProcess(), false, failure -> refusing.get());
@@ -114,7 +115,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void outageOfBoth_failsRecordsAndChecks() {
+  void logAndCacheBothUnreachable_recordThrowsAndKeysCountAsChanged() {
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
 
@@ -125,7 +126,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void outageThatEndsJustAfterTheRequest_stillGetsTheLogsAnswer() {
+  void singleFailedRequest_doesNotMarkTheChangeLogUnavailableOrHideAChange() {
     long before = now();
     env.advance(Duration.ofMillis(20));
     await(other.record(SUBJECT, ANONYMOUS_WRITER, null));
@@ -138,7 +139,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void longQueue_isNoFailure() {
+  void longRequestQueue_doesNotMarkTheLogUnavailable() {
     long before = now();
     onlyTheLog(RequestFate.DELIVERED.delayed(Duration.ofMillis(150), Duration.ZERO));
     List<CompletableFuture<?>> queue = new ArrayList<>();
@@ -152,7 +153,7 @@ final class ChangeLogBypassTest {
   }
 
   @Test
-  void logOnTheKeysOwnServer_isNeverBypassedForSilence() {
+  void changeLogTimesOut_onTheSameServerAsTheKey_staysInUseAndReportsTheKeyAsChanged() {
     long before = now();
     onlyTheLog(RequestFate.LOST_REQUEST);
 

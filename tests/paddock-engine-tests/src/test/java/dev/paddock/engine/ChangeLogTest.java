@@ -69,7 +69,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void change_countsForItsKeyAndForEarlierReadersOnly() {
+  void isUnchanged_afterARecordedChange_isFalseOnlyForThatKeyAndReadsBegunBeforeIt() {
     long before = now();
     record(there, "a", ANONYMOUS_WRITER);
 
@@ -79,7 +79,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void serverClockRunsAlmostOnePercentFast_changeStillCounts() {
+  void serverClockAlmostOnePercentFast_changeIsStillDetected() {
     long before = now();
     record(there, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofSeconds(10));
@@ -89,7 +89,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void changeRecordedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
+  void isUnchanged_longReadStartedJustAfterALocalChange_isTrue() {
     record(here, "a", ANONYMOUS_WRITER);
     env.advance(Duration.ofNanos(1_000));
     long since = env.nanoTime();
@@ -100,7 +100,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void logCreatedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
+  void isUnchanged_longReadStartedJustAfterThisProcessCreatedTheLog_isTrue() {
     redis.command("DEL", "pdk:outbox:changes");
     assertThat(isUnchanged("a", now(), ANONYMOUS_WRITER)).isFalse();
     env.advance(Duration.ofNanos(1_000));
@@ -111,7 +111,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void serverClockSetBack_changeWithTheTimeOfAnOwnChangeStillCounts() {
+  void serverClockSetBack_remoteChangeWithALocalChangesTimestampIsDetected() {
     record(here, "a", ANONYMOUS_WRITER);
     long since = now();
     redis.stepClock(Duration.ofSeconds(-1));
@@ -122,7 +122,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void writer_ignoresItsOwnChanges_butNoOtherThatTheyFollow() {
+  void isUnchanged_forAWriter_ignoresItsOwnChangesButNotThoseOfOtherProcesses() {
     long start = now();
     record(here, "a", 7);
     record(here, "a", 7);
@@ -136,7 +136,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void restartFromASnapshot_changesEveryKeyForEarlierReaders() {
+  void restartFromASnapshot_keysCountAsChangedForEarlierReaders() {
     long before = now();
     InMemoryRedis.Saved snapshot = redis.save();
     record(there, "a", ANONYMOUS_WRITER);
@@ -148,7 +148,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void evictedLog_changesEveryKeyForEarlierReaders() {
+  void evictedLog_keysCountAsChangedForEarlierReaders() {
     long before = now();
     record(there, "a", ANONYMOUS_WRITER);
     redis.command("DEL", "pdk:outbox:changes");
@@ -158,7 +158,7 @@ final class ChangeLogTest {
 
   @Tag("ci")
   @Test
-  void fullLog_forgetsItsOldestChanges_andRefusesOnlyReadersOlderThanThose() {
+  void fullLog_dropsItsOldestChanges_andRejectsOnlyReadersOlderThanThose() {
     long before = now();
     record(there, "a", ANONYMOUS_WRITER);
     long between = now();
@@ -177,7 +177,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void fullRedis_stillRecords() {
+  void redisOutOfMemory_changesAreStillRecorded() {
     long before = now();
     redis.setOutOfMemory(true);
     record(there, "a", ANONYMOUS_WRITER);
@@ -187,7 +187,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void outage_failsRecordsAndChecks_untilItEnds() {
+  void duringAnOutage_recordThrowsAndKeysCountAsChanged() {
     // The log must be older than the reader by more than clocks can drift during the outage.
     env.advance(Duration.ofSeconds(1));
     long before = now();
@@ -204,7 +204,8 @@ final class ChangeLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 60})
-  void backgroundChangeThatFails_countsInOtherProcesses_afterTheOutage(int furtherSeconds) {
+  void changeThatCouldNotBeRecordedInAnOutage_isSeenByOtherProcessesAfterRecovery(
+      int furtherSeconds) {
     env.advance(Duration.ofSeconds(5));
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
@@ -220,7 +221,7 @@ final class ChangeLogTest {
   }
 
   @Test
-  void manyBackgroundChangesThatFail_areReportedByOneRequest() {
+  void hundredChangesThatCouldNotBeRecorded_costOneRedisRequestAfterRecovery() {
     redis.setInterceptor(request -> RequestFate.NOT_SENT);
     for (int i = 0; i < 100; i++) {
       assertThatThrownBy(() -> record(there, "a", ANONYMOUS_WRITER)).isNotNull();
@@ -241,7 +242,7 @@ final class ChangeLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void randomFaults_neverHideAConfirmedChange(long seed) {
+  void isUnchanged_underLostRequestsAndRestarts_neverMissesASuccessfullyRecordedChange(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<RequestFate> faults =
         List.of(RequestFate.LOST_REQUEST, RequestFate.LOST_REPLY, RequestFate.BROKEN_AFTER);

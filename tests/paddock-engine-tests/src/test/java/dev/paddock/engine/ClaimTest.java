@@ -42,7 +42,7 @@ final class ClaimTest {
   }
 
   @Test
-  void fill_answersWaitersInEveryProcess() {
+  void storingTheLoadedValue_answersWaitersInEveryProcess() {
     AdoptedNode a = node("a");
     AdoptedNode b = node("b");
     Grant grant = a.grant("k");
@@ -76,7 +76,7 @@ final class ClaimTest {
   }
 
   @Test
-  void skip_leavesNoKey() {
+  void loadThatSkipsStoringItsValue_leavesNoKeysInRedis() {
     AdoptedNode a = node("a");
 
     a.await(a.grant("k").skip());
@@ -86,7 +86,7 @@ final class ClaimTest {
   }
 
   @Test
-  void claim_withUnreadableBytes_replacesThemOnce() {
+  void unreadableValue_concurrentCallers_isReplacedByOneLoad() {
     AdoptedNode a = node("a");
     AdoptedNode b = node("b");
     fleet.redis.command("SET", "k", "broken");
@@ -99,7 +99,7 @@ final class ClaimTest {
   }
 
   @Test
-  void claim_thatHasWaitedBefore_getsOnlyTheRestOfMaxWait() {
+  void callerThatHasAlreadyWaited_waitsOnlyTheRestOfMaxWait() {
     AdoptedNode a = node("a");
     a.grant("k");
     long waited = a.cache.configuration().maxWait().minusMillis(50).toNanos();
@@ -113,7 +113,7 @@ final class ClaimTest {
   }
 
   @Test
-  void giveUp_passesTheLoadToTheNewestWaiter() {
+  void leaseHolderAbandonsItsLoad_newestWaiterLoadsAndOlderWaiterGetsThatValue() {
     AdoptedNode a = new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true));
     Grant first = a.grant("k");
     Claim older = a.claim("k");
@@ -127,7 +127,7 @@ final class ClaimTest {
   }
 
   @Test
-  void unawaited_completesWhenTheLastWaiterHasLeft() {
+  void whenNoWaiters_completesWhenTheLastWaiterHasLeft() {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
     Claim waiter = a.claim("k");
@@ -142,7 +142,7 @@ final class ClaimTest {
   }
 
   @Test
-  void hedgedClaim_isFencedByAnEviction_andOtherwiseBeatsTheOverdueLoad() {
+  void hedgedLoad_isStoredInsteadOfTheHungLoadsValue_unlessTheKeyIsEvictedMeanwhile() {
     AdoptedNode a = new AdoptedNode(fleet, "a", ClaimTest::adaptive);
     AdoptedNode b = new AdoptedNode(fleet, "b", ClaimTest::adaptive);
     Grant hung = a.grant("k");
@@ -165,7 +165,7 @@ final class ClaimTest {
   }
 
   @Test
-  void claim_withdrawnAtTheMomentOfItsGrant_passesTheLoadOn() {
+  void callerCancelledJustAsItsLoadStarts_nextWaiterLoadsInstead() {
     Claim[] first = new Claim[1];
     fleet.paddockSettings =
         builder ->
@@ -185,7 +185,7 @@ final class ClaimTest {
   }
 
   @Test
-  void claim_withdrawnBeforeItsGrant_leavesNoLease() {
+  void callerCancelledBeforeItGetsTheLease_leavesNoLeaseInRedis() {
     AdoptedNode a = node("a");
 
     a.coordinator.claim(bytes("k"), false, null, Claimant.UNKNOWN).answer().cancel(false);
@@ -196,7 +196,7 @@ final class ClaimTest {
   }
 
   @Test
-  void acquirePermit_queuesBehindALoadAndStoresNothing() {
+  void acquirePermit_waitsForARunningLoad_andStoresNoValue() {
     AdoptedNode a = limitedToOneLoad();
     Grant load = a.grant("k");
     Claim queued = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
@@ -228,7 +228,7 @@ final class ClaimTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void grantThatNeverEnds_keepsItsPermitOnlyIfAThreadIsRunningIt(boolean blocking) {
+  void loadThatNeverEnds_keepsItsPermitOnlyIfItsCallerIsBlocking(boolean blocking) {
     AdoptedNode a = limitedToOneLoad();
     a.granted(a.coordinator.claim(bytes("k"), blocking, null, Claimant.UNKNOWN));
     Claim next = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
@@ -240,7 +240,7 @@ final class ClaimTest {
   }
 
   @Test
-  void defer_returnsThePermitAndKeepsWaitersUntilTheFill() {
+  void loadWhoseWriteIsDeferred_releasesItsPermit_andItsWaitersGetTheValueOnceStored() {
     AdoptedNode a = limitedToOneLoad();
     Grant grant = a.grant("k");
     Claim waiter = a.claim("k");
@@ -254,7 +254,7 @@ final class ClaimTest {
   }
 
   @Test
-  void defer_pastItsDelay_letsOthersLoadAndStillFills() {
+  void deferredWrite_pastItsDeadline_letsAWaiterLoadButCanStillBeStored() {
     AdoptedNode a = node("a");
     Grant first = a.grant("k");
     Claim waiter = a.claim("k");
@@ -270,7 +270,7 @@ final class ClaimTest {
   }
 
   @Test
-  void defer_withoutAWaiter_keepsTheRecordForTheLateFill() {
+  void deferredWrite_pastItsDeadlineWithNoWaiters_isStillStored() {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
     grant.deferFill(SECOND);
@@ -281,7 +281,7 @@ final class ClaimTest {
   }
 
   @Test
-  void defer_afterAnotherLoadHasStored_isRefused() {
+  void deferredWrite_afterAnotherProcessStoredAValue_doesNotOverwriteIt() {
     AdoptedNode a = node("a");
     AdoptedNode b = node("b");
     Grant first = a.grant("k");
@@ -293,7 +293,7 @@ final class ClaimTest {
   }
 
   @Test
-  void fill_thatFailed_isNotStoredLater() {
+  void failedWriteOfALoadedValue_isNotRetried_andReleasesTheLease() {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
@@ -307,7 +307,7 @@ final class ClaimTest {
   }
 
   @Test
-  void fill_onAFullRedis_saysWhetherTheLoadHadALease() {
+  void storingAValue_redisOutOfMemory_reportsFailedWithALeaseAndUnprotectedWithoutOne() {
     AdoptedNode a = node("a");
     Grant leased = a.grant("k");
     fleet.redis.setOutOfMemory(true);
@@ -318,7 +318,7 @@ final class ClaimTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void close_failsWaitersAndLetsTheLoadEnd(boolean blocking) {
+  void close_duringALoad_failsWaitersAndDoesNotStoreTheLoadedValue(boolean blocking) {
     AdoptedNode a = node("a");
     Grant grant = a.granted(a.coordinator.claim(bytes("k"), blocking, null, Claimant.UNKNOWN));
     Claim waiter = a.claim("k");

@@ -90,7 +90,7 @@ final class ClearReplayTest {
   }
 
   @Test
-  void clear_thatTheOutboxRepeatsToo_sharesOneBackoff() {
+  void failingClear_retriedByBothTheOutboxAndTheRetryQueue_scansRedisOnOneBackoffSchedule() {
     failOneClear();
     for (int second = 0; second < TEN_MINUTES.toSeconds(); second++) {
       assertThat(catchThrowable(() -> node.writes.repeatClear(ALL, redis))).isNotNull();
@@ -106,7 +106,8 @@ final class ClearReplayTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"no reply", "READONLY replica", "NOREPLICAS too few", "LOADING data"})
-  void clear_whileRedisAcceptsNoWrites_listsNothingAndFollowsItsReturnPromptly(String reply) {
+  void queuedClear_scansNoKeysWhileRedisRejectsWrites_andFinishesASecondAfterRecovery(
+      String reply) {
     failOneClear();
     redis.deleteFailure =
         reply.equals("no reply") ? new TimeoutException() : new RedisReplyException(reply);

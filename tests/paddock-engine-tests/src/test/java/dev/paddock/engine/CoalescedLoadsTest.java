@@ -80,7 +80,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void keysThatMissWithinTheWindow_areLoadedByOneCall_eachForItsCallers() {
+  void keysMissingWithinTheBatchWindow_areLoadedByOneBulkCall() {
     Node node = node("a", 500);
     List<Answer> all = new ArrayList<>(getEach(node, 0, 10));
     fleet.advance(Duration.ofMillis(2));
@@ -99,7 +99,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void keyThatMissesAfterTheWindow_isLoadedByAnotherCall_besideTheFirst() {
+  void keyMissingAfterTheBatchWindow_isLoadedByASecondConcurrentCall() {
     Node node = node("a", 500);
     Answer first = get(node, "k1");
     fleet.advance(WINDOW.plusMillis(5));
@@ -115,7 +115,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void lonelyKey_waitsForTheWindowAndNoLonger() {
+  void singleKey_waitsOnlyForTheBatchWindow() {
     Node node = node("a", 500);
     Answer answer = get(node, "k");
     fleet.advance(Duration.ofSeconds(1));
@@ -126,7 +126,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void fullCall_isMadeAtOnce_andTheNextKeyOpensAnother() {
+  void fullBatch_loadsImmediately_andTheNextKeyStartsANewBatch() {
     Node node = node("a", 4);
     List<Answer> all = getEach(node, 0, 6);
     fleet.advance(Duration.ofSeconds(1));
@@ -141,7 +141,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void keysThatAnotherProcessLoads_areNotAmongThem() {
+  void keysLoadedByAnotherProcess_areLeftOutOfTheBatch() {
     Node other = node("b", 500);
     Answer theirs = get(other, "k1");
     fleet.advance(WINDOW.plusMillis(5));
@@ -156,7 +156,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void keyThatIsNotReturned_isAbsent_andTheOthersAreNot() {
+  void keyOmittedByTheLoader_isCachedAsAbsent_andOtherKeysGetValues() {
     Node node = node("a", 500);
     Answer absent = get(node, "absent");
     Answer there = get(node, "k");
@@ -169,7 +169,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void failure_reachesEachCaller() {
+  void failedBulkLoad_failsEveryCallerInTheBatchWithLoadFailedException() {
     failure = new IllegalStateException("no database");
     Node node = node("a", 500);
     List<Answer> all = getEach(node, 0, 3);
@@ -185,7 +185,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void keyInvalidatedWithinTheWindow_isLoadedByBothItsLoads_theSecondForWhoCameAfter() {
+  void keyInvalidatedWithinTheBatchWindow_isLoadedAgainForLaterCallers() {
     Node node =
         fleet.node(
             "a",
@@ -204,7 +204,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void staleValues_areServedAtOnce_andRefreshedByOneCall() {
+  void staleValues_areServedImmediately_andRefreshedByOneBulkCall() {
     Node node =
         fleet.node(
             "a",
@@ -228,7 +228,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void getAll_withoutALoader_usesThatOfTheCache() {
+  void getAll_withoutALoaderArgument_usesTheCachesBulkLoader() {
     Node node = node("a", 500);
     CompletableFuture<Map<String, String>> all = node.cache.getAllAsync(List.of("k1", "k2"));
     fleet.advance(Duration.ofSeconds(1));
@@ -238,7 +238,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void getAll_withoutALoader_ofACacheWithoutOne_saysHowToGiveItOne() {
+  void getAll_noBulkLoaderConfigured_explainsHowToSetOne() {
     Node node = fleet.node("a");
 
     assertThatIllegalStateException()
@@ -248,7 +248,7 @@ final class CoalescedLoadsTest {
   }
 
   @Test
-  void close_withinTheWindow_endsTheCalls_andNothingIsLoaded() {
+  void close_duringTheBatchWindow_failsCallersWithPaddockClosedExceptionAndLoadsNothing() {
     Node node =
         fleet.node(
             "a",

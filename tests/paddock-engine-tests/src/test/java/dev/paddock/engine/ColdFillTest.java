@@ -42,7 +42,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void coldKey_herdOfProcesses_sendsCommandsByProcessNotByCaller() {
+  void coldKey_redisCommandCount_doesNotGrowWithCallersPerProcess() {
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       nodes.add(fleet.node("n" + i, Fleet::usual));
@@ -61,7 +61,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void coldKey_callersThatTrickleIn_sendNothing() {
+  void coldKey_staggeredCallers_addOnlyOneReadPerWaitingProcess() {
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       nodes.add(fleet.node("n" + i, Fleet::usual));
@@ -80,7 +80,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void coldKey_callersThatComeWhileTheLeaseIsAskedFor_sendNothing() {
+  void coldKey_callersArrivingDuringLeaseAcquisition_sendNoCommands() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     fleet.redis.setInterceptor(
@@ -100,7 +100,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void coldKey_thatAnotherProcessPutMeanwhile_isReadByThoseWhoJoinedTheLoad() {
+  void coldKey_putByAnotherProcessDuringTheLoad_lateCallersGetThePutValue() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     Answer early = a.get("k");
@@ -114,7 +114,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void coldFill_alone_costsThreeCommandsAndAHitOne() {
+  void singleCaller_missCostsThreeCommands_andHitCostsOne() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     node.get("k");
@@ -129,7 +129,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void expectedMiss_skipsTheFirstRead() {
+  void expectMissOption_skipsTheInitialRead() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     node.watch(
@@ -146,7 +146,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void absentValue_isCachedAsNegativeEntryAndTold() {
+  void nullResult_isCachedAsANegativeEntry_andReportedAsAbsent() {
     Node node = fleet.node("a", b -> Fleet.usual(b).negativeTimeToLive(Duration.ofSeconds(2)));
     assertThat(node.lookup("k").state()).isEqualTo(Lookup.State.MISSING);
     Answer first = node.watch("k", node.cache.getAsync("k", key -> null));
@@ -162,7 +162,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void emptyValue_isAValue() {
+  void emptyString_isCachedAsAPresentValue() {
     Node node = fleet.node("a", Fleet::usual);
     node.put("k", "");
     assertThat(node.lookup("k")).isEqualTo(new Lookup<>(Lookup.State.PRESENT, "", false));
@@ -181,7 +181,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void ttl_isShortenedByAtMostTheJitterAndNeverTheSame() {
+  void ttl_withJitter_variesWithinTheJitterRange() {
     Node node = fleet.node("a", b -> b.timeToLive(Duration.ofSeconds(100)).jitter(0.1));
     List<Long> ttls = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
@@ -201,7 +201,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void loaderContext_setsTtlSkipsAndMarksAbsent() {
+  void loadContext_canSetTheTtlSkipCachingOrMarkAbsent() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.source.onLoad = context -> context.timeToLive(Duration.ofSeconds(1));
     node.get("short");
@@ -229,7 +229,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void lateLoad_withNobodyElse_isStoredThoughTheLeaseRanOut() {
+  void loadOutlivesItsLease_withoutACompetitor_isStillStored() {
     Node node = fleet.node("a", b -> Fleet.usual(b).renewal(false));
     fleet.source.takes = Duration.ofSeconds(3);
     Answer answer = node.get("k");
@@ -254,7 +254,7 @@ final class ColdFillTest {
   }
 
   @Test
-  void cancelledCaller_touchesNoOther() {
+  void cancellingSomeCallersOfALoad_remainingCallerStillGetsItsValue() {
     Node node = fleet.node("a", Fleet::usual);
     List<Answer> answers = node.getMany("k", 3);
     fleet.advance(Duration.ofMillis(50));

@@ -55,7 +55,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void invalidation_onAFullStore_discardsTheLoadInFlight() {
+  void invalidation_redisOutOfMemory_discardsTheInFlightLoad() {
     Node a = fleet.node("a");
     fleet.redis.setOutOfMemory(true);
     a.get("k");
@@ -67,7 +67,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void invalidation_onAFullStore_reachesOtherProcesses() {
+  void invalidation_redisOutOfMemory_reachesOtherProcesses() {
     Node a = fleet.node("a");
     Node b = fleet.node("b");
     fleet.redis.setOutOfMemory(true);
@@ -80,7 +80,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void clear_onAFullStore_discardsTheLoadInFlight() {
+  void clear_redisOutOfMemory_discardsTheInFlightLoad() {
     Node a = fleet.node("a", b -> b.tagLag(ZERO));
     fleet.redis.setOutOfMemory(true);
     a.get("k");
@@ -121,7 +121,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void refresh_neverReturnsAnotherSchemaVersion() {
+  void refresh_whileWaitingForAnotherProcess_doesNotReturnAValueOfAnOlderSchemaVersion() {
     fleet.env.await(versioned("a", 1).putAsync("k", "old schema"), ofSeconds(1));
     fleet.advance(ofSeconds(1));
     var first = versioned("b", 2).refresh("k", fleet.source.loader());
@@ -133,7 +133,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void codecErrors_endTheCall() {
+  void codecErrors_decodeFailureReloads_andEncodeFailureFailsTheCall() {
     var cache = versioned("a", 1);
     fleet.env.await(cache.putAsync("r", "unreadable"), ofSeconds(1));
     var read = cache.getAsync("r", key -> "reloaded");
@@ -144,7 +144,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void refresh_keepsTags() {
+  void refreshedValue_isStillInvalidatedByTheOldValuesTag() {
     Node a = fleet.node("a", b -> b.tagLag(ZERO));
     fleet.env.await(a.cache.putAsync("k", "old", a.cache.options().tags("t")), ofSeconds(1));
     fleet.env.await(a.cache.refresh("k", fleet.source.loader()), ofSeconds(1));
@@ -182,7 +182,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void oversizedValue_reachesLateCallers_unlessInvalidated() {
+  void valueTooLargeToStore_isSharedWithCallersArrivingMidLoad_unlessInvalidatedMeanwhile() {
     Node a = fleet.node("a", b -> b.maxValueBytes(1));
     Node b = fleet.node("b");
     a.get("k");
@@ -197,7 +197,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void failureBackoff_holdsWithoutALease() {
+  void failureBackoff_redisOutOfMemory_stillLimitsLoads() {
     Node a = fleet.node("a");
     fleet.redis.setOutOfMemory(true);
     fleet.source.failure = new IllegalStateException();
@@ -212,7 +212,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void keyInsideAnotherCache_isRefused_andOtherKeysWork() {
+  void keyCollidingWithAnotherCachesPrefix_isRejected_andOtherKeysWork() {
     Node a = fleet.node("a");
     a.paddock.cache("d", Codecs.string()).keyPrefix("c:").build();
     assertThatThrownBy(() -> a.get("d:1"))
@@ -227,7 +227,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void sameKeyOnAnotherStore_isNoRecursion() {
+  void loaderReadingTheSameKeyFromAnotherStore_isNotTreatedAsRecursive() {
     Node a = fleet.node("a");
     Fleet other = new Fleet();
     Node b = other.node("b");
@@ -308,7 +308,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void staleScan_boundsRefreshes_andRefreshesEveryKey() {
+  void readingManyStaleKeys_limitsConcurrentRefreshes_andRefreshesEveryKey() {
     Node a = fleet.node("a", b -> b.serveStaleFor(ofHours(1)));
     for (int i = 0; i < 100; i++) {
       a.put("k" + i, "old");
@@ -324,7 +324,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void loadThatNeverEnds_isForgotten() {
+  void loadThatNeverCompletes_isEventuallyRemovedFromInFlightLoads() {
     Node a = fleet.node("a");
     a.watch("k", a.cache.getAsync("k", Loader.async(key -> new CompletableFuture<>())));
     fleet.assertAtRest();
@@ -332,7 +332,7 @@ final class CombinedFeaturesTest {
   }
 
   @Test
-  void nestedCall_doesNotWaitBehindItsOwnPermit() {
+  void loaderReadingAnotherQueuedKey_withMaxConcurrentLoadsOfOne_doesNotDeadlock() {
     Node a = fleet.node("a", b -> b.maxConcurrentLoads(1));
     a.get("first");
     fleet.advance(ofMillis(20));

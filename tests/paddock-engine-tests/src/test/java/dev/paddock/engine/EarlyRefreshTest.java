@@ -76,7 +76,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void withoutIt_noValueIsRefreshedBeforeItExpires() {
+  void earlyRefreshOff_noValueIsRefreshedBeforeItExpires() {
     Node node = fleet.node("a", EarlyRefreshTest::never);
     loaded(node);
     noteLoadStarts();
@@ -96,7 +96,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void partOfTheTtl_isWhenTheNextHitRefreshes() {
+  void earlyRefreshAt_firstHitAfterThatFractionOfTheTtl_refreshes() {
     Node node = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.8)); // TTL 10 s
     loaded(node);
     fleet.source.change();
@@ -116,7 +116,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void otherProcesses_askForTheLeaseOnceWhileItIsRefreshed() {
+  void refreshInProgress_otherProcessRequestsTheLeaseOnlyOnce() {
     Node a = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.5));
     Node b = fleet.node("b", s -> Fleet.usual(s).earlyRefreshAt(0.5));
     loaded(a);
@@ -135,7 +135,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void refreshThatFails_leavesTheFreshValue_andIsNotRepeatedInTheCoolDown() {
+  void failedRefresh_keepsTheValue_andIsNotRepeatedDuringTheBackoff() {
     Node node = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.5));
     loaded(node);
     fleet.advance(Duration.ofSeconds(6));
@@ -149,7 +149,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void refreshWhoseValueMustNotBeStored_doesNotFollowEachHit() {
+  void refreshThatSkipsCaching_isNotRepeatedOnEveryHit() {
     Node node = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.5));
     loaded(node);
     fleet.advance(Duration.ofSeconds(6));
@@ -166,7 +166,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void invalidationDuringAnEarlyRefresh_keepsItsValueOut() {
+  void invalidation_duringAnEarlyRefresh_discardsTheRefreshedValue() {
     Node node = fleet.node("a", b -> Fleet.usual(b).earlyRefreshAt(0.5));
     loaded(node);
     fleet.advance(Duration.ofSeconds(6));
@@ -182,7 +182,7 @@ final class EarlyRefreshTest {
   }
 
   @Test
-  void refreshesThatComeMuchTooEarly_areTold() {
+  void refreshesFarBeforeExpiry_emitARefreshTooEarlyEvent() {
     fleet.source.takes = Duration.ofSeconds(1);
     Node node = fleet.node("a", b -> Fleet.usual(b).earlyRefresh(10));
     loaded(node);

@@ -23,7 +23,7 @@ final class EventPairsTest {
   }
 
   @Test
-  void lease_ofAStoredFill_endsOnceWithItsTimes() {
+  void successfulLoad_emitsOneLeaseEndedEventWithItsDurations() {
     Node a = fleet.node("a", Fleet::usual);
     a.get("k");
     fleet.advance(Duration.ofSeconds(1));
@@ -38,7 +38,7 @@ final class EventPairsTest {
   }
 
   @Test
-  void lease_thatRanOutInMidLoad_endsWithoutMargin() {
+  void leaseExpiresDuringTheLoad_leaseEndedEventHasANegativeMargin() {
     Node a = fleet.node("a", s -> Fleet.usual(s).renewal(false));
     fleet.source.takes = Duration.ofMillis(2_500);
     a.get("k");
@@ -53,7 +53,7 @@ final class EventPairsTest {
   }
 
   @Test
-  void lease_takenAwayByAnInvalidation_endsWithoutMargin() {
+  void leaseRevokedByAnInvalidation_leaseEndedEventHasNoTimeLeft() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofMillis(900);
@@ -67,7 +67,7 @@ final class EventPairsTest {
   }
 
   @Test
-  void load_leftBehindByTheClosing_endsAsAbandoned() {
+  void close_duringALoad_emitsLoadEndedAsAbandoned() {
     Node a = fleet.node("a", Fleet::usual);
     a.get("k");
     fleet.advance(Duration.ofMillis(50));
@@ -81,7 +81,7 @@ final class EventPairsTest {
   }
 
   @Test
-  void load_longerThanMaxLoadTime_endsOnce() {
+  void loadExceedsMaxLoadTime_emitsLoadEndedOnceAsAbandoned() {
     Node a = fleet.node("a", s -> Fleet.usual(s).maxLoadTime(Duration.ofSeconds(2)));
     fleet.source.takes = Duration.ofSeconds(5);
     a.get("k");

@@ -82,7 +82,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void oldValue_isServedToNobodyBeforeTheLoadHasFailed() {
+  void staleFallbackValue_isNotServedWhenTheLoadSucceeds() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     Answer answer = node.get("k");
     fleet.advance(Duration.ofSeconds(1));
@@ -91,7 +91,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void otherProcessesThatWait_getTheOldValueToo() {
+  void failedLoad_waitersInOtherProcesses_alsoGetTheStaleValue() {
     Node a = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     Node b = fleet.node("b", FailSafeTest::failSafe);
     fleet.source.failure = new IllegalStateException("source is down");
@@ -105,7 +105,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void pastItsLimit_theFailureIsTold() {
+  void failedLoad_afterTheFailSafeWindow_throws() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     fleet.advance(MINUTE);
     fleet.source.failure = new IllegalStateException("source is down");
@@ -115,7 +115,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void oldValueThatPassesItsLimitDuringTheLoad_isNotServed() {
+  void staleValue_failSafeWindowEndsDuringTheLoad_isNotServed() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     fleet.advance(MINUTE.minusMillis(1_100));
     fleet.source.failure = new IllegalStateException("source is down");
@@ -125,7 +125,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void callThatIsAlwaysFresh_getsTheFailure() {
+  void failedLoad_withAlwaysFresh_throwsInsteadOfServingStale() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     fleet.source.failure = new IllegalStateException("source is down");
     Answer answer =
@@ -137,7 +137,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void valueThatWasInvalidatedWhileTheLoadFailed_isStillAllowedToCallersBeforeIt_onlyToThem() {
+  void invalidation_duringAFailingLoad_onlyEarlierCallersGetTheStaleValue() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     fleet.source.failure = new IllegalStateException("source is down");
     Answer before = node.get("k");
@@ -150,7 +150,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void loadThatIsGivenUp_servesTheOldValue() {
+  void loadExceedsMaxLoadTime_servesTheStaleValue() {
     Node node = withOldValue(fleet.node("a", b -> failSafe(b).maxLoadTime(Duration.ofSeconds(3))));
     fleet.source.takes = Duration.ofSeconds(8);
     Answer answer = node.get("k");
@@ -160,7 +160,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void waitThatIsTooLong_servesTheOldValueBeforeAnyOtherChoice() {
+  void maxWaitExceeded_prefersTheStaleValueOverTheFallback() {
     Node a = withOldValue(fleet.node("a", FailSafeTest::failSafe));
     Node b =
         fleet.node(
@@ -180,7 +180,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void store_keepsValuesForTheLongerOfBothWindows() {
+  void redisTtl_coversTheLongerOfServeStaleForAndFailSafeFor() {
     Node a = fleet.node("a", b -> failSafe(b).serveStaleFor(Duration.ofSeconds(5)));
     a.put("k", "x");
     assertThat(requireNonNull(fleet.stored("k")).ttlMillis()).isBetween(69_900L, 70_000L);
@@ -205,7 +205,7 @@ final class FailSafeTest {
   // ---------------------------------------------------------------- soft
 
   @Test
-  void slowLoad_isLeftAfterTheSoftTimeout_andGoesOn() {
+  void softTimeout_slowLoad_returnsTheStaleValueWhileTheLoadContinues() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::soft));
     fleet.source.takes = Duration.ofMillis(400);
     Answer answer = node.get("k");
@@ -218,7 +218,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void fastLoad_isWaitedFor() {
+  void softTimeout_fastLoad_returnsTheFreshValue() {
     Node node = withOldValue(fleet.node("a", FailSafeTest::soft));
     fleet.source.takes = Duration.ofMillis(50);
     Answer answer = node.get("k");
@@ -228,7 +228,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void softTimeout_appliesToWaitersOfOtherProcesses_andToEachCallByItself() {
+  void softTimeout_eachLocalOrRemoteCallerGetsTheStaleValueAfterItsOwnTimeout() {
     Node a = withOldValue(fleet.node("a", FailSafeTest::soft));
     Node b = fleet.node("b", FailSafeTest::soft);
     fleet.source.takes = Duration.ofMillis(500);
@@ -246,7 +246,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void withAStaleWindow_theSoftTimeoutReplacesServingAtOnce() {
+  void softTimeout_withServeStaleFor_waitsForAFastLoadInsteadOfServingStale() {
     Node node =
         fleet.node(
             "a", b -> Fleet.usual(b).serveStaleFor(MINUTE).softLoadTimeout(Duration.ofMillis(100)));
@@ -258,7 +258,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void withNothingAtHand_theSoftTimeoutDoesNothing() {
+  void softTimeout_withoutAStaleValue_waitsForTheLoad() {
     Node node = fleet.node("a", FailSafeTest::soft);
     Answer answer = node.get("k");
     fleet.advance(Duration.ofSeconds(1));
@@ -269,7 +269,7 @@ final class FailSafeTest {
   // ---------------------------------------------------------------- hard
 
   @Test
-  void slowLoad_isLeftAfterTheHardTimeout_andGoesOn() {
+  void hardTimeout_slowLoad_failsTheCallWhileTheLoadContinues() {
     Node node = fleet.node("a", FailSafeTest::hard);
     fleet.source.takes = Duration.ofSeconds(2);
     Answer loading = node.get("k");
@@ -289,7 +289,7 @@ final class FailSafeTest {
   }
 
   @Test
-  void hardTimeout_givesTheFallback_orTheOldValue_butNeverASecondLoad() {
+  void hardTimeoutExceeded_returnsTheFallbackOrStaleValueOrThrows_withoutASecondLoad() {
     Node a = fleet.node("a", b -> hard(b).otherwise(Otherwise.fallback(k -> "fallback")));
     Node b = fleet.node("b", s -> hard(s).otherwise(Otherwise.loadDegraded()));
     Node c = fleet.node("c", s -> hard(s).failSafeFor(MINUTE));
@@ -309,7 +309,7 @@ final class FailSafeTest {
 
   @Test
   @Timeout(60)
-  void blockingCaller_leavesItsLoadWhichRunsElsewhere() throws Exception {
+  void hardTimeout_blockingCallerReturnsWhileTheLoadContinuesOnAnotherThread() throws Exception {
     CountDownLatch goOn = new CountDownLatch(1);
     AtomicReference<@Nullable Thread> loading = new AtomicReference<>();
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {

@@ -43,7 +43,7 @@ final class FailureTest {
   }
 
   @Test
-  void failedLoad_reachesEveryWaiterAsAnExceptionOfItsOwnWithTheSameCause() {
+  void failedLoad_givesEachWaiterItsOwnExceptionWithTheSameCause() {
     RuntimeException cause = new IllegalStateException("source is down");
     fleet.source.failure = cause;
     Node a = fleet.node("a", Fleet::usual);
@@ -58,7 +58,7 @@ final class FailureTest {
   }
 
   @Test
-  void coolDown_holdsBackTheNextLoadInTheWholeFleet() {
+  void failureBackoff_delaysTheNextLoadInAllProcesses() {
     fleet.source.failure = new IllegalStateException("source is down");
     Node a = fleet.node("a", b -> Fleet.usual(b).coolDown(Duration.ofSeconds(2)));
     Node b = fleet.node("b", s -> Fleet.usual(s).coolDown(Duration.ofSeconds(2)));
@@ -78,7 +78,7 @@ final class FailureTest {
   }
 
   @Test
-  void coolDown_hasTheLoadersOwnExceptionAsItsCause_whereThatWasThrown() {
+  void failureBackoff_exceptionHasTheLoadersCauseOnlyInTheProcessThatLoaded() {
     RuntimeException cause = new IllegalStateException("source is down");
     fleet.source.failure = cause;
     Node a = fleet.node("a", b -> Fleet.usual(b).coolDown(Duration.ofSeconds(2)));
@@ -103,7 +103,7 @@ final class FailureTest {
   }
 
   @Test
-  void coolDown_besideAStaleValue_failsThoseWhoWantAFreshOneAtOnce() {
+  void failureBackoff_withAStaleValue_failsOnlyAlwaysFreshCallers() {
     Node a = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     Node b = fleet.node("b", s -> Fleet.usual(s).serveStaleFor(Duration.ofMinutes(1)));
     a.put("k", "old");
@@ -125,7 +125,7 @@ final class FailureTest {
   }
 
   @Test
-  void coolDown_givesTheFallbackToThoseWhoHaveOne() {
+  void failureBackoff_callerWithAFallback_getsTheFallback() {
     fleet.source.failure = new IllegalStateException("source is down");
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", s -> Fleet.usual(s).otherwise(Otherwise.fallback(key -> "default")));
@@ -137,7 +137,7 @@ final class FailureTest {
   }
 
   @Test
-  void waitersInOtherProcesses_areToldAtOnceWhenTheLoadFails() {
+  void failedLoad_waitersInOtherProcesses_failImmediately() {
     fleet.source.failure = new IllegalStateException("source is down");
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
@@ -152,7 +152,7 @@ final class FailureTest {
   }
 
   @Test
-  void failingForAWhile_loadsOncePerCoolDownHoweverManyAsk() {
+  void persistentFailure_manyCallers_loadOncePerBackoffPeriod() {
     fleet.source.failure = new IllegalStateException("source is down");
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -226,7 +226,7 @@ final class FailureTest {
   }
 
   @Test
-  void lostLease_isToldBeforeItEndsAndTheLateValueNeverReplacesANewerOne() {
+  void lostLease_loaderIsNotifiedBeforeExpiry_andCannotOverwriteANewerValue() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     List<Long> toldAt = new ArrayList<>();
@@ -267,7 +267,7 @@ final class FailureTest {
   }
 
   @Test
-  void lease_isCountedFromBeforeTheRequestWasSent() {
+  void leaseValidity_countsFromWhenTheRequestWasSent() {
     Node a = fleet.node("a", s -> Fleet.usual(s).renewal(false));
     fleet.countFromHere();
     List<Long> toldAt = new ArrayList<>();
@@ -286,7 +286,7 @@ final class FailureTest {
   }
 
   @Test
-  void renewal_isCountedFromBeforeItWasSent() {
+  void renewedLeaseValidity_countsFromWhenTheRenewalWasSent() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     List<Long> toldAt = new ArrayList<>();
@@ -312,7 +312,7 @@ final class FailureTest {
   }
 
   @Test
-  void lostLease_afterAPause_isSeenBeforeAnyTimerHasRun() {
+  void isLeaseLost_afterAProcessPauseLongerThanTheLease_isTrueBeforeAnyTimerRuns() {
     Freezer freezer = new Freezer();
     FillStore store =
         fleet.env.await(
@@ -387,7 +387,7 @@ final class FailureTest {
   }
 
   @Test
-  void loaderAlwaysSlowerThanItsLease_stillFillsTheCache() {
+  void loaderAlwaysSlowerThanItsLease_stillPopulatesTheCache() {
     Node a = fleet.node("a", s -> Fleet.usual(s).renewal(false).maxWait(Duration.ofSeconds(20)));
     Node b = fleet.node("b", s -> Fleet.usual(s).renewal(false).maxWait(Duration.ofSeconds(20)));
     fleet.source.takes = Duration.ofMillis(1_500);
@@ -405,7 +405,7 @@ final class FailureTest {
   }
 
   @Test
-  void listenerThatThrows_changesNothing() {
+  void eventListenerThatThrows_callStillReturnsTheLoadedValue() {
     Node a = fleet.node("a", Fleet::usual);
     var loud =
         dev.paddock.Paddock.newBuilder()
@@ -429,7 +429,7 @@ final class FailureTest {
   }
 
   @Test
-  void errorInTheLoader_endsTheFlightForItsWaiters() {
+  void errorInTheLoader_failsTheCallWithLoadFailedException() {
     Node a = fleet.node("a", Fleet::usual);
     Answer answer =
         a.watch(
@@ -447,7 +447,7 @@ final class FailureTest {
   }
 
   @Test
-  void valueThatCannotBeEncoded_failsClearlyAndFreesTheLease() {
+  void valueThatCannotBeEncoded_failsTheCallWithACodecExceptionAsCause() {
     Node a = fleet.node("a", Fleet::usual);
     Answer answer = a.watch("k", a.cache.getAsync("k", key -> "\uD800"));
     fleet.advance(Duration.ofMillis(10));

@@ -64,8 +64,7 @@ final class FlightStressTest {
   }
 
   @Test
-  void callersAndInvalidations_onFewKeys_eachGetOneAnswerAndNothingOlderThanTheirCall()
-      throws Exception {
+  void concurrentGetsAndInvalidations_eachCallCompletesOnceWithNoOutdatedValue() throws Exception {
     CountDownLatch done = new CountDownLatch(THREADS);
     AtomicInteger answers = new AtomicInteger();
     AtomicInteger calls = new AtomicInteger();

@@ -71,7 +71,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void callerAfterALocalInvalidation_startsAfreshAtOnce() {
+  void callerAfterALocalInvalidation_startsANewLoadImmediately() {
     Node a = fleet.node("a", Fleet::usual);
     a.get("k");
     fleet.advance(Duration.ofMillis(100));
@@ -84,7 +84,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void getThatWasUnderWay_isNotJoinedByACallerAfterAnInvalidation() {
+  void pendingGet_isNotSharedWithACallerAfterAnInvalidation() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.put("k", "old");
@@ -105,7 +105,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void fillThatWasUnderWay_provesNothingToACallerAfterAnInvalidation() {
+  void valueBeingStored_isNotSharedWithACallerAfterAnInvalidation() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     // So that the server knows the scripts, and a FILL is one request.
@@ -132,7 +132,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void hitThatWasUnderWay_isNotSharedByACallerAfterAnInvalidation() {
+  void delayedHitReply_isNotSharedWithACallerAfterAnInvalidation() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.countFromHere();
@@ -155,7 +155,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void hitThatWasUnderWay_isNotSharedByACallerThatJoinedWithoutARead() {
+  void delayedHitReply_isNotSharedWithACallerThatJoinedTheLoadLater() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.countFromHere();
@@ -212,7 +212,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void expire_duringALoad_keepsItFromBeingStored() {
+  void expire_duringALoad_preventsStoringTheLoadedValue() {
     Node a = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     a.put("k", "old");
     a.expire("k");
@@ -228,7 +228,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void invalidationsFasterThanLoads_everyAnswerIsNoOlderThanTheLastOneBeforeItsCall() {
+  void invalidationsFasterThanLoads_noCallerGetsAnInvalidatedValue() {
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       nodes.add(fleet.node("n" + i, Fleet::usual));
@@ -257,7 +257,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void invalidationsFasterThanLoads_noProcessLosesForEver() {
+  void invalidationsFasterThanLoads_processThatNeverWinsTheLease_stillGetsAValue() {
     Node invalidator = fleet.node("invalidator", Fleet::usual);
     Node unlucky = fleet.node("unlucky", Fleet::usual);
     Answer waiting = null;
@@ -285,7 +285,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void holdOff_loadsWithoutStoringUntilItIsOver() {
+  void loadsDuringTheHoldOffPeriodAfterAnInvalidation_areReturnedButNotStored() {
     Node a = fleet.node("a", b -> Fleet.usual(b).holdOff(Duration.ofSeconds(2)));
     a.put("k", "old");
     a.invalidate("k");
@@ -301,7 +301,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void holdOff_stillSharesOneLoadInAProcess() {
+  void holdOffAfterInvalidation_callersInOneProcessStillShareLoads() {
     Node a = fleet.node("a", b -> Fleet.usual(b).holdOff(Duration.ofSeconds(5)));
     a.invalidate("k");
     List<Answer> answers = a.getMany("k", 20);
@@ -312,7 +312,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void failedPut_leavesNothingOlderBehind() {
+  void failedPut_removesTheOldValue() {
     Node a = fleet.node("a", Fleet::usual);
     a.put("k", "old");
     fleet.redis.setOutOfMemory(true);
@@ -324,7 +324,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void putWithALostReply_isReportedAndInvalidated() {
+  void putWhoseReplyIsLost_failsAndLeavesTheKeyInvalidated() {
     Node a = fleet.node("a", Fleet::usual);
     a.put("k", "old");
     fleet.redis.setInterceptor(
@@ -337,7 +337,7 @@ final class InvalidationTest {
   }
 
   @Test
-  void invalidateThatFails_saysSo() {
+  void invalidate_timesOut_throwsAndAdvisesARetry() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     var invalidation = a.cache.invalidateAsync("k");

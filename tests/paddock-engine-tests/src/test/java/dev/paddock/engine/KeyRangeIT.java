@@ -38,19 +38,19 @@ final class KeyRangeIT {
   }
 
   @Test
-  void matcher_ofRandomPatterns_agreesWithKeys() {
+  void matcher_randomGlobPatterns_agreesWithTheRedisKeysCommand() {
     assertAgreement(KEY_BYTES, 3, PATTERN_BYTES, 6);
   }
 
   @Test
   @Tag("ci")
-  void matcher_ofRandomPatternsWithManyStars_agreesWithKeys() {
+  void matcher_randomGlobPatternsWithManyStars_agreesWithTheRedisKeysCommand() {
     assertAgreement("aab", 16, "aaabb*****?", 14);
   }
 
   @Test
   @Timeout(value = 30, threadMode = SEPARATE_THREAD)
-  void matcher_ofAPatternThatCouldBeSplitInCountlessWays_ends() {
+  void matcher_patternWithExponentialBacktracking_terminates() {
     Predicate<KeyRange> matcher = new KeyRange("*a".repeat(50) + "*[b]*c", true).matcher();
 
     assertThat(matcher)
@@ -86,7 +86,7 @@ final class KeyRangeIT {
   }
 
   @Test
-  void widenedTo_acceptsOnlyALiteralPrefixOfTheRange() {
+  void wideningAKeyToAPrefixPattern_acceptsOnlyANonEmptyGlobFreePrefixOfThatKey() {
     KeyRange key = KeyRange.key("a[1]::k".getBytes(ISO_8859_1));
 
     assertThat(key.widenedTo("a")).isEqualTo(new KeyRange("a*", true));

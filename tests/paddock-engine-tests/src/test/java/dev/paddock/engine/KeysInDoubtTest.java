@@ -75,7 +75,8 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @CsvSource({"59,true", "61,false"})
-  void sharedLoad_isConfirmedForAnHour_evenAfterAnEviction(int minutes, boolean confirmed) {
+  void concurrentMisses_withinAnHourOfADeleteByAnotherClient_loadTwiceInsteadOfOnce(
+      int minutes, boolean confirmed) {
     raiseDoubt();
     fleet.advance(Duration.ofMinutes(minutes));
     Grant first = a.grant("k");
@@ -92,7 +93,8 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void transaction_loadsAtOnce_andReplacesAnOlderLoad(boolean olderEndsFirst, boolean adaptive) {
+  void missInATransaction_afterAnExternalDelete_loadsItselfAndOverwritesAnOlderLoadsValue(
+      boolean olderEndsFirst, boolean adaptive) {
     a = a.withCache("other", builder -> builder.adaptiveWaiting(adaptive));
     raiseDoubt();
     Grant older = b.grant("k");
@@ -109,7 +111,7 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void waiter_neverGetsTheValueOfATransaction(boolean sameProcess) {
+  void waiter_neverGetsATransactionsUncommittedValue(boolean sameProcess) {
     AdoptedNode other = sameProcess ? a : b;
     raiseDoubt();
     Grant own = ownLoad(transaction(a));
@@ -123,7 +125,7 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void transaction_thatIsTheFirstToNoticeTheDelete_claimsAgainForItself(boolean besideALoad) {
+  void transaction_firstToNoticeAnExternalDelete_runsItsOwnLoad(boolean besideALoad) {
     cacheAndDelete();
     Grant older = besideALoad ? b.grant("k") : null;
 
@@ -140,7 +142,7 @@ final class KeysInDoubtTest {
   }
 
   @Test
-  void transactionsThatArriveTogether_allLoad_andReplaceAnOlderLoad() {
+  void concurrentTransactions_afterAnExternalDelete_eachLoadAndOverwriteAnOlderLoadsValue() {
     raiseDoubt();
     Grant older = b.grant("k");
     List<Claim> herd =
@@ -162,7 +164,7 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @CsvSource({"AUTO,false", "NEVER,false", "ALWAYS,true"})
-  void transaction_onAKeyThatNobodyHasDeleted_waitsUnlessAllKeysAreInDoubt(
+  void transaction_keyNeverDeleted_waitsForAnotherLoadUnlessConfirmLoadsAlways(
       ConfirmLoads setting, boolean loads) {
     a = new AdoptedNode(fleet, "c", setting);
     Grant first = b.grant("k");

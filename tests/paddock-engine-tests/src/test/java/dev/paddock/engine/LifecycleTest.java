@@ -51,7 +51,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void close_whileTheLeaseIsOnItsWay_givesItBack() {
+  void close_whileAcquiringALease_releasesTheLease() {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(60)));
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(60)));
     fleet.countFromHere();
@@ -71,7 +71,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void close_whileWaitingForAnother_endsTheWait() {
+  void close_whileWaitingForAnotherProcess_failsTheWaiter() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
@@ -83,7 +83,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void calls_afterClose_failClearly() {
+  void callsAfterClose_failBecauseThePaddockIsClosed() {
     Node a = fleet.node("a", Fleet::usual);
     a.close();
     a.close();
@@ -95,7 +95,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void switchedOff_everyCallLoadsForItselfAndNothingIsRead() {
+  void disabledCache_everyCallRunsItsLoaderWithoutReadingRedis() {
     Node a = fleet.node("a", Fleet::usual);
     a.put("k", "cached");
     a.cache.setEnabled(false);
@@ -114,7 +114,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void bypass_appliesToItsCallAlone() {
+  void bypassOption_skipsTheCacheForThatCallOnly() {
     Node a = fleet.node("a", Fleet::usual);
     a.put("k", "cached");
     Answer bypassed =
@@ -126,7 +126,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void loaderThatAsksForItsOwnKey_failsAtOnce() {
+  void loader_requestsItsOwnKey_failsAsRecursive() {
     Node a = fleet.node("a", Fleet::usual);
     AtomicReference<Throwable> inside = new AtomicReference<>();
     Answer answer =
@@ -148,7 +148,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void loaderThatAsksForAnotherKey_isServed() {
+  void loader_readsAnotherKeyOfTheSameCache_succeeds() {
     Node a = fleet.node("a", Fleet::usual);
     Answer answer =
         a.watch(
@@ -163,7 +163,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void retryInsideACallback_startsAfresh() {
+  void retryInsideAFailureCallback_startsANewLoad() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.source.failure = new IllegalStateException("once");
     CompletableFuture<String> first = a.cache.getAsync("k", fleet.source.loader());
@@ -183,7 +183,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void cacheNames_areUniqueInAPaddock() {
+  void buildingASecondCacheWithTheSameName_throwsIllegalStateException() {
     Node a = fleet.node("a", Fleet::usual);
     assertThatThrownBy(() -> a.paddock.cache("c", dev.paddock.Codecs.string()).build())
         .isInstanceOf(IllegalStateException.class)
@@ -191,7 +191,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void keys_ofAnyBytesUpTo64KiB_work() {
+  void keysWithSpecialCharactersOrUpTo64KiB_areCached_andLongerKeysAreRejected() {
     Node a = fleet.node("a", Fleet::usual);
     for (String key :
         List.of(
@@ -211,7 +211,7 @@ final class LifecycleTest {
   }
 
   @Test
-  void cacheOfAClosedPaddock_isRefused() {
+  void buildingACache_afterClose_throws() {
     Node node = fleet.node("a", Fleet::usual);
     node.close();
     assertThatThrownBy(() -> node.paddock.cache("another", Codecs.string()).build())

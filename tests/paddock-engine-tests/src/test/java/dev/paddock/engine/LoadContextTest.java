@@ -30,7 +30,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void notModified_keepsTheStaleValueAndRenewsItsTtl() {
+  void loaderReportsNotModified_staleValueIsKeptWithARenewedTtl() {
     Node node = fleet.node("a", b -> Fleet.usual(b).failSafeFor(Duration.ofMinutes(1)));
     node.put("k", "old");
     fleet.advance(Duration.ofSeconds(11));
@@ -45,7 +45,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void notModified_withoutAStaleValue_failsTheLoad() {
+  void loaderReportsNotModified_withoutAStaleValue_failsTheLoad() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.source.onLoad = context -> context.notModified();
     assertThat(load(node).error)
@@ -57,7 +57,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void notModified_afterAnInvalidation_doesNotBringTheValueBack() {
+  void invalidation_duringALoadThatReportsNotModified_doesNotRestoreTheOldValue() {
     Node node = fleet.node("a", b -> Fleet.usual(b).failSafeFor(Duration.ofMinutes(1)));
     node.put("k", "old");
     fleet.advance(Duration.ofSeconds(11));
@@ -70,7 +70,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void coolDown_ofOneFailure_isTheOneThatItChose() {
+  void failureBackoff_setByTheLoader_overridesTheDefault() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.failure = new IllegalStateException("429, retry after 20 s");
@@ -86,7 +86,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void coolDownOfZero_letsTheNextLoadBeginAtOnce() {
+  void failureBackoff_setToZeroByTheLoader_allowsAnImmediateRetry() {
     Node node = fleet.node("a", Fleet::usual);
     fleet.source.failure = new IllegalStateException("once");
     fleet.source.onLoad = context -> context.coolDown(Duration.ZERO);
@@ -96,7 +96,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void serveStaleFor_ofOneValue_shortensHowLongItIsKept() {
+  void serveStaleFor_setByTheLoader_shortensTheStoredTtl() {
     Node node = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     fleet.source.onLoad = context -> context.serveStaleFor(Duration.ofSeconds(2));
     load(node);
@@ -109,7 +109,7 @@ final class LoadContextTest {
   }
 
   @Test
-  void serveStaleFor_ofOneValue_beyondTheCaches_isRefused() {
+  void serveStaleFor_loaderExceedsTheCachesSetting_isRejected() {
     Node node = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(Duration.ofMinutes(1)));
     fleet.source.onLoad = context -> context.serveStaleFor(Duration.ofMinutes(2));
     assertThat(load(node).error)

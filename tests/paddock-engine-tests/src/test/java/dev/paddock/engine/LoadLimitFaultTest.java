@@ -45,7 +45,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @ValueSource(strings = {"flush", "flush and new process", "restart"})
-  void lostRecord_doesNotFreeThePermitsOfRunningLoads(String fault) {
+  void redisDataLoss_doesNotFreeThePermitsOfRunningLoads(String fault) {
     Node a = node("a", 2);
     Node b = node("b", 2);
     source.takes = ofSeconds(2);
@@ -74,7 +74,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
   }
 
   @Test
-  void flushOfAnIdleFleet_delaysNoLoad() {
+  void redisFlush_whileAllProcessesAreIdle_delaysNoLoad() {
     Node a = node("a", 2);
     node("b", 2);
     fleet.redis.flushAll();
@@ -86,7 +86,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
   @ParameterizedTest
   @ValueSource(
       strings = {"full", "no channels", "sharded channels", "lost reply", "repeated reports"})
-  void limitHolds_despite(String fault) {
+  void loadLimit_underRedisFaultsAndRestrictions_isNeverExceeded(String fault) {
     fleet.redis.setChannelsDenied(fault.equals("no channels"));
     fleet.redis.setShardedChannels(fault.equals("sharded channels"));
     Node a = node("a", 1);
@@ -115,7 +115,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void outage_fallsBackToTheLastKnownShare_andRecovers(boolean silent) {
+  void outage_eachProcessUsesItsLastKnownShareOfPermits_andRecovers(boolean silent) {
     Node a = node("a", 6);
     Node b = node("b", 6);
     node("c", 6);
@@ -141,7 +141,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
   }
 
   @Test
-  void share_isRememberedAcrossAnIdlePeriod() {
+  void twoProcessesSharingSixPermits_afterAnIdlePeriod_shareIsStillThreePermits() {
     Node a = node("a", 6);
     node("b", 6);
     fleet.assertAtRest();
@@ -151,7 +151,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
   }
 
   @Test
-  void processThatNeverReachedTheLimit_runsOneLoadAtATime() {
+  void redisUnreachableSinceStartup_processRunsOneLoadAtATime() {
     fleet.storeWrapper =
         store -> {
           fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
@@ -164,7 +164,7 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
   }
 
   @Test
-  void storeWithoutPermits_limitsEachProcess_andSaysSo() {
+  void storeWithoutPermitSupport_appliesTheLoadLimitPerProcess_andReportsItAsUnsupported() {
     fleet.storeWrapper =
         store ->
             (FillStore)

@@ -41,7 +41,7 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
   }
 
   @Test
-  void parallelAndChainedCalls_borrowThePermitOneAtATime() {
+  void nestedParallelAndChainedCalls_borrowTheParentsPermitOneAtATime() {
     Node a = node("a", 1);
     AsyncLoader<String, String> loader =
         (key, context) ->
@@ -57,7 +57,7 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
   }
 
   @Test
-  void callsFromAnUnlimitedCache_areCounted() {
+  void loaderOfAnUnlimitedCache_readingALimitedCache_staysWithinThatCachesLoadLimit() {
     Node a = node("a", 1);
     Cache<String, String> pages = other(a).build();
     AsyncLoader<String, String> loader = (key, context) -> a.get(key).future;
@@ -89,7 +89,8 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-  void loaderThatNeedsAQueuedKey_loadsItWithItsOwnPermit(boolean remote, boolean batch) {
+  void loaderReadingAKeyThatIsQueuedForAPermit_loadsThatKeyUnderItsOwnPermit(
+      boolean remote, boolean batch) {
     Node a = node("a", 1, builder -> builder.maxConcurrentLoads(1));
     Node holder = remote ? node("b", 1, builder -> builder.maxConcurrentLoads(1)) : a;
     var outer = a.cache.getAsync("outer", later(() -> a.get("inner").future));
@@ -120,7 +121,7 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
   }
 
   @Test
-  void slowLoadOfAKeyThatWasQueuedElsewhere_staysWithinTheLimit() {
+  void slowNestedLoad_ofAKeyQueuedInAnotherProcess_runsOnceForBothProcesses() {
     Node a =
         node("a", 1, builder -> builder.maxWait(ofMillis(500)).otherwise(Otherwise.loadDegraded()));
     Node b = node("b", 1);

@@ -38,7 +38,7 @@ final class LoadLimitTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @CsvSource({"8, 16, 50", "5, 16, 60", "6, 1, 20", "7, 3, 30", "20, 2, 14"})
-  void coldStart_usesTheLimit_andEveryProcessGetsATurn(int processes, int permits, int each) {
+  void coldStart_usesAllPermits_andStarvesNoProcess(int processes, int permits, int each) {
     source.takes = ofMillis(20);
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < processes; i++) {
@@ -55,7 +55,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void lastFreePermit_rotates_whileLongLoadsHoldTheRest() {
+  void lastFreePermit_rotatesBetweenProcesses_whileLongLoadsHoldTheRest() {
     Node a = node("a", 3);
     Node b = node("b", 3);
     Node c = node("c", 3);
@@ -69,7 +69,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void hits_costOneCommand_andBackToBackLoadsNoReport() {
+  void hitsAndBackToBackLoads_sendNoExtraPermitCommands() {
     Node a = node("a", 1);
     source.takes = ofMillis(10);
     cold(a, 50);
@@ -89,7 +89,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void freePermit_needsNeitherWaitNorQueue() {
+  void freePermit_isGrantedEvenWithZeroMaxWaitAndNoQueue() {
     Node a = node("a", 1, builder -> builder.maxWait(Duration.ZERO).maxQueuedLoads(0));
     fleet.redis.setInterceptor(request -> RequestFate.DELIVERED.delayed(ofMillis(1), ofMillis(1)));
     List<Answer> answers = cold(a, 2);
@@ -103,7 +103,7 @@ final class LoadLimitTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void callerThatLeavesWhileRedisIsAsked_takesNoPlaceInTheQueue(boolean several) {
+  void callerCancelledDuringAPermitRequest_takesNoQueueSlot(boolean several) {
     Node a = node("a", 1, builder -> builder.maxQueuedLoads(1));
     var end = occupy(node("b", 1));
     fleet.redis.setInterceptor(
@@ -132,7 +132,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void withoutAPermit_callersGetStaleValueFallbackOrException() {
+  void noPermitWithinMaxWait_callersGetTheStaleValueTheFallbackOrTooManyLoadsException() {
     Node a = node("a", 1, builder -> builder.timeToLive(ofSeconds(1)).failSafeFor(ofSeconds(100)));
     Node b = node("b", 1, builder -> builder.otherwise(Otherwise.fallback(key -> "fallback")));
     a.put("old", "stale");
@@ -159,7 +159,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void permit_outlastsTimeoutsAndLeases_untilTheLoaderEnds() {
+  void permit_isHeldUntilTheLoaderEnds_evenAfterTimeoutsAndLeaseExpiry() {
     Node a =
         node(
             "a",
@@ -181,7 +181,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void permitReleasedEarly_goesToTheNextLoad_once() {
+  void permitReleasedEarly_goesToTheNextLoad_andIsNotReleasedTwice() {
     Node a = node("a", 1);
     source.onLoad =
         context -> {
@@ -197,7 +197,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void futureThatNeverCompletes_losesItsPermit() {
+  void asyncLoadThatNeverCompletes_eventuallyLosesItsPermitToTheNextLoad() {
     Node a = node("a", 1, builder -> builder.leaseTime(ofSeconds(1)).maxLoadTime(ofSeconds(1)));
     var unused = occupy(a);
     Answer next = a.get("x");
@@ -206,7 +206,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void degradedForcedAndHoldOffLoads_needAPermit() {
+  void fallbackLoadsForcedRefreshesAndUnstoredLoads_allNeedAPermit() {
     Node a = node("a", 1, builder -> builder.holdOff(ofSeconds(10)));
     Node b =
         node("b", 1, builder -> builder.maxWait(ofMillis(100)).otherwise(Otherwise.loadDegraded()));
@@ -239,7 +239,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void callersOfAnotherProcess_goBeforeRefreshes() {
+  void permits_goToWaitingCallersInAnyProcessBeforeBackgroundRefreshes() {
     Node a = node("a", 1, LoadLimitTest::stale);
     Node b = node("b", 1);
     a.put("r1", "old");
@@ -256,7 +256,7 @@ final class LoadLimitTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @ValueSource(strings = {"joins", "waits elsewhere", "needs its bulkhead place"})
-  void queuedRefresh_isPromoted_whenACaller(String how) {
+  void queuedBackgroundRefresh_isPrioritizedWhenACallerDependsOnIt(String how) {
     Node a = node("a", 1, builder -> stale(builder).maxConcurrentLoads(1));
     Node b = node("b", 1);
     a.put("r", "old");
@@ -288,7 +288,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void maxConcurrentLoads_leavesTheOtherPermitsToTheFleet() {
+  void maxConcurrentLoads_leavesTheRemainingPermitsToOtherProcesses() {
     Node a = node("a", 4, builder -> builder.maxConcurrentLoads(1));
     Node b = node("b", 4);
     List<Answer> answers = cold(a, 5);
@@ -316,7 +316,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void callerThatJoinedAQueuedBatch_takesOverWhenThatTimesOut() {
+  void callerWaitingOnAQueuedBulkLoad_whenThatTimesOut_loadsItsKeyItself() {
     Node a = node("a", 1);
     var end = occupy(a);
     var all = a.cache.getAllAsync(List.of("x", "y"), bulk());
@@ -331,7 +331,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void conflictingSizes_failInOneProcess_andTheSmallestWinsInTheFleet() {
+  void oneLimitWithTwoPermitCounts_isRejectedInAProcess_andTheSmallerWinsAcrossProcesses() {
     Node a = node("a", 2);
     Node b = node("b", 6);
     assertThatThrownBy(() -> a.paddock.cache("d", Codecs.string()).loadLimit("db", 3).build())
@@ -352,14 +352,15 @@ final class LoadLimitTest extends LoadLimitSuite {
     "db, 0, 100, permits",
     "db, 1, 99, leaseTime"
   })
-  void badSettings_areRejected(String name, int permits, long millis, String culprit) {
+  void loadLimit_withAnInvalidNameZeroPermitsOrTooShortALease_isRejected(
+      String name, int permits, long millis, String culprit) {
     assertThatThrownBy(() -> new LoadLimit(name, permits, ofMillis(millis)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(culprit);
   }
 
   @Test
-  void releasingLeases_leavesTheLimit_soThatClosingSendsNothing() {
+  void releaseLeases_leavesAllPermitsToOtherProcesses_soCloseSendsNoRedisCommands() {
     Node a = node("a", 4);
     Node b = node("b", 4);
     cold(a, 4);
@@ -378,7 +379,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @Test
-  void loadAfterReleasingLeases_joinsTheLimitAgain() {
+  void loadAfterReleaseLeases_regainsAShareOfThePermits() {
     Node a = node("a", 4);
     Node b = node("b", 4);
     fleet.env.await(Coordinator.of(a.cache).releaseLeases(), ofMillis(100));

@@ -47,7 +47,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void keyThatKeepsFailing_isReportedWithTheTypes_butNotTheMessages(int processes) {
+  void repeatedLoadFailures_logExceptionTypesButNotMessages(int processes) {
     start(processes);
     source = load -> new IllegalStateException("secret", new IOException("secret"));
 
@@ -61,7 +61,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
   }
 
   @Test
-  void timeoutsOfColdKeys_bringTheAdviceOnce() {
+  void manyLoadTimeouts_logLoadLimitAdviceOnce() {
     start(1);
     source = load -> new SQLTimeoutException();
 
@@ -74,7 +74,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
   }
 
   @Test
-  void otherFailuresAndRareTimeouts_bringNoAdvice() {
+  void otherFailuresAndRareTimeouts_logNoLoadLimitAdvice() {
     start(1);
     source = load -> load % 20 == 0 ? "value" : new SQLTimeoutException();
     missColdKeys(100);
@@ -86,7 +86,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
   }
 
   @Test
-  void methodThatOutlastsMaxLoadTime_bringsOneWarningThatNamesIt() {
+  void methodExceedsMaxLoadTime_logsOneWarningNamingTheMethod() {
     start(1);
     takes = ofSeconds(45);
 
@@ -101,7 +101,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
   }
 
   @Test
-  void waitersThatFailAtMaxWait_bringOneWarningInEachProcess() {
+  void waitersThatFailAtMaxWait_logOneWarningPerProcess() {
     fleet.source.takes = ofSeconds(6);
 
     fleet.node("a").getMany("k", 10);
@@ -112,7 +112,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
   }
 
   @Test
-  void waitersThatHaveAFallbackOrNeverWait_bringNoWarning() {
+  void waitersWithAFallbackOrZeroMaxWait_logNoWarning() {
     fleet.source.takes = ofSeconds(6);
 
     fleet.node("a", b -> b.otherwise(Otherwise.fallback(key -> "default"))).getMany("k", 10);

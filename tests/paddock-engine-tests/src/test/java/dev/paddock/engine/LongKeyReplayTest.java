@@ -44,7 +44,7 @@ final class LongKeyReplayTest {
   }
 
   @Test
-  void longKeys_overflowByTheirSize_whileShortKeysStillFit() {
+  void retryQueue_hugeKeysExceedItsByteLimit_overflowsButStillAcceptsAShortKey() {
     for (int i = 0; i < 4; i++) {
       invalidateDuringAnOutage(i + TEN_MEGABYTES);
     }

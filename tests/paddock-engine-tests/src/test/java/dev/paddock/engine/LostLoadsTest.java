@@ -51,7 +51,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void loadThatWaitersShareAfterTwoLostOnes_isStored() {
+  void waiters_afterTwoLoadsStoredNothing_shareOneLoadThatIsStored() {
     Grant first = a.grant("k");
     Claim older = b.claim("k");
     fleet.advance(MOMENT);
@@ -65,7 +65,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void callerThatJoinsOtherWaiters_countsTheLoadThatTheyWaitFor() {
+  void lateWaiter_loadsItselfAfterTwoLoadsItWaitedForStoredNothing() {
     Grant first = a.grant("k");
     Claim leaving = b.claim("k");
     fleet.advance(MOMENT);
@@ -78,7 +78,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void loadOfItsOwnProcessWhoseCallerLeaves_countsAsLost() {
+  void waiter_afterOneAbandonedLocalLoadAndOneEvictedRemoteLoad_stopsWaitingAndLoads() {
     Grant own = b.grant("k");
     Claim waiter = b.claim("k");
     Grant second = evictAndGrant(a);
@@ -93,7 +93,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void loadsLostBeforeACallerCame_doNotCountForIt_andItsOwnLoadIsStored() {
+  void loadsAbandonedBeforeACallerArrived_doNotShortenItsWait() {
     Duration lag = Duration.ofMillis(1);
     fleet.redis.setInterceptor(
         request ->
@@ -140,7 +140,7 @@ final class LostLoadsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {15, 25, 35, 45, 55, 65})
-  void vetoElsewhere_freesItsWaiter_wheneverANewerCallerJoins(int afterMillis) {
+  void uncachedResultInAnotherProcess_wakesTheWaiter_evenIfANewCallerJoins(int afterMillis) {
     Grant vetoed = a.grant("k");
     Claim waiter = b.claim("k");
     fleet.advance(MOMENT);
@@ -155,7 +155,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void rollback_letsOneWaiterRetry() {
+  void loadingTransactionRollsBack_exactlyOneWaiterRetries() {
     Grant deferred = a.grant("k");
     List<Claim> waiters = List.of(a.claim("k"), a.claim("k"), b.claim("k"), b.claim("k"));
     deferred.deferFill(Duration.ofSeconds(2));
@@ -171,7 +171,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void waiterForACommitInAnOutage_rejoinsTheFleet() {
+  void waiterForAnUncommittedLoad_afterRedisRecovers_getsTheValueLoadedByAnotherProcess() {
     Grant deferred = a.granted(claimInOutage());
     Claim waiter = claimInOutage();
     deferred.deferFill(Duration.ofSeconds(2));
@@ -189,7 +189,7 @@ final class LostLoadsTest {
   }
 
   @Test
-  void secondFailure_startsTheBypass_alsoAfterAHitOfAnotherKey() {
+  void afterTwoFailedLoadsOfAKey_callersLoadWithoutWaiting_despiteAHitOnAnotherKey() {
     Grant first = a.grant("k");
     fleet.advance(Duration.ofMillis(100));
     a.await(first.fail(new IllegalStateException()));

@@ -28,7 +28,7 @@ final class LostMarkersIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"allkeys-lru", "allkeys-lfu"})
-  void eviction_revivesNoValue(String policy) {
+  void redisEvictsTagInvalidationRecords_invalidatedValuesAreStillReloaded(String policy) {
     List<String> keys = IntStream.range(0, 100).mapToObj(i -> "k" + i).toList();
     try (RedisServerProcess server = RedisServerProcess.start();
         Paddock first = connect(server);

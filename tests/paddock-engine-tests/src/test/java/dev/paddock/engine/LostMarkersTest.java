@@ -116,7 +116,7 @@ final class LostMarkersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {TAG, ALL})
-  void lostMarker_isAMiss_evenOnceItIsRecreated(String marker) {
+  void invalidationRecordLostFromRedis_valueStaysAMissEvenAfterTheRecordIsRecreated(String marker) {
     Node a = node();
     load(a, "k");
     invalidate(a, marker);
@@ -139,7 +139,8 @@ final class LostMarkersTest {
     TAG + ", pdk:(tag|all):.*",
     ALL + ", pdk:all:.*"
   })
-  void invalidationLostDuringALoad_stillCounts(String marker, String lost) {
+  void invalidationDuringALoad_whoseRedisRecordIsLost_stillDiscardsTheLoadedValue(
+      String marker, String lost) {
     lag = Duration.ofMillis(50);
     fleet.redis.setChannelsDenied(true);
     Node a = node();
@@ -161,7 +162,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void relayedInvalidationLostDuringALoad_stillCounts() {
+  void tagInvalidationRelayedDuringALoad_whoseRedisRecordIsLost_stillDiscardsTheValue() {
     Node a = node();
     Node relay = fleet.node("relay");
     nodes.add(relay);
@@ -188,7 +189,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void firstLoadAfterAFlush_isKept() {
+  void firstLoadAfterARedisFlush_staysCached() {
     lag = SECOND;
     Node a = node();
     Node b = node();
@@ -204,7 +205,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void markerRaisedWithoutAVersion_invalidatesAndCanBeLost() {
+  void tagInvalidationRecordInTheOldFormat_causesAMiss_andSoDoesLosingIt() {
     Node a = node();
     load(a, "k");
     lose(TAG);
@@ -224,7 +225,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void invalidationByASlowerClock_reachesStoredValuesAndLoads() {
+  void tagInvalidation_afterTheRedisClockStepsBack_stillDiscardsValuesAndRunningLoads() {
     Node a = node();
     load(a, "stored");
     a.get("loading");
@@ -239,7 +240,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void valuesWithoutVersions_stayReadableUntilTheirTagIsInvalidated() {
+  void valuesInTheOldFormat_stayReadableUntilTheirTagIsInvalidated() {
     Node old = unversioned();
     put(old, "r", "red");
     put(old, "b", "blue");
@@ -258,7 +259,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void valueWithoutVersions_isAMiss_forAProcessThatSawOnlyAnEarlierInvalidation() {
+  void oldFormatValue_whoseLatestTagInvalidationRecordIsLostFromRedis_isAMiss() {
     fleet.redis.setChannelsDenied(true);
     Node a = node();
     invalidate(a, TAG);
@@ -273,7 +274,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void clear_outlastsLongLivedValuesWithoutVersions() {
+  void clear_untaggedValueWithAMonthLongTtl_isStillAMissTwentyDaysLater() {
     Node plain = fleet.node("plain", builder -> builder.timeToLive(MONTH));
     nodes.add(plain);
     plain.put("k", "old");
@@ -285,7 +286,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void storeWithoutVersions_keepsValuesNoLongerThanMarkers() {
+  void storeWithUnversionedTagRecords_invalidatedLongLivedValue_isStillAMissDaysLater() {
     Node a = unversioned();
     put(a, "k", "red");
     invalidate(a, TAG);
@@ -296,7 +297,7 @@ final class LostMarkersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void longTtl_isKept_andMarkersExpireAfterIt(boolean loaded) {
+  void taggedValueWithAMonthLongTtl_staysReadable_andLeavesNoRedisKeysAfterExpiry(boolean loaded) {
     Node a = node();
     load(a, "short");
     if (loaded) {
@@ -326,7 +327,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void slowPut_isInvalidatedByALaterClearOfItsProcess() {
+  void delayedPut_followedByAClearInTheSameProcess_leavesTheKeyMissing() {
     Node a = node();
     fleet.redis.setInterceptor(
         request -> RequestFate.DELIVERED.delayed(Duration.ofMillis(20), Duration.ZERO));
@@ -340,7 +341,8 @@ final class LostMarkersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {TAG, ALL})
-  void slowPut_staysInvalid_ifTheMarkerOfALaterInvalidationIsLost(String marker) {
+  void delayedPut_followedByAnInvalidationWhoseRedisRecordIsLost_leavesTheKeyMissing(
+      String marker) {
     Node a = node();
     put(a, "k", "red");
     fleet.redis.setInterceptor(
@@ -358,7 +360,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void replicaWithoutTheMarkers_causesNoMiss() {
+  void tagRecordsMissingOnlyOnALaggingReplica_taggedValueIsStillAHit() {
     load(node(), "k");
     Node lagging =
         nodeWith(
@@ -374,7 +376,8 @@ final class LostMarkersTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void fullOrReadOnlyRedis_loadsOnce(boolean full) {
+  void tagInvalidationRecordLost_whileRedisIsOutOfMemoryOrReadOnly_valueIsReloadedOnlyOnce(
+      boolean full) {
     load(node(), "k");
     invalidate(node(), TAG);
     lose(TAG);
@@ -390,7 +393,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void unreachableTagMarker_causesNoReloadLoop() {
+  void tagInvalidationRecordUnreachable_repeatedReadsLoadOnlyTwice() {
     Node a = node();
     fleet.redis.setInterceptor(
         request ->
@@ -405,7 +408,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void valueWithALostMarker_isNoStaleOrFailSafeValue() {
+  void valueWhoseTagInvalidationRecordIsLost_isNotServedStaleEvenIfTheLoadFails() {
     UnaryOperator<CacheBuilder<String, String>> stale =
         builder -> builder.serveStaleFor(Duration.ofMinutes(1)).failSafeFor(Duration.ofMinutes(2));
     load(node(stale), "k");
@@ -426,7 +429,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void nearValue_isDropped_ifTheMarkerIsLostBeforeTheNotificationArrives() {
+  void nearCacheEntry_tagInvalidationRecordLostBeforeThePubSubMessageArrives_isDropped() {
     lag = SECOND;
     Node a = node(builder -> builder.nearMaxEntries(10).nearTimeToLive(Duration.ofSeconds(9)));
     for (int i = 0; i < 4; i++) {
@@ -446,7 +449,7 @@ final class LostMarkersTest {
   }
 
   @Test
-  void concurrentMisses_shareTheirMarkerCommands() {
+  void concurrentMisses_batchTheirRedisCommandsForInvalidationRecords() {
     fleet.source.onLoad = null;
     Node a = node();
     fleet.countFromHere();

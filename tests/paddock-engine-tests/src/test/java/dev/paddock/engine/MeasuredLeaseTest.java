@@ -66,7 +66,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_isTwoSecondsAtFirst_thenTwiceTheSlowestLoad() {
+  void leaseDuration_isTwoSecondsAtFirst_thenTwiceTheSlowestLoad() {
     Node a = node("a", builder -> builder);
     Node b = node("b", builder -> builder);
     assertThat(nextLease(a, b)).isEqualTo(Duration.ofSeconds(2));
@@ -75,7 +75,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_ofARarelyLoadedKey_isMeasured() {
+  void leaseDuration_withRareLoads_stillAdaptsToLoadTimes() {
     Node a = node("a", builder -> builder);
     Node b = node("b", builder -> builder);
     for (int millis : new int[] {600, 700, 200}) {
@@ -87,7 +87,8 @@ final class MeasuredLeaseTest {
 
   @ParameterizedTest
   @CsvSource({"0, 0, 200", "0, 1500, 1600", "200, 100, 200", "4000, 100, 200", "25000, 100, 200"})
-  void waiters_withDefaults_outliveACrashedLoader(int earlierLoad, int crashAfter, int nextLoad) {
+  void waiters_withDefaultSettings_getAValueAfterTheLoaderCrashes(
+      int earlierLoad, int crashAfter, int nextLoad) {
     Node a = fleet.node("a", builder -> builder);
     Node b = fleet.node("b", builder -> builder);
     Node c = fleet.node("c", builder -> builder);
@@ -110,7 +111,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_thatIsNotRenewed_coversTheLoadWhateverTheWait() {
+  void leaseDuration_withoutRenewal_isLongEnoughForTheWholeLoad() {
     Node a = node("a", builder -> builder.renewal(false));
     Node b = node("b", builder -> builder);
     assertThat(nextLease(a, b)).isEqualTo(Duration.ofSeconds(10));
@@ -128,7 +129,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_staysWithinFloorAndCap() {
+  void leaseDuration_staysWithinItsMinimumAndMaximum() {
     Node a = node("a", builder -> builder);
     Node b = node("b", builder -> builder);
     load(a, 20, Duration.ofMillis(5));
@@ -139,7 +140,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_followsTheSource_whenItSlowsDownAndWhenItRecovers() {
+  void leaseDuration_growsWhenLoadsSlowDown_andShrinksWhenTheyRecover() {
     Node a = nodeWithHighCap("a");
     Node b = node("b", builder -> builder);
     load(a, 100, Duration.ofMillis(5));
@@ -154,7 +155,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void lease_keepsItsMeasureWhileNothingIsLoaded() {
+  void leaseDuration_isRememberedWhileNothingIsLoaded() {
     Node a = nodeWithHighCap("a");
     Node b = node("b", builder -> builder);
     load(a, 20, Duration.ofSeconds(2));
@@ -163,7 +164,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void loadGivenUp_countsWithTheTimeItHad() {
+  void loadThatExceedsMaxLoadTime_raisesTheLeaseDurationOnlyToTwiceMaxLoadTime() {
     Node a = nodeWithHighCap("a");
     Node b = node("b", builder -> builder);
     load(a, 19, Duration.ofMillis(5));
@@ -172,7 +173,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void fixedLease_isNotMeasured() {
+  void fixedLeaseTime_doesNotAdaptToLoadTimes() {
     Node a = node("a", builder -> builder.leaseTime(Duration.ofSeconds(7)));
     Node b = node("b", builder -> builder);
     load(a, 40, Duration.ofMillis(5));
@@ -180,7 +181,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void loadsThatTakeWhatTheyAlwaysTake_needNoRenewal() {
+  void loadsOfTypicalDuration_needNoRenewal() {
     Node a = node("a", builder -> builder);
     load(a, 20, Duration.ofMillis(800));
     fleet.redis.resetCommandCounts();
@@ -191,7 +192,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void slowerLoad_isCoveredByRenewal() {
+  void loadMuchSlowerThanUsual_keepsItsLeaseByRenewal_soNoOtherProcessLoads() {
     Node a = node("a", builder -> builder);
     Node b = node("b", builder -> builder);
     load(a, 20, Duration.ofMillis(800));
@@ -209,7 +210,7 @@ final class MeasuredLeaseTest {
   }
 
   @Test
-  void leasesThatNeedRenewalAllTheTime_areToldOnceInTenMinutes() {
+  void frequentRenewals_emitLeaseTooShortAtMostEveryTenMinutes() {
     Node a = node("a", builder -> builder.leaseTime(Duration.ofSeconds(1)));
     load(a, 49, Duration.ofMillis(900));
     assertThat(a.events(CacheEvent.LeaseTooShort.class)).isEmpty();

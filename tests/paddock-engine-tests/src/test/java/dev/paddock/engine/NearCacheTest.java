@@ -64,7 +64,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void hit_thatIsKept_needsNoCommandUntilTheNearTtlIsOver() {
+  void nearCacheHit_sendsNoCommandUntilTheNearTtlExpires() {
     Node a = holding("a");
     for (int i = 0; i < 10; i++) {
       Answer hit = a.get("k");
@@ -84,7 +84,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void value_isNotKeptBeyondItsSoftTtl() {
+  void nearCacheEntry_expiresNoLaterThanTheValuesTtl() {
     Node a = node("a", builder -> builder.nearMaxEntries(10).nearTimeToLive(Duration.ofHours(1)));
     a.put("k", "v0");
     a.lookup("k");
@@ -97,7 +97,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void changesHere_endWhatIsKept_beforeTheyReturn() {
+  void localWrites_evictTheNearCacheEntryBeforeTheyReturn() {
     Node a = holding("a");
     a.put("k", "v1");
     assertThat(a.lookup("k").value()).isEqualTo("v1");
@@ -111,7 +111,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void changesElsewhere_endWhatIsKept_onceTheyAreTold() {
+  void remoteWrites_evictTheNearCacheEntryWhenTheNotificationArrives() {
     Node a = holding("a");
     Node b = fleet.node("b", Fleet::usual);
     nodes.add(b);
@@ -126,7 +126,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void changeElsewhere_thatIsNotTold_countsAfterTheNearTtl() {
+  void remoteWrite_notificationLost_isSeenAfterTheNearTtl() {
     Node a = holding("a");
     Node b = fleet.node("b", Fleet::usual);
     nodes.add(b);
@@ -139,7 +139,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void fill_isToldToNobody() {
+  void storingALoadedValue_publishesNoInvalidationMessage() {
     Node a = holding("a");
     Node b = fleet.node("b", Fleet::usual);
     nodes.add(b);
@@ -163,7 +163,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void valueReadBeforeAChangeThatWasToldMeanwhile_isNotKept() {
+  void readReply_overtakenByAChangeNotification_isNotCachedLocally() {
     Node a = holding("a");
     Node b = fleet.node("b", Fleet::usual);
     nodes.add(b);
@@ -185,7 +185,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void lostConnectionOfMessages_endsEverythingThatIsKept() {
+  void pubSubReconnect_clearsTheNearCache() {
     Node a = holding("a");
     // As a transport says it that has subscribed again.
     fleet.redis.command("PUBLISH", "pdk:changes:c:", "");
@@ -195,7 +195,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void callThatWantsAFreshValue_goesPastIt() {
+  void alwaysFreshCall_skipsTheNearCache() {
     Node a = holding("a");
     a.watch("k", a.cache.getAsync("k", fleet.source.loader(), a.cache.options().alwaysFresh()));
     fleet.advance(Duration.ofMillis(10));
@@ -203,7 +203,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void switchedOffOrBypassed_isNotAnsweredFromIt() {
+  void disabledOrBypassedCache_skipsTheNearCache() {
     Node a = holding("a");
     Answer bypassed =
         a.watch("k", a.cache.getAsync("k", fleet.source.loader(), a.cache.options().bypass()));
@@ -215,7 +215,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void refresh_loadsAllTheSame_andItsValueIsSeenHere() {
+  void refresh_loadsDespiteANearCacheEntry_andReplacesIt() {
     Node a = holding("a");
     a.watch("k", a.cache.refresh("k", fleet.source.loader()));
     fleet.advance(Fleet.LOAD.plusMillis(10));
@@ -224,7 +224,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void tag_invalidatedElsewhere_endsItsValuesAlone() {
+  void tagInvalidatedRemotely_evictsOnlyEntriesWithThatTag() {
     Node a = node("a", builder -> builder.nearMaxEntries(10).tagLag(Duration.ofSeconds(1)));
     Node b = node("b", builder -> builder.tagLag(Duration.ofSeconds(1)));
     fleet.source.onLoad = context -> context.tags(context.key());
@@ -249,7 +249,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void bulkRead_asksForTheRestOnly() {
+  void getAll_readsFromRedisOnlyKeysMissingFromTheNearCache() {
     Node a = holding("a");
     a.put("other", "x");
     fleet.redis.resetCommandCounts();
@@ -267,7 +267,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void weigherThatThrows_onlyKeepsNothing() {
+  void weigherThatThrows_doesNotFailTheRead() {
     Node a =
         node(
             "a",
@@ -285,7 +285,7 @@ final class NearCacheTest {
   }
 
   @Test
-  void weight_boundsIt() {
+  void maxWeight_limitsTheNearCacheSize() {
     Node a =
         node(
             "a",

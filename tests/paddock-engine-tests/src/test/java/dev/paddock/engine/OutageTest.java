@@ -67,7 +67,7 @@ final class OutageTest {
   // ---------------------------------------------------------------- values that are kept
 
   @Test
-  void whileTheStoreRefuses_eachProcessLoadsAKeyOnceInTheOutageTtl() {
+  void redisDown_eachProcessLoadsAKeyOncePerOutageTtl() {
     Node a = fleet.node("a", OutageTest::kept);
     Node b = fleet.node("b", OutageTest::kept);
     refusing();
@@ -84,7 +84,7 @@ final class OutageTest {
   }
 
   @Test
-  void notKept_eachWaveLoads() {
+  void redisDown_withZeroOutageTtl_eachBurstOfCallersLoadsAgain() {
     Node a = fleet.node("a", OutageTest::notKept);
     refusing();
     waves(a, 8, Duration.ofMillis(500));
@@ -93,7 +93,7 @@ final class OutageTest {
   }
 
   @Test
-  void readOnlyStore_isAnOutageForMisses() {
+  void redisReadOnly_loadedValueIsReusedLocally() {
     Node a = fleet.node("a", OutageTest::kept);
     fleet.redis.setReadOnly(true);
     assertThat(waves(a, 8, Duration.ofMillis(500))).extracting(Answer::value).containsOnly("v1");
@@ -101,7 +101,7 @@ final class OutageTest {
   }
 
   @Test
-  void fullStore_isAnOutageForMisses() {
+  void redisOutOfMemory_loadedValueIsReusedLocallyUntilRedisRecovers() {
     Node a = fleet.node("a", OutageTest::kept);
     fleet.redis.setOutOfMemory(true);
     assertThat(waves(a, 8, Duration.ofMillis(500))).extracting(Answer::value).containsOnly("v1");
@@ -114,7 +114,7 @@ final class OutageTest {
   }
 
   @Test
-  void ownInvalidation_forgetsWhatIsKept_thoughTheStoreCantBeTold() {
+  void invalidate_whileRedisIsDown_dropsTheLocallyKeptValue() {
     Node a = fleet.node("a", OutageTest::kept);
     refusing();
     waves(a, 1, Duration.ofSeconds(1));
@@ -126,7 +126,7 @@ final class OutageTest {
   }
 
   @Test
-  void callsThatAreAlwaysFresh_loadAnew() {
+  void alwaysFreshCall_whileRedisIsDown_ignoresTheLocallyKeptValue() {
     Node a = fleet.node("a", OutageTest::kept);
     refusing();
     waves(a, 1, Duration.ofSeconds(1));
@@ -138,7 +138,7 @@ final class OutageTest {
   }
 
   @Test
-  void whatTheLoaderSkips_isNotKept() {
+  void skipCaching_whileRedisIsDown_valueIsNotKeptLocally() {
     Node a = fleet.node("a", OutageTest::kept);
     refusing();
     fleet.source.onLoad = context -> context.skipCaching();
@@ -147,7 +147,7 @@ final class OutageTest {
   }
 
   @Test
-  void valueIsKeptNoLongerThanItIsFresh() {
+  void valueKeptDuringAnOutage_expiresNoLaterThanItsTtl() {
     Node a =
         fleet.node(
             "a", b -> b.timeToLive(Duration.ofSeconds(1)).jitter(0).outageTimeToLive(OUTAGE_TTL));
@@ -157,7 +157,7 @@ final class OutageTest {
   }
 
   @Test
-  void storeThatComesBack_isUsedAtOnce() {
+  void redisRecovers_isUsedAgainImmediately() {
     Node a = fleet.node("a", OutageTest::kept);
     refusing();
     waves(a, 1, Duration.ofSeconds(1));
@@ -170,7 +170,7 @@ final class OutageTest {
   }
 
   @Test
-  void refreshThatTheStoreFailed_doesNotKeepALaterCallerFromTheStore() {
+  void alwaysFreshCall_duringARefreshBegunWhileRedisWasReadOnly_stillGetsItsValueStored() {
     Node a = fleet.node("a", b -> notKept(b).serveStaleFor(Duration.ofMinutes(1)));
     a.put("k", "old");
     fleet.advance(Duration.ofSeconds(11));
@@ -189,7 +189,7 @@ final class OutageTest {
   // ---------------------------------------------------------------- breaker
 
   @Test
-  void storeThatHangs_costsTimeOutsOnlyUntilTheBreakerOpens() {
+  void unresponsiveRedis_delaysCallsOnlyUntilTheCircuitBreakerOpens() {
     Node a = fleet.node("a", OutageTest::notKept);
     hanging();
     List<Answer> first = new ArrayList<>();
@@ -212,7 +212,7 @@ final class OutageTest {
   }
 
   @Test
-  void storeThatAnswersAgain_isNoticedWithoutACaller_andWithinTwoSeconds() {
+  void redisRecovers_circuitBreakerClosesWithinTwoSecondsWithoutTraffic() {
     Node a = fleet.node("a", OutageTest::notKept);
     hanging();
     for (int i = 0; i < 3; i++) {
@@ -232,7 +232,7 @@ final class OutageTest {
   }
 
   @Test
-  void someTimeOuts_betweenAnswers_openNothing() {
+  void occasionalTimeouts_doNotOpenTheCircuitBreaker() {
     Node a = fleet.node("a", OutageTest::notKept);
     for (int round = 0; round < 4; round++) {
       hanging();
@@ -248,7 +248,7 @@ final class OutageTest {
   }
 
   @Test
-  void storeThatRefuses_doesNotOpenIt_forNobodyWaits() {
+  void immediateConnectionFailures_doNotOpenTheCircuitBreaker() {
     Node a = fleet.node("a", OutageTest::notKept);
     refusing();
     waves(a, 20, Duration.ofMillis(300));
@@ -274,7 +274,7 @@ final class OutageTest {
   }
 
   @Test
-  void processes_tryAgainAtDifferentMoments() {
+  void circuitBreakerProbes_ofManyProcesses_areSpreadOverTime() {
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       nodes.add(fleet.node("n" + i, OutageTest::notKept));

@@ -50,7 +50,7 @@ final class OverloadTest {
   }
 
   @Test
-  void acquireThatExpiredInTheQueue_isResent() {
+  void leaseRequestThatMissedItsDeadlineInTheConnectionQueue_isResent() {
     expireInQueue("acquire", new AcquireReply(AcquireReply.Status.TOO_LATE, 0, 0, 0, null, false));
     Node a = fleet.node("a");
     a.get("k");
@@ -59,7 +59,7 @@ final class OverloadTest {
   }
 
   @Test
-  void putThatExpiredInTheQueue_isResent() {
+  void putThatMissedItsDeadlineInTheConnectionQueue_isResent() {
     expireInQueue("put", PutOutcome.TOO_LATE);
     Node a = fleet.node("a");
     a.put("k", "v");
@@ -67,7 +67,7 @@ final class OverloadTest {
   }
 
   @Test
-  void refreshesAfterExpectedMisses_areBoundedToo() {
+  void manyStaleKeysReadWithExpectMiss_runAtMost64BackgroundRefreshesAtOnce() {
     Node a = fleet.node("a", b -> b.serveStaleFor(ofHours(1)));
     for (int i = 0; i < 80; i++) {
       a.put("k" + i, "old");
@@ -82,7 +82,7 @@ final class OverloadTest {
   }
 
   @Test
-  void outageValues_areBoundedByTheirSize() {
+  void valuesKeptLocallyDuringAnOutage_areLimitedByTotalSize() {
     Node a = fleet.node("a");
     fleet.redis.setOutOfMemory(true);
     String large = "x".repeat(4 << 20);
@@ -134,7 +134,7 @@ final class OverloadTest {
   }
 
   @Test
-  void bulkAllowance_overlapsWithThatOfTheStore() {
+  void unansweredBulkRead_timesOutWithoutAddingItsExtraTimeToTheStoresGracePeriod() {
     long excusedUntil = fleet.env.nanoTime() + ofSeconds(3).toNanos();
     fleet.storeWrapper =
         store ->
@@ -159,7 +159,7 @@ final class OverloadTest {
   }
 
   @Test
-  void serverThatBuildsALargeReply_causesNoLoads() {
+  void slowReplyToALargeBulkRead_causesNoLoads() {
     long[] sentNanos = {0};
     fleet.storeWrapper =
         store ->

@@ -57,7 +57,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @CsvSource({"1, 11", "2, 11", "2, 31", "1, 10000", "2, 10000"})
-  void sourceThatIsDown_holdsACallForAFewTimeouts(int processes, int keys) {
+  void sourceDown_callsFailWithinAFewSourceTimeouts(int processes, int keys) {
     startWithLimit(processes);
     source = load -> new SQLTimeoutException();
 
@@ -68,7 +68,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
-  void sourceThatIsDown_holdsCallsWithOtherArgumentsNoLonger_andGivesThemNoForeignFailure() {
+  void sourceDown_callsWithDifferentArgumentsFailSoon_withoutSharingExceptions() {
     startWithLimit(2);
     source = load -> new SQLTimeoutException();
 
@@ -87,7 +87,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
-  void sourceThatIsDown_holdsUncachedCallsNoLonger() {
+  void sourceDown_uncachedCallsFailWithinAFewSourceTimeouts() {
     startWithLimit(1);
     source = load -> new SQLTimeoutException();
 
@@ -105,7 +105,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void warmUp_withARareTimeoutAndQuickRefusals_queues(int processes) {
+  void queuedColdKeys_withRareTimeoutsAndQuickFailures_keepWaitingForPermits(int processes) {
     startWithLimit(processes);
     source =
         load ->
@@ -123,7 +123,8 @@ final class PermitWaitTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void warmUp_afterAnOverload_queuesAgain(boolean idle) {
+  void queuedColdKeys_afterTheSourceRecoversFromTimeouts_waitForPermitsInsteadOfFailing(
+      boolean idle) {
     startWithLimit(1);
     source = load -> new SQLTimeoutException();
     send(ofSeconds(10), i -> request(i, "down" + i));
@@ -144,7 +145,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
-  void warmUp_soonAfterOneSuccess_queuesAgain() {
+  void queuedColdKeys_afterTimeoutsAndOneSuccessfulLoad_waitForPermitsInsteadOfFailing() {
     startWithLimit(1);
     source = load -> new SQLTimeoutException();
     send(ofSeconds(10), i -> request(i, "down" + i));
@@ -162,7 +163,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 7})
-  void keysThatAlwaysTimeOut_leaveTheQueueToOthers(int users) {
+  void keysThatAlwaysTimeOut_doNotStarveHealthyKeys(int users) {
     startWithLimit(1);
     outcome = call -> call.key.startsWith("slow") ? new SQLTimeoutException() : "value";
     send(ofSeconds(20), i -> request(i, "slow" + i % 20));
@@ -202,7 +203,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
-  void sourceThatIsDown_holdsTheCallsOfTwelveCachesForAFewTimeouts() {
+  void sourceDown_callsOfTwelveCachesSharingALimitFailWithinAFewTimeouts() {
     startWithSharedLimit(12);
     source = load -> new SQLTimeoutException();
 
@@ -212,7 +213,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
-  void cacheThatAlwaysTimesOut_failsNoCallOfAnotherCacheOnItsLimit() {
+  void cacheThatAlwaysTimesOut_failsNoCallOfAnotherCacheSharingItsLimit() {
     startWithSharedLimit(2);
     outcome = call -> call.key.startsWith("slow") ? new SQLTimeoutException() : "value";
 

@@ -75,7 +75,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void replica_isReportedWhenTheCacheIsBuilt() {
+  void readOnlyReplica_isReportedWhenTheCacheIsBuilt() {
     fleet.redis.setReadOnly(true);
     Node a = fleet.node("a");
     fleet.advance(ofSeconds(1));
@@ -89,7 +89,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void failureThatDoesNotRecur_ends_althoughOnlyHitsFollow() {
+  void writesRejectedProblem_afterOneFailedWrite_disappearsEvenIfOnlyHitsFollow() {
     Node a = fleet.node("a");
     a.put("k", "v");
     fleet.redis.setReadOnly(true);
@@ -105,7 +105,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void fullStore_isLoggedOnce() {
+  void redisOutOfMemory_isLoggedOnce() {
     Node a = fleet.node("a");
     fleet.advance(ofSeconds(1));
     fleet.redis.setOutOfMemory(true);
@@ -121,7 +121,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void silentStore() {
+  void unresponsiveRedis_isReportedAsUnavailableUntilItRecovers() {
     Node a = fleet.node("a");
     fleet.advance(ofSeconds(1));
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
@@ -135,7 +135,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void failingRefresh() {
+  void failingRefresh_isReportedUntilARefreshSucceeds() {
     Node a = fleet.node("a", b -> b.serveStaleFor(ofHours(1)));
     a.put("k", "old");
     a.expire("k");
@@ -151,7 +151,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void failingRefresh_inAWrapper_namesTheLoadersException() {
+  void failingRefresh_wrappedException_reportsTheCause() {
     Node a = fleet.node("a", b -> b.serveStaleFor(ofHours(1)));
     a.put("k", "old");
     a.expire("k");
@@ -167,7 +167,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void unreadableValue() {
+  void unreadableValue_isReportedUntilAValueIsReadable() {
     Node a = fleet.node("a");
     fleet.redis.command("SET", "c:k", "foreign");
     a.get("k");
@@ -179,7 +179,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void oversizedValue() {
+  void oversizedValue_isReportedAsNotStored() {
     Node a = fleet.node("a", b -> b.maxValueBytes(1));
     a.get("k");
     fleet.advance(ofSeconds(1));
@@ -187,7 +187,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void deniedChannels() {
+  void deniedPubSubChannels_areReportedAsNotificationsUnavailable() {
     fleet.redis.setChannelsDenied(true);
     Node a = fleet.node("a", b -> b.nearMaxEntries(1));
     a.put("k", "v");
@@ -199,7 +199,7 @@ final class ProblemsTest {
   }
 
   @Test
-  void callsPastTheLimit_areRejectedWithoutLoading() {
+  void tooManyPendingCalls_areRejectedWithoutLoading() {
     Node a = fleet.node("a");
     a.put("k", "v");
     var pending = IntStream.range(0, 250_000).mapToObj(i -> a.cache.lookupAsync("k")).toList();

@@ -19,7 +19,7 @@ final class ReadEventsTest {
   private final Fleet fleet = new Fleet();
 
   @Test
-  void herdInTwoProcesses_isAllMisses_andAvoidsAllLoadsButOne() {
+  void concurrentCallersInTwoProcesses_emitMisses_andLoadAvoidedForAllButOne() {
     Node a = fleet.node("a");
     Node b = fleet.node("b");
 
@@ -42,7 +42,7 @@ final class ReadEventsTest {
   }
 
   @Test
-  void staleRead_isOneRead_andItsLoadIsARefresh() {
+  void staleRead_emitsStaleServedAndRefreshed_butNoMiss() {
     Node a = fleet.node("a", b -> Fleet.usual(b).serveStaleFor(ofMinutes(1)));
     a.put("k", "old");
     fleet.advance(ofSeconds(11));
@@ -56,7 +56,7 @@ final class ReadEventsTest {
   }
 
   @Test
-  void staleFallback_saysThatItsCallWasAMiss() {
+  void staleFallbackAfterAFailedLoad_emitsMissAndStaleServed() {
     Node a = fleet.node("a", b -> Fleet.usual(b).failSafeFor(ofMinutes(1)));
     a.put("k", "old");
     fleet.advance(ofSeconds(11));

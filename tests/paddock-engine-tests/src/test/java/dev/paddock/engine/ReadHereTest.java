@@ -106,7 +106,7 @@ final class ReadHereTest {
   }
 
   @Test
-  void asynchronousCall_neverReadsWhereItMayBlock() throws Exception {
+  void asyncCall_neverUsesABlockingRead() throws Exception {
     cache.put("k", "v");
     CompletableFuture<String> present = cache.getIfPresentAsync("k");
     assertThat(present.get(60, TimeUnit.SECONDS)).isEqualTo("v");
@@ -118,7 +118,7 @@ final class ReadHereTest {
   }
 
   @Test
-  void whoComesDuringARead_isNotServedByTheThreadThatReads() throws Exception {
+  void callerArrivingDuringABlockingRead_getsASeparateAsyncRead() throws Exception {
     cache.put("slow", "v");
     cache.put("other", "w");
     FutureTask<String> first = reader("slow");
@@ -135,7 +135,7 @@ final class ReadHereTest {
   }
 
   @Test
-  void readThatOthersWaitFor_isStillTheirs_afterAnInvalidationInBetween() throws Exception {
+  void callerAfterAnInvalidation_doesNotShareAnEarlierBlockingRead() throws Exception {
     cache.put("slow", "old");
     FutureTask<String> first = reader("slow");
     assertThat(entered.await(60, TimeUnit.SECONDS)).isTrue();

@@ -91,7 +91,7 @@ final class RefreshingCallerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  void failedRefresh_returnsItsHit_onlyUntilThatExpires(int seconds) {
+  void failedRefresh_returnsTheCachedValueOnlyUntilItExpires(int seconds) {
     CompletableFuture<String> source = new CompletableFuture<>();
     CompletableFuture<String> result = refresh(load -> source);
     fleet.advance(Duration.ofSeconds(seconds));
@@ -123,7 +123,7 @@ final class RefreshingCallerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void refresh_whoseNestedLoadWouldQueue_returnsItsHitAndStoresNothing(boolean directly) {
+  void refresh_whoseNestedLoadWouldQueue_returnsTheCachedValueAndStoresNothing(boolean directly) {
     Grant busy = rows.grant("another row");
 
     assertThat(refresh(directly ? this::row : this::part)).isCompletedWithValue("old");

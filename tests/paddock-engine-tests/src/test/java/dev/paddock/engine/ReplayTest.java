@@ -171,7 +171,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @EnumSource
-  void timedOutChange_isReplayedOnceWithoutTraffic(Change change) {
+  void timedOutInvalidation_isRetriedOnceInTheBackground(Change change) {
     startTagged(builder -> builder);
     network(request -> RequestFate.LOST_REQUEST);
     for (int i = 0; i < 4; i++) {
@@ -192,7 +192,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @EnumSource
-  void firstReadsAfterRecovery_replayAndShareOneStoredLoad(Change change) {
+  void firstReadsAfterRecovery_sendQueuedInvalidationsAndShareOneLoad(Change change) {
     startTagged(builder -> builder.returnWhenQueued(true));
     down();
     await(change.apply(a));
@@ -207,7 +207,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @EnumSource
-  void whileReplayIsRefused_noKindOfReadReturnsTheOldValue(Change change) {
+  void whileAnInvalidationIsQueued_noReadMethodReturnsTheOldValue(Change change) {
     startTagged(
         builder ->
             builder
@@ -235,7 +235,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @EnumSource
-  void earlierLoad_reachesNoLaterCaller_fromThisProcessOrByNotification(Change change) {
+  void loadStartedBeforeAFailedInvalidation_isNotSharedWithLaterCallers(Change change) {
     startTagged(builder -> builder);
     for (Node holder : List.of(a, b)) {
       up();
@@ -254,7 +254,7 @@ final class ReplayTest {
   }
 
   @Test
-  void bulkReadAfterRecovery_readsAfterTheReplay() {
+  void getAllAfterRecovery_sendsQueuedInvalidationsBeforeReading() {
     start(builder -> builder);
     down();
     fails(Change.INVALIDATE.apply(a));
@@ -270,7 +270,7 @@ final class ReplayTest {
   }
 
   @Test
-  void failedReplays_keepOutageValues() {
+  void failedInvalidationRetries_keepValuesLoadedDuringTheOutage() {
     start(builder -> builder);
     down();
     fails(Change.INVALIDATE.apply(a));
@@ -281,7 +281,7 @@ final class ReplayTest {
   }
 
   @Test
-  void expire_replaysAsExpire_butNeverWeakensAnInvalidation() {
+  void failedExpire_isRetriedAsExpire_butNeverReplacesAQueuedInvalidation() {
     start(builder -> builder.serveStaleFor(ofHours(1)));
     down();
     fails(a.cache.expireAsync("other"));
@@ -294,7 +294,7 @@ final class ReplayTest {
   }
 
   @Test
-  void replay_appliesTheHoldOff() {
+  void invalidationRetriedAfterAnOutage_startsTheHoldOffPeriodInWhichLoadsAreNotStored() {
     start(builder -> builder.holdOff(ofSeconds(5)));
     down();
     fails(Change.INVALIDATE.apply(a));
@@ -305,7 +305,7 @@ final class ReplayTest {
   }
 
   @Test
-  void laterWrites_areNotUndoneByAReplay() {
+  void laterWrites_areNotUndoneByARetriedInvalidation() {
     start(builder -> builder);
     down();
     fails(a.cache.invalidateAllAsync(List.of("k", "other")));
@@ -319,7 +319,7 @@ final class ReplayTest {
   }
 
   @Test
-  void failureDuringAReplay_staysQueued() {
+  void invalidationThatFailsDuringARetry_staysQueued() {
     start(builder -> builder);
     down();
     fails(Change.INVALIDATE.apply(a));
@@ -337,7 +337,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @EnumSource
-  void interruptedCall_isStillReplayed(Change change) {
+  void interruptedInvalidation_isStillRetried(Change change) {
     startTagged(builder -> builder);
     network(request -> RequestFate.LOST_REQUEST);
     Thread.currentThread().interrupt();
@@ -369,7 +369,7 @@ final class ReplayTest {
   }
 
   @Test
-  void invalidationBeforeTheFirstConnect_isReplayed() {
+  void invalidationBeforeTheFirstConnect_isSentOnceConnected() {
     List<FillStore> stores = new ArrayList<>();
     fleet.storeWrapper =
         store -> {
@@ -397,7 +397,7 @@ final class ReplayTest {
   }
 
   @Test
-  void replay_isPaced() {
+  void queuedInvalidations_areRetriedInLimitedBatches() {
     start(builder -> builder);
     down();
     fails(a.cache.invalidateAllAsync(keys("k", 200)));
@@ -414,7 +414,7 @@ final class ReplayTest {
   }
 
   @Test
-  void deadShard_doesNotDelayOthers() {
+  void deadShard_doesNotDelayRetriesOnOtherShards() {
     separateShardFor("bad");
     start(builder -> builder);
     down();
@@ -427,7 +427,7 @@ final class ReplayTest {
   }
 
   @Test
-  void queuedTag_delaysNoRead_whileTheShardOfItsLogIsSilent() {
+  void queuedTagInvalidation_onAnUnresponsiveShard_delaysNoRead() {
     separateShardFor("pdk:all:");
     startTagged(builder -> builder);
     network(
@@ -442,7 +442,7 @@ final class ReplayTest {
   }
 
   @Test
-  void refusedKeys_doNotBlockTheirShard() {
+  void keysWhoseRetriesKeepFailing_doNotBlockOtherKeysOnTheirShard() {
     start(builder -> builder);
     down();
     fails(a.cache.invalidateAllAsync(keys("bad", 100)));
@@ -453,7 +453,7 @@ final class ReplayTest {
   }
 
   @Test
-  void overflowWithTags_clearsTheCacheEverywhere() {
+  void retryQueueOverflow_withTags_clearsTheCacheInAllProcesses() {
     startTagged(builder -> builder.maxQueuedInvalidations(2).returnWhenQueued(true));
     refuse(ReplayTest::isChange);
     await(a.cache.invalidateAllAsync(List.of("k", "second")));
@@ -469,7 +469,7 @@ final class ReplayTest {
   }
 
   @Test
-  void overflowWithTags_removesWhatWasLoadedInTheHoldOff() {
+  void retryQueueOverflow_withTags_removesValuesLoadedDuringTheHoldOff() {
     startTagged(builder -> builder.maxQueuedInvalidations(1).holdOff(ofSeconds(5)));
     down();
     fails(a.cache.invalidateAllAsync(List.of("k", "second")));
@@ -483,7 +483,7 @@ final class ReplayTest {
 
   @Test
   @Tag("ci")
-  void changeRejectedAsOverload_isReplayed() {
+  void invalidationRejectedForTooManyCalls_isRetried() {
     start(builder -> builder);
     network(request -> isBad(request) ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     for (int i = 0; i < 250_000; i++) {
@@ -497,7 +497,7 @@ final class ReplayTest {
   @ParameterizedTest
   @EnumSource(names = {"INVALIDATE", "INVALIDATE_ALL", "EXPIRE", "PUT"})
   @Tag("ci")
-  void changeRejectedAsOverload_isNotUndoneByAnEarlierPut(Change change) {
+  void invalidationRejectedForTooManyCalls_isNotUndoneByAnEarlierPut(Change change) {
     start(builder -> builder);
     network(
         request ->
@@ -516,7 +516,7 @@ final class ReplayTest {
   }
 
   @Test
-  void overflowWithoutTags_reloadsOnlyDroppedKeys_once() {
+  void retryQueueOverflow_withoutTags_reloadsAKeyWhoseInvalidationWasDroppedAndKeepsOthers() {
     start(
         builder ->
             builder
@@ -541,7 +541,7 @@ final class ReplayTest {
   }
 
   @Test
-  void overflowWithoutTags_serverClockRunsAlmostOnePercentSlow_oldValueStaysAMiss() {
+  void retryQueueOverflow_withASlowServerClock_oldValueStaysAMiss() {
     start(builder -> builder.maxQueuedInvalidations(1).returnWhenQueued(true));
     down();
     a.invalidate("first");
@@ -555,7 +555,7 @@ final class ReplayTest {
   }
 
   @Test
-  void overflowOfAdoptedValues_invalidatesEachKeyOnce() {
+  void retryQueueOverflow_inAnAdoptedCache_deletesTheOldValueButNotALaterOne() {
     fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
     Cache<String, byte[]> cache =
         fleet.node("a").paddock.cache("adopted", Codecs.bytes()).maxQueuedInvalidations(1).build();
@@ -575,7 +575,7 @@ final class ReplayTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_100, 1_800})
-  void close_replays_alsoIfAWriteOrReplayWasLost(int outageMillis) {
+  void close_resendsInvalidationsWhoseRequestsWereLost(int outageMillis) {
     start(builder -> builder);
     network(request -> RequestFate.LOST_REQUEST);
     var unused = Change.INVALIDATE.apply(a);
@@ -586,7 +586,7 @@ final class ReplayTest {
   }
 
   @Test
-  void closeDuringAnOutage_isBoundedAndLogsTheLoss() {
+  void close_duringAnOutage_returnsInTimeAndLogsTheLostInvalidations() {
     startTagged(builder -> builder);
     network(request -> RequestFate.LOST_REQUEST);
     fails(a.cache.invalidateAllAsync(keys("secret", 400)));

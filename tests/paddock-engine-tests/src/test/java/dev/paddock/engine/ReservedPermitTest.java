@@ -62,7 +62,7 @@ final class ReservedPermitTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void lastPermit_goesOnlyToACallerWithAConnection(boolean fleetWide) {
+  void lastPermit_goesOnlyToACallerHoldingADbConnection(boolean fleetWide) {
     AdoptedNode a = limitedToThree(fleetWide);
     List<Claim> stuck = claims(a, 4, Claimant.UNKNOWN);
     List<Claim> connected = claims(a, 3, CONNECTED);
@@ -76,13 +76,13 @@ final class ReservedPermitTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callersWithConnections_mayUseEveryPermit(boolean fleetWide) {
+  void callersHoldingDbConnections_mayUseEveryPermit(boolean fleetWide) {
     assertThat(granted(claims(limitedToThree(fleetWide), 5, CONNECTED))).isEqualTo(3);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callerWithAConnection_runsTheQueuedLoadThatItJoins(boolean fleetWide) {
+  void callerHoldingADbConnection_runsTheQueuedLoadThatItJoins(boolean fleetWide) {
     AdoptedNode a = limitedToThree(fleetWide);
     claims(a, 2, Claimant.UNKNOWN);
     Claim first = claim(a, "k", Claimant.UNKNOWN);
@@ -91,7 +91,7 @@ final class ReservedPermitTest {
   }
 
   @Test
-  void asynchronousCaller_cannotLendItsConnection() {
+  void asyncCallerHoldingADbConnection_doesNotGetTheReservedPermit() {
     AdoptedNode a = node("a", 2);
     claims(a, 1, Claimant.UNKNOWN);
     Claim claim = a.coordinator.claim(bytes("k"), false, null, CONNECTED);
@@ -100,7 +100,7 @@ final class ReservedPermitTest {
   }
 
   @Test
-  void callersWithConnections_goFirst_butStarveNobody() {
+  void callersHoldingDbConnections_goFirst_butStarveNobody() {
     AdoptedNode a = node("a", 2);
     Grant running = a.granted(claims(a, 2, CONNECTED).get(0));
     List<Claim> waiting = new ArrayList<>(claims(a, 1, Claimant.UNKNOWN));
@@ -133,7 +133,7 @@ final class ReservedPermitTest {
   }
 
   @Test
-  void processThatReservesNothing_leavesTheReservedPermitAlone() {
+  void permitReservedForDbConnectionHolders_isNotTakenByAProcessThatReservesNone() {
     AdoptedNode a = node("a", 3);
     List<Claim> connected = claims(a, 3, CONNECTED);
     a.fill(a.granted(connected.get(0)), "v");
@@ -146,7 +146,7 @@ final class ReservedPermitTest {
   }
 
   @Test
-  void reservedPermit_isTriedBeforeAFullQueueRejects() {
+  void callerHoldingADbConnection_whenTheQueueIsFull_stillGetsTheReservedPermit() {
     AdoptedNode a = node("a", builder -> builder.loadLimit("db", 2).maxQueuedLoads(0));
     claims(a, 1, Claimant.UNKNOWN);
     List<Claim> connected = claims(a, 2, CONNECTED);
@@ -156,7 +156,8 @@ final class ReservedPermitTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 6})
-  void withoutRedis_theReservedPermitComesOutOfTheShare(int permits) {
+  void redisDown_loadsIncludingTheReservedPermit_stayWithinThePerProcessShareOfTheLimit(
+      int permits) {
     AdoptedNode a = node("a", permits);
     node("b", permits);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
@@ -168,7 +169,7 @@ final class ReservedPermitTest {
   }
 
   @Test
-  void limitOfOne_reservesNothing_andNothingIsLeft() {
+  void limitOfOneOrTwoPermits_loadsCompleteAndLeakNothing() {
     AdoptedNode a = node("a", 1);
     AdoptedNode b = node("b", builder -> builder.loadLimit("other", 2));
     a.fill(a.grant("k"), "v");

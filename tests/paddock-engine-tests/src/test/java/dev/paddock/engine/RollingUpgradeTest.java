@@ -60,7 +60,7 @@ final class RollingUpgradeTest {
   }
 
   @Test
-  void twoSchemaVersions_takeEachOthersValuesForMisses_andNeverMisreadThem() {
+  void twoSchemaVersions_treatEachOthersValuesAsMisses() {
     Node older = fleet.node("a");
     Node newer = fleet.node("b");
     Cache<String, String> v1 = cache(older, 1);
@@ -76,7 +76,7 @@ final class RollingUpgradeTest {
   }
 
   @Test
-  void twoSchemaVersions_inOneHerd_loadOnceEach_andAllGetTheirAnswer() {
+  void twoSchemaVersions_concurrentMisses_loadOncePerVersion() {
     Node older = fleet.node("a");
     Node newer = fleet.node("b");
     Cache<String, String> v1 = cache(older, 1);
@@ -111,7 +111,7 @@ final class RollingUpgradeTest {
   }
 
   @Test
-  void valueWithFieldsOfALaterVersion_isReadByThisOne() {
+  void valueWithHeaderFieldsOfALaterVersion_isStillReadable() {
     Node node = fleet.node("a", Fleet::usual);
     node.put("k", "x");
     String stored = new String((byte[]) requireNonNull(fleet.redis.command("GET", "c:k")), UTF_8);

@@ -63,7 +63,7 @@ final class ShutdownTest {
 
   @Test
   @Tag("ci")
-  void requests_drainAfterLeasesWereReleased() throws Exception {
+  void jvmShutdown_inFlightAndNewRequestsStillComplete() throws Exception {
     Process child =
         new ProcessBuilder(
                 System.getProperty("java.home") + "/bin/java",

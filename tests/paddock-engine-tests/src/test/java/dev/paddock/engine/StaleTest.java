@@ -30,7 +30,7 @@ final class StaleTest {
   }
 
   @Test
-  void staleValue_isServedAtOnceWhileOneLoadInTheFleetRefreshes() {
+  void staleValue_isServedImmediatelyWhileOneProcessRefreshes() {
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       nodes.add(fleet.node("n" + i, StaleTest::stale));
@@ -82,7 +82,7 @@ final class StaleTest {
   }
 
   @Test
-  void callerThatWantsFreshValues_waitsForTheRefreshOfAnother() {
+  void alwaysFreshCaller_waitsForARefreshInAnotherProcess() {
     Node a = fleet.node("a", StaleTest::stale);
     Node b = fleet.node("b", StaleTest::stale);
     a.put("k", "old");
@@ -120,7 +120,7 @@ final class StaleTest {
   }
 
   @Test
-  void expectedMiss_onAStaleValue_servesItAndRefreshesBehind() {
+  void expectMiss_onAStaleValue_servesItAndRefreshesInTheBackground() {
     Node node = fleet.node("a", StaleTest::stale);
     node.put("k", "old");
     fleet.advance(Duration.ofSeconds(11));
@@ -135,7 +135,7 @@ final class StaleTest {
   }
 
   @Test
-  void expiredByHand_isStaleFromThenOn() {
+  void expire_makesTheValueStale_andTheNextReadRefreshesIt() {
     Node node = fleet.node("a", StaleTest::stale);
     node.put("k", "old");
     node.expire("k");
@@ -148,7 +148,7 @@ final class StaleTest {
   }
 
   @Test
-  void expiredByHand_withoutAStaleWindow_isLoadedAnew() {
+  void expire_withoutAStaleWindow_nextReadReloads() {
     Node node = fleet.node("a", Fleet::usual);
     node.put("k", "old");
     node.expire("k");

@@ -37,7 +37,7 @@ final class StateTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 
   @Test
-  void state_tellsOfLoadsLeasesAndTheEnd() {
+  void state_reportsLoadsHeldLeasesAndClosing() {
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       Paddock paddock = memory.paddock();
       Cache<String, String> cache =
@@ -79,7 +79,7 @@ final class StateTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void asynchronousLoad_isOverdueUntilItEndsOrIsForgotten(boolean ends) {
+  void asyncLoadPastMaxLoadTime_isReportedOverdueUntilItEndsOrIsDropped(boolean ends) {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(1)) {
       Paddock paddock = memory.paddock();
       VirtualEnvironment time = memory.environment();
@@ -112,7 +112,7 @@ final class StateTest {
   }
 
   @Test
-  void storeThatDoesNotAnswer_isCountedAsSilentUntilItDoes() {
+  void unresponsiveRedis_stateReportsOneShardWithAnOpenCircuitBreakerUntilItResponds() {
     Fleet fleet = new Fleet();
     Fleet.Node node = fleet.node("a");
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
@@ -128,7 +128,7 @@ final class StateTest {
   }
 
   @Test
-  void storeThatFailsAtOnce_opensNoBreakerAndIsToldAllTheSame() {
+  void immediateRedisFailure_isReportedWithoutOpeningTheCircuitBreaker() {
     Fleet fleet = new Fleet();
     Fleet.Node node = fleet.node("a");
     assertThat(node.paddock.state().sinceStoreFailure()).isNull();
@@ -141,7 +141,7 @@ final class StateTest {
   }
 
   @Test
-  void startWithoutStore_loadsAloneUntilTheStoreIsThere() {
+  void startWithoutStore_loadsLocallyUntilRedisIsReachable() {
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       AtomicBoolean there = new AtomicBoolean();
       AtomicInteger tries = new AtomicInteger();
@@ -189,7 +189,7 @@ final class StateTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void backgroundStore_isNotAwaitedAtTheStart_andItsFirstCommandsWaitForIt(boolean opens) {
+  void lazyStore_doesNotDelayStartup_andFirstCommandsWaitForTheConnection(boolean opens) {
     CompletableFuture<Boolean> reachable = new CompletableFuture<>();
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       LazyStoreFactory slow =
@@ -226,7 +226,7 @@ final class StateTest {
   }
 
   @Test
-  void lockWithoutStore_failsCallsAndTriesAgainUntilItIsClosed() {
+  void lock_redisUnreachable_failsCallsAndKeepsReconnectingUntilClosed() {
     VirtualEnvironment time = new VirtualEnvironment(1);
     AtomicInteger tries = new AtomicInteger();
     LeaseLock lock =
@@ -255,7 +255,7 @@ final class StateTest {
   }
 
   @Test
-  void startWithoutStore_canBeClosedBeforeTheStoreIsThere() {
+  void startWithoutStore_canBeClosedBeforeRedisIsReachable() {
     AtomicInteger tries = new AtomicInteger();
     Paddock paddock =
         Paddock.newBuilder()

@@ -40,7 +40,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatRefuses_costsTheProtectionOfTheFleetNotTheAnswer() {
+  void redisDown_callersStillGetAValueFromASharedLocalLoad() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     List<Answer> answers = a.getMany("k", 50);
@@ -55,7 +55,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatHangs_costsOneTimeoutNotTwo() {
+  void unresponsiveRedis_delaysACallByOnlyOneTimeout() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     Answer answer = a.get("k");
@@ -68,7 +68,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void putThatFails_saysWhetherItMayHaveHappened() {
+  void failedPut_mayHaveHappenedIsTrueOnlyIfTheRequestWasSent() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     var unsent = a.watch("k", a.cache.putAsync("k", "x").thenApply(nothing -> null));
@@ -85,7 +85,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatRefuses_callersThatComeDuringALongLoadShareIt() {
+  void redisDown_callersArrivingDuringALongLoadShareIt() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     fleet.source.takes = Duration.ofSeconds(3);
@@ -100,7 +100,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatRefuses_callersAfterAnInvalidationDoNotShareTheLoadBeforeIt() {
+  void redisDown_callersAfterAnInvalidationDoNotShareTheEarlierLoad() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     Answer early = a.get("k");
@@ -116,7 +116,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatHangs_costsThoseWhoQueueBehindTheFirstNoMore() {
+  void unresponsiveRedis_concurrentCallersWaitForOnlyOneTimeout() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     List<Answer> answers = new ArrayList<>();
@@ -136,7 +136,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void callersDuringALoadWithoutTheStore_doNotAskItAgain() {
+  void callerJoiningALoadAfterARedisTimeout_doesNotWaitForRedisAgain() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(
         request ->
@@ -152,7 +152,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatFails_isToldToLookupButNotToGetIfPresent() {
+  void redisDown_lookupThrowsButGetIfPresentReturnsNull() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     var lookup = a.cache.lookupAsync("k");
@@ -163,7 +163,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void acquireWithALostReply_doesNotBlockTheKeyForALease() {
+  void leaseAcquireWithALostReply_doesNotBlockTheKeyUntilTheLeaseExpires() {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(30)));
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(30)));
     AtomicBoolean lost = new AtomicBoolean();
@@ -185,7 +185,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void acquireAnsweredTooLate_isReleasedThoughTheFirstReleasesWereLost() {
+  void leaseAcquiredAfterItsRequestTimedOut_isReleasedEvenIfTwoReleaseRequestsAreLost() {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(30)));
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(30)));
     AtomicInteger releases = new AtomicInteger();
@@ -214,7 +214,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void acquireThatLingeredPastItsDeadline_takesNoLease() {
+  void leaseRequestArrivingAfterItsDeadline_takesNoLease() {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(30)));
     fleet.countFromHere();
     // The reply is still on its way at the end, because the client would release a late grant.
@@ -232,7 +232,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void fillWithALostReply_isSentAgainAndKnownForAReplay() {
+  void writeOfALoadedValue_replyLost_isResentAndReportedAsStored() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     AtomicInteger fills = new AtomicInteger();
@@ -252,7 +252,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void fillThatNeverArrives_releasesTheLease() {
+  void writeOfALoadedValue_neverArrives_leaseIsReleased() {
     Node a =
         fleet.node(
             "a", b -> b.timeToLive(Duration.ofSeconds(10)).leaseTime(Duration.ofSeconds(60)));
@@ -270,7 +270,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void callerDuringALoadWhoseFillIsInDoubt_readsAgain() {
+  void callerAfterARemoteInvalidation_whenTheOlderLoadsWriteBreaksOff_getsTheNewValue() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.countFromHere();
@@ -291,7 +291,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void fullStore_readsGoOnAndNothingIsStored() {
+  void redisOutOfMemory_readsSucceedAndNothingIsStored() {
     Node a = fleet.node("a", Fleet::usual);
     a.put("there", "x");
     fleet.redis.setOutOfMemory(true);
@@ -304,7 +304,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void storeThatFillsUpDuringALoad_refusesTheFillAndTheLeaseIsReleased() {
+  void redisRunsOutOfMemoryDuringALoad_valueIsNotStoredAndLeaseIsReleased() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     Answer first = a.get("k");
@@ -322,7 +322,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void readOnlyStore_isNoMissAndEachProcessLoadsForItself() {
+  void redisReadOnly_callersStillGetAValueFromASharedLocalLoad() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.setReadOnly(true);
     List<Answer> answers = a.getMany("k", 20);
@@ -332,7 +332,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void scriptFlush_isHealedByTheNextCall() {
+  void scriptFlush_nextCallReloadsTheScripts() {
     Node a = fleet.node("a", Fleet::usual);
     a.get("k");
     fleet.advance(Duration.ofMillis(100));
@@ -345,7 +345,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void foreignBytes_areAMissAndReplaced() {
+  void valueInAnUnknownFormat_isAMissAndIsReplaced() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.redis.command("SET", "c:k", "\u0000not ours");
     assertThat(a.lookup("k").state()).isEqualTo(Lookup.State.MISSING);
@@ -367,7 +367,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void payloadThatTheCodecRefuses_isReplacedNotLoopedOver() {
+  void undecodablePayload_isReplacedByOneLoad() {
     Node a = fleet.node("a", Fleet::usual);
     Cache<String, byte[]> raw =
         a.paddock.cache("raw", Codecs.bytes()).timeToLive(Duration.ofMinutes(5)).build();
@@ -396,7 +396,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void valueOfAnotherSchemaVersion_isAMissForBothAndNobodyLoops() {
+  void valueOfAnotherSchemaVersion_isAMissForBothVersions_withoutAReloadLoop() {
     Node a = fleet.node("a", Fleet::usual);
     Cache<String, String> one = a.paddock.cache("v", versioned(1)).build();
     Node b = fleet.node("b", Fleet::usual);
@@ -452,7 +452,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void compressedValue_comesBackAndABombIsRefused() {
+  void compressedValue_roundTrips_andADecompressionBombIsRejected() {
     Node a = fleet.node("a", Fleet::usual);
     Cache<String, String> packed =
         a.paddock.cache("p", Codecs.string()).compressAbove(100).maxValueBytes(100_000).build();
@@ -477,7 +477,7 @@ final class StoreFaultTest {
   }
 
   @Test
-  void serverThatWentBackInTime_doesNotLetAnOlderLoadReplaceANewerOne() {
+  void redisRestoredFromAnOldSnapshot_olderLoadCannotReplaceANewerValue() {
     Node a = fleet.node("a", b -> Fleet.usual(b).renewal(false));
     Node b = fleet.node("b", s -> Fleet.usual(s).renewal(false));
     fleet.source.takes = Duration.ofSeconds(3);

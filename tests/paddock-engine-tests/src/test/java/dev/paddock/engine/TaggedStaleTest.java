@@ -39,7 +39,7 @@ final class TaggedStaleTest {
   }
 
   @Test
-  void subscriptionConfirmedDuringARead_doesNotMakeItWaitForTheRefresh() {
+  void pubSubResubscriptionDuringARead_callerStillGetsTheStaleValueWithoutWaiting() {
     fleet.storeWrapper = this::resubscribingAtClockReads;
     Node a = node("a", builder -> builder.serveStaleFor(KEPT).refreshOnCaller(true));
     makeStale(a);
@@ -55,7 +55,7 @@ final class TaggedStaleTest {
   }
 
   @Test
-  void slowLeaseRequest_doesNotMakeItsCallerWaitForAnotherProcess() {
+  void leaseRequestSlowerThanTagLag_whileAnotherProcessRefreshes_stillReturnsTheStaleValue() {
     Node a = node("a", builder -> builder.serveStaleFor(KEPT).refreshOnCaller(true));
     Node b = node("b", builder -> builder.serveStaleFor(KEPT).refreshOnCaller(true));
     makeStale(a);
@@ -77,7 +77,7 @@ final class TaggedStaleTest {
   }
 
   @Test
-  void loadThatFailsAfterTheLag_fallsBackOnTheStaleValue() {
+  void loadThatFailsAfterTagLagHasPassed_fallsBackToTheStaleValue() {
     Node a = node("a", builder -> builder.failSafeFor(KEPT));
     makeStale(a);
     fleet.source.failure = new IllegalStateException("source");

@@ -67,7 +67,7 @@ final class TagsTest {
   }
 
   @Test
-  void invalidatedTag_outdatesItsValuesHereAtOnce_andNoOthers() {
+  void invalidateTag_immediatelyInvalidatesOnlyValuesWithThatTagLocally() {
     Node a = lagged("a");
     tagLoads("red");
     settled(a.get("r"));
@@ -90,7 +90,7 @@ final class TagsTest {
   }
 
   @Test
-  void anyOfSeveralTags_outdatesAValue() {
+  void invalidateTag_anyOneOfAValuesTags_invalidatesTheValue() {
     Node a = lagged("a");
     tagLoads("blue", "dark");
     settled(a.get("b"));
@@ -101,7 +101,7 @@ final class TagsTest {
   }
 
   @Test
-  void otherProcess_seesItAfterTheLagAtMost_evenIfMessagesAreLost() {
+  void invalidateTag_notificationLost_otherProcessSeesItWithinTagLag() {
     Node a = lagged("a");
     Node b = lagged("b");
     tagLoads("red");
@@ -118,7 +118,7 @@ final class TagsTest {
   }
 
   @Test
-  void otherProcess_thatIsTold_seesItBefore() {
+  void invalidateTag_notificationDelivered_otherProcessSeesItBeforeTagLag() {
     Node a = lagged("a");
     Node b = lagged("b");
     tagLoads("red");
@@ -132,7 +132,7 @@ final class TagsTest {
   }
 
   @Test
-  void strict_seesItAtOnceEverywhere() {
+  void invalidateTag_withZeroTagLag_isSeenImmediatelyByAllProcesses() {
     Node a = strict("a");
     Node b = strict("b");
     tagLoads("red");
@@ -146,7 +146,7 @@ final class TagsTest {
   }
 
   @Test
-  void loadInFlight_isStoredButOutdated_andSharedOnlyByThoseBefore() {
+  void invalidateTag_duringALoad_earlierCallersGetItsResultAndLaterCallersReload() {
     Node a = strict("a");
     Node b = strict("b");
     tagLoads("red");
@@ -165,7 +165,7 @@ final class TagsTest {
   }
 
   @Test
-  void lateCallers_withALag_shareALoadThatNothingIsKnownAgainst() {
+  void callerArrivingMidLoad_withTagLagAndNoKnownInvalidation_sharesThatLoad() {
     Node a = lagged("a");
     tagLoads("red");
     settled(a.get("other"));
@@ -180,7 +180,7 @@ final class TagsTest {
   }
 
   @Test
-  void lateCallers_afterAnInvalidationHere_neverShareTheLoadBegunBefore() {
+  void lateCallers_afterALocalTagInvalidation_doNotShareTheEarlierLoad() {
     Node a = lagged("a");
     tagLoads("red");
     a.get("k");
@@ -194,7 +194,7 @@ final class TagsTest {
   }
 
   @Test
-  void clear_outdatesAllValues_tagsOrNot_andDeletesNone() {
+  void clear_invalidatesTaggedAndUntaggedValues_withoutDeletingKeys() {
     Node a = lagged("a");
     settled(a.get("plain"));
     a.put("put", "x");
@@ -215,7 +215,7 @@ final class TagsTest {
   }
 
   @Test
-  void valueLoadedByWhoKnowsOfTheBarrier_isGoodDespiteTheSkew() {
+  void valueLoadedRightAfterALocalTagInvalidation_isAHitEvenWithinTheClockSkewMargin() {
     Node a = node("a", builder -> builder.tagLag(LAG).tagSkew(Duration.ofSeconds(5)));
     tagLoads("red");
     settled(a.get("k"));
@@ -227,7 +227,7 @@ final class TagsTest {
   }
 
   @Test
-  void barriersRaisedInTheSameMillisecond_eachOutdateWhatCameBetween() {
+  void invalidationsInTheSameMillisecond_eachInvalidateValuesStoredBefore() {
     for (Node a : List.of(strict("strict"), lagged("lagged"))) {
       fleet.source.takes = Duration.ZERO;
       tagLoads("red", "hot");
@@ -248,7 +248,7 @@ final class TagsTest {
   }
 
   @Test
-  void hit_withALag_isOneCommandButForTwoReadsOfBarriersInEachLag() {
+  void hit_costsOneCommand_plusAtMostTwoTagChecksPerTagLag() {
     Node a = lagged("a");
     tagLoads("red");
     settled(a.get("k"));
@@ -266,7 +266,7 @@ final class TagsTest {
   }
 
   @Test
-  void hit_withALag_waitsForNoBarrierWhileTheCacheIsInUse() {
+  void hit_onABusyCacheWithTagLag_doesNotWaitForTagChecks() {
     Node a = lagged("a");
     tagLoads("red");
     settled(a.get("k"));
@@ -286,7 +286,7 @@ final class TagsTest {
   }
 
   @Test
-  void staleValue_thatIsOutdated_isNotServed() {
+  void staleValue_whoseTagWasInvalidated_isNotServed() {
     Node a = node("a", builder -> builder.tagLag(LAG).serveStaleFor(Duration.ofMinutes(1)));
     tagLoads("red");
     settled(a.get("k"));
@@ -300,7 +300,7 @@ final class TagsTest {
   }
 
   @Test
-  void failedLoad_doesNotBringAnOutdatedValueBack() {
+  void failedLoad_doesNotFallBackToAValueWhoseTagWasInvalidated() {
     Node a = node("a", builder -> builder.tagLag(LAG).failSafeFor(Duration.ofMinutes(1)));
     tagLoads("red");
     settled(a.get("k"));
@@ -327,7 +327,7 @@ final class TagsTest {
   }
 
   @Test
-  void unchangedValue_keepsTheTagsItHad() {
+  void loaderReportsNotModified_valueIsStillInvalidatedByItsOriginalTag() {
     Node a = node("a", builder -> builder.tagLag(LAG).serveStaleFor(Duration.ofMinutes(1)));
     tagLoads("red");
     settled(a.get("k"));
@@ -353,7 +353,7 @@ final class TagsTest {
   }
 
   @Test
-  void negativeEntry_isOutdatedToo() {
+  void invalidateTag_alsoInvalidatesNegativeEntries() {
     Node a = lagged("a");
     fleet.source.onLoad =
         context -> {
@@ -369,7 +369,7 @@ final class TagsTest {
   }
 
   @Test
-  void barrierThatCannotBeRead_isNoHitAndNoError() {
+  void tagCheckTimesOut_getReloadsAndLookupThrows() {
     Node a = strict("a");
     tagLoads("red");
     settled(a.get("k"));
@@ -390,7 +390,7 @@ final class TagsTest {
   }
 
   @Test
-  void foreignValueInABarriersPlace_outdatesAndIsReplaced() {
+  void corruptTagInvalidationRecord_invalidatesValuesAndIsReplaced() {
     Node a = lagged("a");
     Node b = lagged("b");
     tagLoads("red");
@@ -429,7 +429,7 @@ final class TagsTest {
   }
 
   @Test
-  void raise_thatFails_saysSo() {
+  void invalidateTag_timesOut_throwsAndAdvisesARetry() {
     Node a = lagged("a");
     fleet.redis.setInterceptor(
         request ->
@@ -450,7 +450,7 @@ final class TagsTest {
   }
 
   @Test
-  void withoutTagLag_tagsAreRefusedWithWhatToDo() {
+  void tagOperations_withoutTagLagConfigured_throwNamingTheOption() {
     Node a = node("a", builder -> builder);
     assertThatIllegalStateException()
         .isThrownBy(() -> a.cache.invalidateTagAsync("red"))
@@ -476,7 +476,7 @@ final class TagsTest {
   }
 
   @Test
-  void tagOutOfRange_isRefused() {
+  void emptyTooLongOrMalformedTag_orMoreThan16Tags_throwsIllegalArgumentException() {
     Node a = lagged("a");
     for (String tag : List.of("", "x".repeat(256), "\ud800")) {
       assertThatIllegalArgumentException().isThrownBy(() -> a.cache.invalidateTagAsync(tag));

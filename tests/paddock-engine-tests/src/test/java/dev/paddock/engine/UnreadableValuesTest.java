@@ -33,7 +33,8 @@ final class UnreadableValuesTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @CsvSource({"1,false", "1,true", "3,false", "3,true"})
-  void valueThatIsNeverReadable_makesOnlyTheFirstCallersWait(int processes, boolean varies) {
+  void loadedValueIsAlwaysUnreadable_laterCallersLoadWithoutWaitingForEachOther(
+      int processes, boolean varies) {
     start(processes);
     source = load -> UNREADABLE + (varies ? load : "");
     fleet.redis.command("SET", "k", UNREADABLE);
@@ -44,7 +45,7 @@ final class UnreadableValuesTest extends ClaimLoopFixture {
   }
 
   @Test
-  void oldValue_afterEachDeployment_isReplacedByOneLoad() {
+  void valueUnreadableAfterEachDeployment_isReplacedByOneLoad() {
     start(3);
     for (int deployment = 1; deployment <= 2; deployment++) {
       fleet.redis.command("SET", "k", UNREADABLE);

@@ -41,7 +41,7 @@ final class UnseenDeleteNoteTest {
   }
 
   @Test
-  void unseenDeletes_ofOneCache_areLoggedOnce_onOneLineWithoutTheKey() {
+  void externalDeletes_inOneCache_areLoggedOnceWithoutTheKey() {
     app.fill(app.grant("never deleted"), "value");
     assertThat(log).isEmpty();
     assertThat(app.coordinator.unseenDeleteMessage()).isNull();
@@ -59,7 +59,7 @@ final class UnseenDeleteNoteTest {
   }
 
   @Test
-  void unseenDeletes_ofTwoCaches_areLoggedForEach() {
+  void externalDeletes_inTwoCaches_areLoggedOncePerCache() {
     loadAfterDelete(app, "1");
     loadAfterDelete(app.withCache("other", builder -> builder), "2");
 
@@ -70,7 +70,7 @@ final class UnseenDeleteNoteTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ALWAYS", "NEVER"})
-  void unseenDelete_withAnExplicitSetting_isNotLogged(ConfirmLoads setting) {
+  void externalDelete_withConfirmLoadsSetExplicitly_isNotLogged(ConfirmLoads setting) {
     AdoptedNode decided = new AdoptedNode(fleet, "b", setting);
 
     loadAfterDelete(decided, "1");

@@ -124,7 +124,8 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callersAfterASecondDelete_shareOneConfirmingLoad(boolean sameProcess) {
+  void externalDeleteDuringALoad_waitersShareOneReloadInsteadOfGettingTheOldValue(
+      boolean sameProcess) {
     AdoptedNode other = sameProcess ? a : b;
     Grant first = loadAfterDelete();
     delete();
@@ -142,7 +143,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void callerWhoseClaimArrivesAfterTheFill_confirmsIt() {
+  void callerRightAfterTheFirstLoadSinceAnExternalDelete_loadsAgainAndReplacesTheValue() {
     fill(loadAfterDelete(), "old");
 
     fill(b.grant("k"), "new");
@@ -152,7 +153,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void loadAfterADelete_withoutWaiters_isTheOnlyOneAndKeepsTheKeyCovered() {
+  void loadAfterExternalDelete_withoutWaiters_runsOnce_andNextDeleteIsDetected() {
     fill(loadAfterDelete(), "second");
     fleet.advance(TTL.dividedBy(2));
     assertThat(confirmingLoads()).isZero();
@@ -164,7 +165,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void herd_afterAColdStartAnExpiryOrAnEviction_loadsOnce() {
+  void concurrentMisses_afterAColdStartExpiryOrEviction_loadOnce() {
     assertThat(loadsOfAHerd()).as("cold start").isOne();
 
     fleet.advance(Duration.ofMillis(fleet.redis.state(StoreKey.of("k")).ttlMillis() + 1));
@@ -177,7 +178,7 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void herd_anHourAfterADelete_loadsOnce(boolean confirmed) {
+  void concurrentMisses_anHourAfterAnExternalDelete_loadOnce(boolean confirmed) {
     fill(loadAfterDelete(), "second");
     if (confirmed) {
       fill(b.grant("k"), "third");
@@ -189,7 +190,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void deleteDuringTheConfirmingLoad_refusesItsValue() {
+  void externalDelete_duringTheSecondLoadAfterAnEarlierDelete_thatLoadIsNotStored() {
     fill(loadAfterDelete(), "old");
     Grant confirming = b.grant("k");
     delete();
@@ -201,7 +202,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void deleteDuringTheConfirmingLoad_ofAValueWithoutTtl_refusesItsValue() {
+  void externalDelete_duringTheSecondLoadAfterAnEarlierDelete_valueWithoutTtlIsNotStored() {
     fill(loadAfterDelete(), "old", null);
     Grant confirming = b.grant("k");
     delete();
@@ -210,7 +211,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void confirmingLoad_whoseValueHitsHaveKeptAlive_replacesIt() {
+  void secondLoadAfterAnExternalDelete_replacesTheFirstValueEvenIfItsTtlWasExtended() {
     fill(loadAfterDelete(), "old");
     Grant confirming = b.grant("k");
     fleet.redis.command("PEXPIRE", "k", 2 * TTL.toMillis());
@@ -222,7 +223,8 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void put_afterTheUnconfirmedFill_isNotReplaced(boolean duringTheConfirmingLoad) {
+  void put_afterTheFirstLoadSinceAnExternalDelete_isNotOverwrittenByTheSecondLoad(
+      boolean duringTheConfirmingLoad) {
     fill(loadAfterDelete(), "old");
     Grant confirming = duringTheConfirmingLoad ? b.grant("k") : null;
     fleet.redis.command("SET", "k", "put");
@@ -236,7 +238,7 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void putDuringALoad_keepsTheKeyCovered(boolean confirming) {
+  void putDuringALoad_thenAnExternalDelete_concurrentMissesStillLoadTwice(boolean confirming) {
     Grant load = loadAfterDelete();
     if (confirming) {
       fill(load, "old");
@@ -251,7 +253,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void confirmingLoadThatFails_isRetriedByAWaiter() {
+  void secondLoadAfterAnExternalDelete_fails_isRetriedByAWaiter() {
     fill(loadAfterDelete(), "old");
     Grant failing = b.grant("k");
     Claim waiter = waiter(a);
@@ -263,7 +265,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void confirmingLoadThatFailsWithoutWaiters_keepsTheKeyCovered() {
+  void failedSecondLoad_thenAnotherExternalDelete_concurrentMissesStillLoadTwice() {
     fill(loadAfterDelete(), "old");
     b.await(b.grant("k").fail(new IllegalStateException()));
     fleet.advance(MOMENT);
@@ -274,7 +276,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void loadAfterADeleteThatFails_leavesTheNextOneToBeConfirmed() {
+  void failedLoadAfterAnExternalDelete_nextConcurrentMissesStillLoadTwice() {
     a.await(loadAfterDelete().fail(new IllegalStateException()));
     fleet.advance(MOMENT);
 
@@ -282,7 +284,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void hedgeOfALoadAfterADelete_replacesItsLateValue() {
+  void hedgedLoad_afterAnExternalDelete_replacesTheSlowLoadsValue() {
     Grant slow = loadAfterDelete();
     delete();
     Grant hedge = b.granted(waiter(b));
@@ -299,7 +301,7 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @EnumSource(names = {"AUTO", "ALWAYS"})
-  void methodThatDeletesItsOwnKey_isConfirmedThreeTimesAtMost(ConfirmLoads setting) {
+  void methodThatDeletesItsOwnKeyOnEveryLoad_isNotReloadedEndlessly(ConfirmLoads setting) {
     use(setting);
     Claim next = a.claim("k");
     if (setting == ConfirmLoads.AUTO) {
@@ -321,7 +323,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void deleteAfterTheLastConfirmingLoad_startsNoNewRow() {
+  void concurrentMisses_afterThreeReloadsWereEachDeleted_loadOnceUntilALaterDelete() {
     fill(a.grant("k"), "first");
     for (int i = 0; i < 3; i++) {
       delete();
@@ -340,7 +342,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void keyThatIsDeletedAgainAndAgain_isConfirmedEachTime() {
+  void concurrentMisses_afterEachDeleteByAnotherClient_loadExactlyTwice() {
     loadsOfAHerd();
 
     for (int i = 0; i < 6; i++) {
@@ -350,7 +352,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void always_confirmsAColdKey_andLeavesKeysOnlyForSeconds() {
+  void confirmLoadsAlways_loadsAColdKeyTwice_andItsHelperKeysExpireInSeconds() {
     use(ConfirmLoads.ALWAYS);
 
     assertThat(loadsOfAHerd()).isEqualTo(2);
@@ -362,7 +364,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void never_loadsOnceAndLeavesNoKey_evenIfItFindsAReceipt() {
+  void confirmLoadsNever_afterAnExternalDelete_loadsOnceAndLeavesNoHelperKey() {
     loadsOfAHerd();
     use(ConfirmLoads.NEVER);
     delete();
@@ -373,7 +375,8 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @EnumSource(ConfirmLoads.class)
-  void signal_leavesNoReceiptAndAnswersItsWaiters(ConfirmLoads setting) {
+  void loadOfAnInternalWakeUpKey_writesNoDeleteDetectionKey_andAnswersItsWaiters(
+      ConfirmLoads setting) {
     use(setting);
     fill(a.grant(KeyRange.SIGNAL_PREFIX + "alone"), "");
     assertThat(ownKeys()).as("the signal").isOne();
@@ -386,7 +389,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void receipt_isOneByteAndExpiresBeforeItsValue() {
+  void deleteDetectionKey_isOneByteAndExpiresBeforeItsValue() {
     fill(a.grant("k"), "v");
     fill(a.grant("forever"), "v", null);
     fill(a.grant("brief"), "v", Duration.ofMillis(100));
@@ -404,7 +407,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void loadsWithoutWaiters_shareABudgetForEachTtl() {
+  void loadsWithoutWaiters_writeAtMost1000DeleteDetectionKeysPerTtl() {
     spendTheBudget();
     assertThat(ownKeys()).isEqualTo(1_000);
 
@@ -417,7 +420,7 @@ final class UnseenDeleteTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void loadWithAWaiter_leavesAReceiptBeyondTheBudget(boolean sameProcess) {
+  void loadWithAWaiter_writesADeleteDetectionKeyEvenBeyondTheCapOf1000(boolean sameProcess) {
     spendTheBudget();
     Grant grant = a.grant("k");
     waiter(sameProcess ? a : b);
@@ -428,7 +431,7 @@ final class UnseenDeleteTest {
   }
 
   @Test
-  void loadThatReplacesAValue_keepsItsReceiptBeyondTheBudget() {
+  void loadThatReplacesAValue_keepsItsDeleteDetectionKeyEvenBeyondTheCapOf1000() {
     fill(a.grant("k"), "rejected");
     spendTheBudget();
 

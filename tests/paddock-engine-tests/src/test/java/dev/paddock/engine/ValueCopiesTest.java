@@ -84,7 +84,7 @@ final class ValueCopiesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void waiters_getCopies_evenIfRedisIsFull(boolean full) {
+  void concurrentCallers_eachGetTheirOwnCopyOfTheValue_evenIfRedisIsOutOfMemory(boolean full) {
     fleet.redis.setOutOfMemory(full);
 
     assertThat(discountedPrices(builder.build())).containsExactly(90, 90, 90);
@@ -92,7 +92,7 @@ final class ValueCopiesTest {
   }
 
   @Test
-  void valueKeptForAnOutage_isCopied() {
+  void valueKeptLocallyDuringAnOutage_isCopiedForEachCaller() {
     Cache<String, byte[]> cache = builder.build();
     fleet.redis.setOutOfMemory(true);
     discountedPrices(cache);
@@ -102,7 +102,7 @@ final class ValueCopiesTest {
   }
 
   @Test
-  void skippedValue_isShared_andNeverEncoded() {
+  void loaderSkipsCaching_callersGetTheSameObject_andItIsNeverEncoded() {
     skips = true;
 
     assertThat(discountedPrices(builder.build())).containsExactlyInAnyOrder(90, 80, 70);
@@ -111,7 +111,7 @@ final class ValueCopiesTest {
   }
 
   @Test
-  void valueThatCannotBeCopied_isShared_andLoadedOnce() {
+  void valueThatCannotBeDecoded_isLoadedOnce_andCallersGetTheSameObject() {
     decodes = false;
 
     assertThat(discountedPrices(builder.build())).containsExactlyInAnyOrder(90, 80, 70);
@@ -119,7 +119,7 @@ final class ValueCopiesTest {
   }
 
   @Test
-  void copyValuesTrue_loadsAgainRatherThanShare() {
+  void copyValuesTrue_uncopyableValue_isLoadedAgainInsteadOfShared() {
     decodes = false;
 
     assertThat(discountedPrices(builder.copyValues(true).build())).containsExactly(90, 90, 90);

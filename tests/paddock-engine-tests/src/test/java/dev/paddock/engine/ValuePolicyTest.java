@@ -60,7 +60,7 @@ final class ValuePolicyTest {
   }
 
   @Test
-  void defaultMethods_followThePolicy() {
+  void defaultGetWith_treatsAValueOfTheWrongTypeAsAMiss_andStoresWithThePolicysTtl() {
     InMap aside = new InMap();
     aside.put("a", 7);
 
@@ -76,7 +76,7 @@ final class ValuePolicyTest {
   }
 
   @Test
-  void badPolicies_areRejected() {
+  void policyWithAPrimitiveTypeOrAZeroOrNullTtl_isRejected() {
     assertThatThrownBy(() -> ValuePolicy.of(long.class)).hasMessageContaining("use its wrapper");
     assertThatThrownBy(() -> TEXT.timeToLive(Duration.ZERO)).hasMessageContaining("at least 1 ms");
     assertThatThrownBy(() -> TEXT.timeToLiveFrom(value -> null).timeToLiveOf("v"))
@@ -115,7 +115,7 @@ final class ValuePolicyTest {
   }
 
   @Test
-  void deleteMatching_worksInMemory() {
+  void deleteMatching_onTheInMemoryStore_deletesOnlyKeysMatchingTheGlobPattern() {
     try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
       CacheAside<String, String> aside = fleet.paddock().cacheAside("a", Codecs.string()).build();
       List<String> keys = List.of("a1*", "b2*", "c3*", "a1x");

@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class WaitingRuleTest extends ClaimLoopFixture {
   @ParameterizedTest
   @CsvSource({"1, true", "8, true", "8, false"})
-  void unstoredResult_makesEveryWaiterRunItsOwnMethodAtOnce(int processes, boolean adaptive) {
+  void loadWhoseResultIsNotCached_makesAllWaitersRunTheirOwnLoadsConcurrently(
+      int processes, boolean adaptive) {
     start(processes, Duration.ZERO, adaptive);
     source = load -> null;
 
@@ -42,7 +43,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 8})
-  void oneFailure_isRetriedByOneWaiterInTheFleet(int processes) {
+  void oneFailure_isRetriedByOneWaiterAcrossAllProcesses(int processes) {
     start(processes);
     source = load -> load == 1 ? new IllegalStateException() : "value";
 
@@ -55,7 +56,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @CsvSource({"1, false", "8, false", "1, true"})
-  void secondFailure_makesEveryWaiterRunItsOwnMethod_andTheFirstValueIsStored(
+  void twoFailedLoads_makeEveryWaiterRunItsOwnLoad_andASuccessfulResultIsCached(
       int processes, boolean cancelled) {
     start(processes);
     source =
@@ -73,7 +74,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void loadThatBypassesTheHolder_isStored_unlessItsKeyIsEvicted() {
+  void loadThatSkipsWaitingForTheLeaseHolder_isStoredUnlessItsKeyIsEvicted() {
     start(1);
     for (boolean evicted : List.of(true, false)) {
       source = load -> null;
@@ -98,7 +99,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void coolDown_passesOnAFailure_butNoRefusal(boolean refusal) {
+  void failureBackoff_sharesAnExceptionWithWaiters_exceptASecurityException(boolean refusal) {
     start(1, ofSeconds(20), true);
     Throwable failure = new IllegalStateException(refusal ? new SecurityException() : null);
     source = load -> load == 1 ? failure : "value";
@@ -113,7 +114,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
-  void overloadedSource_getsOneLoadAtATime_untilOneEndsOtherwise(int processes) {
+  void overloadedSource_getsOneLoadAtATime_untilALoadDoesNotTimeOut(int processes) {
     start(processes);
     takes = ofMillis(500);
     source = load -> new IllegalStateException(new SQLTimeoutException());
@@ -141,7 +142,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void overloadedSource_passesNoFailureWithoutAConnectionToACallerWithOne() {
+  void overloadedSource_poolTimeoutIsNotSharedWithACallerHoldingAConnection() {
     start(1);
     source = load -> new SQLTransientConnectionException();
     traffic(ofSeconds(4));
@@ -182,7 +183,8 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @CsvSource({"1, true", "2, true", "2, false"})
-  void storedValue_answersTheCallersThatAreQueuedForAPermit(int processes, boolean fleetWide) {
+  void callersQueuedForAPermit_getTheValueOnceAnotherLoadStoresIt(
+      int processes, boolean fleetWide) {
     startLimited(processes, fleetWide);
     source = load -> new IllegalStateException();
     List<Request> calls = traffic(ofSeconds(5));
@@ -197,7 +199,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void queuedCaller_duringAnOverload_loadsIfItHoldsALock_andGetsNoTimeoutOfOtherArguments() {
+  void sourceTimesOut_queuedCallerHoldingALockLoads_andOneWithOtherArgumentsIsRejected() {
     startLimited(1, true);
     source = load -> new SQLTimeoutException();
     traffic(ofSeconds(2));
@@ -215,7 +217,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void overload_lapsesAfterTenLoadTimesWithoutACall() {
+  void sourceTimeouts_areForgottenAfterTenIdleLoadTimes_soCallersRunTheirOwnLoadsAgain() {
     start(1);
     source = load -> new IllegalStateException(new SQLTimeoutException());
     traffic(ofSeconds(4));
@@ -229,7 +231,8 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @CsvSource({"1,0", "2,0", "1,100", "2,100"})
-  void transactionThatHoldsPuts_waitsForALoad_butNotForItsCommit(int processes, int laterMillis) {
+  void transactionWithPendingPuts_waitsForAnotherLoad_butNotForItsCommit(
+      int processes, int laterMillis) {
     start(processes);
     takes = ofMillis(50);
     Request holder = request(0, "k");
@@ -249,7 +252,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void transactionWithoutPuts_waitsForACommit(int processes) {
+  void transactionWithoutPendingPuts_waitsForAnotherTransactionsCommit(int processes) {
     start(processes);
     Request holder = request(0, "k");
     holder.transaction = true;
@@ -265,7 +268,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void leaseThatWaitsForACommit_isExtendedOnce() {
+  void leaseHeldUntilCommit_outlastsTheLeaseTimeWithoutPeriodicRenewal() {
     limit = builder -> builder.leaseTime(ofMillis(150));
     start(2);
     takes = ofMillis(1);
@@ -285,7 +288,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void evictedLoadThatWaitsForItsCommit_wakesTheWaitersInOtherProcesses() {
+  void keyEvictedWhileALoadAwaitsCommit_wakesWaitersInOtherProcesses() {
     start(2);
     takes = ofMillis(100);
     Request holder = request(0, "k");
@@ -301,7 +304,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void sharedLoadWithoutTheLease_countsAsLost_ifItsCallerLeaves() {
+  void waiter_afterOneAbandonedLeaselessLoadAndOneEvictedLoad_stopsWaitingAndLoads() {
     start(3);
     AdoptedNode waiting = nodes.get(2);
     Grant holder = nodes.get(0).grant("k");
@@ -327,7 +330,7 @@ final class WaitingRuleTest extends ClaimLoopFixture {
   }
 
   @Test
-  void loadsThatBeganInAStall_rejoinTheFleetBeforeTheyAreHedged() {
+  void loadsStartedDuringARedisStall_afterRecovery_shareOneHedgedLoad() {
     start(4);
     takes = ofSeconds(3);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);

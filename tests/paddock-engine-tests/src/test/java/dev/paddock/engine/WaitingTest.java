@@ -32,7 +32,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_isToldByAHintAsSoonAsTheValueIsThere() {
+  void waiter_isNotifiedByPubSubAsSoonAsTheValueIsStored() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.source.takes = Duration.ofMillis(777);
@@ -48,7 +48,7 @@ final class WaitingTest {
   }
 
   @Test
-  void lostHint_isMadeGoodByThePollUnderIt() {
+  void lostNotification_waiterGetsTheValueByPolling() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.redis.setInterceptor(
@@ -64,7 +64,7 @@ final class WaitingTest {
   }
 
   @Test
-  void channelsDenied_pollsAnswerTheWaiter() {
+  void pubSubDenied_waiterGetsTheValueByPolling() {
     fleet.redis.setChannelsDenied(true);
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
@@ -77,7 +77,7 @@ final class WaitingTest {
   }
 
   @Test
-  void valueStoredBetweenWaitAndSubscription_isSeenByTheLookAfterIt() {
+  void valueStoredBeforeTheSubscriptionIsActive_isFoundByTheFollowingRead() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
@@ -94,7 +94,7 @@ final class WaitingTest {
   }
 
   @Test
-  void hintWithTheValue_isTheAnswer() {
+  void notificationCarryingTheValue_answersTheWaiterWithoutARead() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
@@ -113,7 +113,7 @@ final class WaitingTest {
   }
 
   @Test
-  void hintThatLingered_isNoAnswerToACallAfterAnInvalidation() {
+  void delayedNotification_doesNotAnswerACallMadeAfterAnInvalidation() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
@@ -142,7 +142,7 @@ final class WaitingTest {
   }
 
   @Test
-  void hintWithTheValue_whileCallersTrickleIn_sendsThoseWhoCameLateToOneLook() {
+  void notificationCarryingTheValue_lateCallersShareOneExtraRead() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.countFromHere();
@@ -160,7 +160,7 @@ final class WaitingTest {
   }
 
   @Test
-  void hintDuringALook_isFollowedByAnotherLook() {
+  void notificationDuringAPoll_stillAnswersTheWaiterPromptly() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
@@ -182,7 +182,7 @@ final class WaitingTest {
   }
 
   @Test
-  void maxWait_ends_withATypedFailureThatSaysWhenToRetry() {
+  void maxWaitExceeded_throwsFillTimeoutExceptionWithRetryAfter() {
     fleet.source.takes = LONG;
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", b2 -> Fleet.usual(b2));
@@ -217,7 +217,7 @@ final class WaitingTest {
   }
 
   @Test
-  void fallback_isReturnedAndNotStored() {
+  void maxWaitExceeded_withAFallback_returnsItWithoutStoringIt() {
     fleet.source.takes = LONG;
     Node a = fleet.node("a", Fleet::usual);
     Node b =
@@ -235,7 +235,7 @@ final class WaitingTest {
   }
 
   @Test
-  void fallbackThatThrows_reachesItsCallerAlone() {
+  void fallbackThatThrows_failsOnlyItsOwnCaller() {
     fleet.source.takes = LONG;
     Node a = fleet.node("a", Fleet::usual);
     a.get("k");
@@ -256,7 +256,7 @@ final class WaitingTest {
   }
 
   @Test
-  void degradedLoad_isGrantedOncePerLeaseInTheFleet() {
+  void waitersConfiguredToLoadAfterMaxWait_runOnlyOneExtraLoadAcrossAllProcesses() {
     fleet.source.takes = Duration.ofSeconds(12);
     List<Answer> waiters = new ArrayList<>();
     Node holder = fleet.node("holder", Fleet::usual);
@@ -284,7 +284,7 @@ final class WaitingTest {
   }
 
   @Test
-  void degradedLoad_runsWithoutALeaseToLose() {
+  void waiterConfiguredToLoadAfterMaxWait_loadsWithoutALeaseAndStoresItsValue() {
     fleet.source.takes = Duration.ofSeconds(12);
     Node holder = fleet.node("holder", Fleet::usual);
     holder.get("k");
@@ -323,7 +323,7 @@ final class WaitingTest {
   }
 
   @Test
-  void maxWait_isCountedFromTheCallTheFirstReadIncluded() {
+  void maxWait_includesTheTimeOfTheFirstRead() {
     fleet.source.takes = LONG;
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
@@ -341,7 +341,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiters_areAnsweredThoughTheirOwnMaxWaitsDiffer() {
+  void waiters_withDifferentMaxWaits_timeOutIndependently() {
     fleet.source.takes = Duration.ofSeconds(2);
     Node a = fleet.node("a", Fleet::usual);
     Answer loader = a.get("k");
@@ -357,7 +357,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitingFlight_thatEverybodyLeft_stopsPolling() {
+  void allWaitersCancelled_pollingStops() {
     fleet.source.takes = Duration.ofSeconds(10);
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);

@@ -36,7 +36,7 @@ final class AcquireTest {
   }
 
   @Test
-  void tryAcquire_freeLease_costsOneCommandAndReleaseAnother() {
+  void acquireAndRelease_ofAFreeLock_costOneCommandEach() {
     fleet.redis.resetCommandCounts();
 
     Lease lease = a.acquire("job", TEN_SECONDS);
@@ -47,7 +47,7 @@ final class AcquireTest {
   }
 
   @Test
-  void tryAcquire_heldByAnother_isEmptyAtOnce() {
+  void tryAcquire_heldByAnother_returnsEmptyImmediately() {
     Lease lease = a.acquire("job", TEN_SECONDS);
 
     Attempt second = b.begin("job", TEN_SECONDS);
@@ -71,7 +71,7 @@ final class AcquireTest {
   }
 
   @Test
-  void token_afterFlushAndClockStep_growsWhereTheClockAllows() {
+  void fencingToken_afterRedisFlush_stillIncreases() {
     Lease first = a.acquire("job", TEN_SECONDS);
     fleet.redis.flushAll();
     fleet.advance(Duration.ofMillis(1));
@@ -82,7 +82,7 @@ final class AcquireTest {
   }
 
   @Test
-  void token_serverClockSetBack_growsByTheCounter() {
+  void fencingToken_serverClockSetBack_increasesByOne() {
     Lease first = a.acquire("job", TEN_SECONDS);
     a.release(first);
     fleet.redis.stepClock(Duration.ofHours(-1));
@@ -91,7 +91,7 @@ final class AcquireTest {
   }
 
   @Test
-  void token_beyondTheNumbersOfLua_losesNoDigit() {
+  void fencingToken_beyondLuaNumberPrecision_staysExact() {
     Lease first = a.acquire("job", TEN_SECONDS);
     a.release(first);
     List<String> counters =
@@ -111,7 +111,7 @@ final class AcquireTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"LOST_REPLY", "BROKEN_AFTER"})
-  void unknownAcquire_thatTheStoreGranted_isCleanedUpBehind(String fate) {
+  void acquire_succeedsInRedisButItsReplyIsLost_lockIsReleasedInTheBackground(String fate) {
     fleet.fate(
         "LEASE_ACQUIRE",
         fate.equals("LOST_REPLY") ? RequestFate.LOST_REPLY : RequestFate.BROKEN_AFTER);
@@ -131,7 +131,7 @@ final class AcquireTest {
   }
 
   @Test
-  void unknownAcquire_releaseUnknownToo_isRepeatedUntilAnswered() {
+  void acquire_outcomeUnknownAndCleanupFails_retriesTheReleaseUntilAnswered() {
     fleet.redis.setInterceptor(
         request ->
             request.runs("LEASE_ACQUIRE:") ? RequestFate.BROKEN_AFTER : RequestFate.BROKEN_BEFORE);
@@ -147,7 +147,7 @@ final class AcquireTest {
   }
 
   @Test
-  void unknownAcquire_thatNeverArrived_leavesNothingAndStopsAsking() {
+  void acquire_neverReachesRedis_cleanupEventuallyGivesUp() {
     fleet.redis.setInterceptor(request -> RequestFate.BROKEN_BEFORE);
     Attempt attempt = a.begin("job", TEN_SECONDS);
     fleet.advance(Duration.ofMinutes(1));
@@ -174,7 +174,7 @@ final class AcquireTest {
   }
 
   @Test
-  void acquire_executedAfterItsCallerGaveUp_grantsNothing() {
+  void acquire_reachesRedisAfterItsCallerTimedOut_leavesTheLockFree() {
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ofSeconds(5), Duration.ZERO));
     Attempt attempt = a.begin("job", TEN_SECONDS);
@@ -188,7 +188,7 @@ final class AcquireTest {
   }
 
   @Test
-  void validity_countsFromBeforeTheRequestWasSent() {
+  void remainingLeaseTime_afterASlowReply_countsFromWhenTheAcquireWasSent() {
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(900)));
 
@@ -202,7 +202,7 @@ final class AcquireTest {
   }
 
   @Test
-  void acquire_replyAfterItsValidity_isNoLeaseAndIsGivenBack() {
+  void acquire_replyArrivesAfterTheLeaseExpired_failsAsGrantedTooLate() {
     LeaseOptions shortLease = LeaseOptions.defaults().leaseTime(Duration.ofMillis(500));
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(600)));
@@ -216,7 +216,7 @@ final class AcquireTest {
   }
 
   @Test
-  void acquire_wallClockJumpsWhileItIsUnderWay_isNoLease() {
+  void acquire_wallClockJumpsPastTheLeaseTime_failsAndReleasesTheLease() {
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(100)));
     Attempt attempt = a.begin("job", TEN_SECONDS);
@@ -242,7 +242,7 @@ final class AcquireTest {
   }
 
   @Test
-  void acquire_underOom_isAFailureThatLeftNothing() {
+  void acquire_redisOutOfMemory_failsAndLeavesNoKey() {
     fleet.redis.setOutOfMemory(true);
     Attempt attempt = a.begin("job", TEN_SECONDS);
     fleet.advance(Duration.ofSeconds(2));
@@ -255,7 +255,7 @@ final class AcquireTest {
   }
 
   @Test
-  void acquire_keyOfAnotherType_isAFailureThatNamesIt() {
+  void acquire_keyOfAnotherType_failsNamingTheLockAndWrongType() {
     a.release(a.acquire("job", TEN_SECONDS));
     Lease lease = a.acquire("job", TEN_SECONDS);
     String key = fleet.leaseKeys().get(0);
@@ -272,7 +272,7 @@ final class AcquireTest {
   }
 
   @Test
-  void leaseKeyWithoutTtl_isGivenOneByTheNextWhoAsks() {
+  void leaseKeyWithoutTtl_getsATtlOnTheNextAcquireAttempt() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.redis.command("PERSIST", fleet.leaseKeys().get(0));
 
@@ -284,7 +284,7 @@ final class AcquireTest {
   }
 
   @Test
-  void scriptFlush_beforeEachOperation_changesNothing() {
+  void scriptFlush_beforeAcquireExtendAndRelease_eachStillSucceeds() {
     fleet.redis.scriptFlush();
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.redis.scriptFlush();
@@ -296,14 +296,14 @@ final class AcquireTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "a\nb", "\u0000"})
-  void name_malformed_isRefusedWithTheRule(String name) {
+  void malformedLockName_isRejectedStatingTheNamingRule(String name) {
     assertThatThrownBy(() -> a.lock.tryAcquireAsync(name, TEN_SECONDS))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("1 to 200 characters");
   }
 
   @Test
-  void name_tooLongOrNoUtf16_isRefused() {
+  void name_tooLongOrMalformedUtf16_isRejected() {
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("x".repeat(201), TEN_SECONDS))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("\ud800", TEN_SECONDS))
@@ -311,7 +311,7 @@ final class AcquireTest {
   }
 
   @Test
-  void leaseTime_outsideTheStoresLimits_isRefusedWithThem() {
+  void leaseTime_outsideTheStoresLimits_isRejectedNamingTheLimits() {
     LeaseOptions tooShort = LeaseOptions.defaults().leaseTime(Duration.ofMillis(1));
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("job", tooShort))
         .isInstanceOf(IllegalArgumentException.class)
@@ -321,7 +321,7 @@ final class AcquireTest {
   }
 
   @Test
-  void options_outOfRange_areRefusedAtOnce() {
+  void zeroLeaseTimeNegativeWaitTimeOrHugeRenewFor_throwsIllegalArgumentException() {
     LeaseOptions options = LeaseOptions.defaults();
     assertThatThrownBy(() -> options.leaseTime(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class)
@@ -346,7 +346,7 @@ final class AcquireTest {
   }
 
   @Test
-  void cancelledAttempt_thatIsGranted_isGivenBack() {
+  void acquire_cancelledAfterItSucceededInRedis_releasesTheLock() {
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(100)));
     Attempt attempt = a.begin("job", TEN_SECONDS);
@@ -360,7 +360,7 @@ final class AcquireTest {
   }
 
   @Test
-  void closedLock_refusesAndTellsItsHolders() {
+  void closedLock_rejectsAcquiresAndNotifiesHoldersOfTheLoss() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     StringBuilder told = new StringBuilder();
     lease.onLost(() -> told.append("lost"));
@@ -379,7 +379,7 @@ final class AcquireTest {
   }
 
   @Test
-  void retry_thatMeetsItsOwnAbandonedLease_failsInsteadOfBeingRefused() {
+  void acquireRetry_blockedByItsOwnAbandonedLease_throwsInsteadOfReturningEmpty() {
     fleet.fate("LEASE_ACQUIRE", RequestFate.LOST_REPLY);
     a.begin("job", TEN_SECONDS);
     fleet.advance(Duration.ofMillis(100));
@@ -395,7 +395,7 @@ final class AcquireTest {
   }
 
   @Test
-  void retry_thatMeetsAnotherHolder_isRefused() {
+  void acquireRetry_lockHeldByAnotherProcess_returnsEmpty() {
     b.acquire("job", TEN_SECONDS);
     fleet.fate("LEASE_ACQUIRE", RequestFate.LOST_REPLY);
     a.begin("job", TEN_SECONDS);

@@ -84,14 +84,14 @@ final class ContentionTest {
   }
 
   @Test
-  void shortHolds_costAboutOneCommandEach() {
+  void contendedLock_heldBriefly_costsAboutOneRedisCommandPerAcquisition() {
     contend(0, Duration.ofMillis(300));
     assertThat(fleet.commands("EVALSHA") / (double) tokens.size()).isLessThan(1.4);
     assertThat(longestWait).isLessThan(Duration.ofMillis(60));
   }
 
   @Test
-  void longHolds_starveNoProcess() {
+  void contendedLock_heldFor100MillisEachTime_noProcessWaitsMoreThanTwoRounds() {
     contend(100, Duration.ofSeconds(10));
     // Two rounds of four processes with three holds each.
     assertThat(longestWait).isLessThan(Duration.ofMillis(2_500));
@@ -99,7 +99,7 @@ final class ContentionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void handover_unanswered_leavesNeitherLeaseBehind(boolean executed) {
+  void handoverToALocalWaiter_getsNoReply_waiterStillAcquires(boolean executed) {
     Node node = fleet.node("a");
     Lease first = node.acquire("job", PATIENT);
     LeaseFleet.Attempt next = node.begin("job", PATIENT);
@@ -112,7 +112,7 @@ final class ContentionTest {
   }
 
   @Test
-  void handover_ofAnExpiredLease_leavesTheNewHolderAlone() {
+  void releaseOfAnExpiredLease_withALocalWaiter_doesNotTakeTheLockFromItsNewHolder() {
     Node node = fleet.node("a");
     Lease expired = node.acquire("job", PATIENT);
     fleet.advance(Duration.ofSeconds(11));

@@ -122,7 +122,7 @@ final class FuturesTest {
   }
 
   @Test
-  void run_whateverBecomesOfTheWork_completesOnTheExecutor() {
+  void asyncRun_workSucceedsOrFails_completesOnTheExecutor() {
     CompletableFuture<String> succeeding = new CompletableFuture<>();
     CompletableFuture<?> run = startWork(succeeding);
     succeeding.complete("done");
@@ -143,7 +143,7 @@ final class FuturesTest {
   }
 
   @Test
-  void blockingCalls_needNoExecutor() {
+  void blockingAcquireExtendAndRelease_submitNoTaskToTheExecutor() {
     CompletableFuture<LeaseOutcome> outcome =
         CompletableFuture.supplyAsync(
             () -> {
@@ -180,7 +180,7 @@ final class FuturesTest {
 
   @ParameterizedTest
   @EnumSource
-  void caller_thatGivesUpAsTheLockIsGranted_leavesNoMinimumHold(GivingUp how) {
+  void asyncCallerGivesUpJustAfterAcquiring_lockIsReleasedDespiteHoldAtLeast(GivingUp how) {
     List<CompletableFuture<?>> calls = everyAsyncCall(DEFAULTS.holdAtLeast(Duration.ofHours(1)));
     fleet.advance(Duration.ofSeconds(1));
     assertThat(lock.held()).hasSize(3);
@@ -205,7 +205,7 @@ final class FuturesTest {
   }
 
   @Test
-  void failure_inAnOutage_namesTheLock() {
+  void tryAcquire_whileRedisIsDown_failsWithTheLockNameInTheMessage() {
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     assertThatThrownBy(completesOnExecutor(lock.tryAcquireAsync("report", DEFAULTS))::join)
         .hasMessageContaining("lease report");

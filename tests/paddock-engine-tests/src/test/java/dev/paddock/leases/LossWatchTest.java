@@ -53,7 +53,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void lost_isToldAtOnce() {
+  void storeReportsTheLeaseLost_leaseBecomesInvalidAndOnLostRunsImmediately() {
     Lease lease = acquire(OPTIONS);
     List<String> told = new ArrayList<>();
     lease.onLost(() -> told.add("lost"));
@@ -68,7 +68,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void suspect_asksTheStoreAtOnceAndNothingIsLostIfItStillKnowsTheLease() {
+  void suspectedLoss_storeStillHasTheLease_leaseStaysValid() {
     Lease lease = acquire(OPTIONS);
 
     signals().accept(LossWatch.Signal.SUSPECT);
@@ -79,7 +79,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void suspect_theStoreKnowsItNoMore_isLost() {
+  void suspectedLoss_storeNoLongerHasTheLease_leaseIsLost() {
     Lease lease = acquire(OPTIONS);
     store.extension = LeaseExtension.LOST;
 
@@ -94,7 +94,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void suspect_leaseThatIsNotRenewed_isNotProlonged() {
+  void suspectedLoss_checkDoesNotProlongANonRenewingLease() {
     Lease lease = acquire(OPTIONS);
     env.advance(Duration.ofSeconds(8));
 
@@ -106,7 +106,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void suspect_leaseThatIsRenewed_isNotProlongedPastItsLongestHoldTime() {
+  void suspectedLoss_checkDoesNotProlongALeasePastItsRenewalLimit() {
     acquire(OPTIONS.renewFor(Duration.ofSeconds(12)));
     env.advance(Duration.ofSeconds(9));
     store.extensions.clear();
@@ -118,7 +118,7 @@ final class LossWatchTest {
   }
 
   @Test
-  void release_endsTheWatch_andALateSignalChangesNothing() {
+  void release_stopsWatchingForLoss_andIgnoresLaterLossReportsFromTheStore() {
     Lease lease = acquire(OPTIONS);
     Consumer<LossWatch.Signal> signals = signals();
     assertThat(env.await(lease.releaseAsync(), Duration.ofSeconds(5)))

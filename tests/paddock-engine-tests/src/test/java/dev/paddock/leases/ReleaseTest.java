@@ -35,7 +35,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_twice_hasOneOutcomeAndOneCommand() {
+  void release_twice_returnsTheSameOutcomeAndSendsOneCommand() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.redis.resetCommandCounts();
 
@@ -53,7 +53,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void held_listsWhatIsValidAndNotGivenBack() {
+  void held_listsOnlyValidUnreleasedLeases() {
     Lease second = a.acquire("second", TEN_SECONDS);
     Lease first = a.acquire("first", TEN_SECONDS);
     b.acquire("of another", TEN_SECONDS);
@@ -66,7 +66,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_afterAnotherHasIt_leavesTheOthersAndSaysExpired() {
+  void release_afterAnotherProcessAcquired_returnsExpiredAndKeepsTheNewLease() {
     Lease old = a.acquire("job", TEN_SECONDS);
     fleet.advance(Duration.ofSeconds(11));
     Lease next = b.acquire("job", TEN_SECONDS);
@@ -78,7 +78,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_afterItsValidityThoughTheStoreStillHasIt_isExpired() {
+  void release_leaseExpiredLocallyButStillInRedis_returnsExpired() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     a.clock.stepWall(Duration.ofSeconds(11));
 
@@ -87,7 +87,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_withoutAnswer_isUnknownAndRepeatedUntilItIsAnswered() {
+  void release_withoutAReply_returnsUnknownAndIsRetriedInTheBackground() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.fate("LEASE_RELEASE", RequestFate.LOST_REQUEST);
     var releasing = lease.releaseAsync();
@@ -104,7 +104,7 @@ final class ReleaseTest {
 
   @ParameterizedTest
   @CsvSource({"0, 500", "0, 1010", "5, 1010", "0, 60000"})
-  void release_givenUpAtCloseOrExpiry_warnsOnce(int holdSeconds, int closeAfterMillis) {
+  void release_retriesAbandonedAtCloseOrExpiry_warnsOnce(int holdSeconds, int closeAfterMillis) {
     Lease lease = a.acquire("abandoned", TEN_SECONDS);
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.paddock");
@@ -130,7 +130,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_stillToBeRepeated_doesNotRefuseTheNextAcquire() {
+  void release_withARetryPending_doesNotBlockTheNextAcquire() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.fate("LEASE_RELEASE", RequestFate.LOST_REQUEST);
     assertThat(a.release(lease)).isEqualTo(LeaseOutcome.UNKNOWN);
@@ -140,7 +140,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_underOom_isReleased() {
+  void release_redisOutOfMemory_stillSucceeds() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.redis.setOutOfMemory(true);
 
@@ -149,7 +149,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void release_replyLost_isUnknownAndTheRepeatFindsItGone() {
+  void release_replyLost_returnsUnknownAndItsRetryKeepsTheNextHoldersLease() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.fate("LEASE_RELEASE", RequestFate.LOST_REPLY);
     var releasing = lease.releaseAsync();
@@ -164,7 +164,7 @@ final class ReleaseTest {
   }
 
   @Test
-  void releasing_doesNotWakeAnybodyWhereNobodyWaits() {
+  void release_withoutWaiters_publishesNoNotification() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     a.release(lease);
 

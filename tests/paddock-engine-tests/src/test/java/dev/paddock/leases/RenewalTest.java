@@ -40,7 +40,7 @@ final class RenewalTest {
   }
 
   @Test
-  void unrenewed_isToldAsLostBeforeItsValidityEndsAndInvalidAfter() {
+  void unrenewedLease_runsOnLostShortlyBeforeItExpires() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     noteLoss(lease);
 
@@ -65,7 +65,7 @@ final class RenewalTest {
   }
 
   @Test
-  void renewed_outlivesItsLeaseTimeAndKeepsItsToken() {
+  void renewedLease_outlivesItsLeaseTimeAndKeepsItsToken() {
     Lease lease = a.acquire("job", RENEWED);
     long token = lease.fencingToken();
     for (int i = 0; i < 30; i++) {
@@ -79,7 +79,7 @@ final class RenewalTest {
   }
 
   @Test
-  void stuckWorker_isRenewedForTheLongestHoldTimeAndNoLonger() {
+  void stuckHolder_isRenewedOnlyUpToTheRenewalLimit() {
     Lease lease = a.acquire("job", RENEWED);
     noteLoss(lease);
 
@@ -112,7 +112,7 @@ final class RenewalTest {
   }
 
   @Test
-  void renewalError_ofOneLease_doesNotHarmTheNextOfThatName() {
+  void lockReacquiredAfterFailedRenewals_newLeaseIsRenewedNormally() {
     Lease first = a.acquire("job", RENEWED);
     fleet.fate("LEASE_EXTEND", RequestFate.NOT_SENT);
     fleet.advance(Duration.ofSeconds(15));
@@ -127,7 +127,7 @@ final class RenewalTest {
   }
 
   @Test
-  void silentStore_endsTheValidityAndIsToldBefore() {
+  void unresponsiveRedis_runsOnLostBeforeTheLeaseExpires() {
     Lease lease = a.acquire("job", RENEWED);
     noteLoss(lease);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
@@ -140,7 +140,7 @@ final class RenewalTest {
   }
 
   @Test
-  void takenLease_isToldAtTheNextRenewal() {
+  void leaseDeletedFromRedis_isReportedLostAtTheNextRenewal() {
     Lease lease = a.acquire("job", RENEWED);
     noteLoss(lease);
     fleet.redis.flushAll();
@@ -158,7 +158,7 @@ final class RenewalTest {
   }
 
   @Test
-  void takenLease_withASuccessor_leavesTheSuccessorsAlone() {
+  void lostLease_extendAndRelease_doNotAffectTheNewHolder() {
     Lease old = a.acquire("job", TEN_SECONDS);
     fleet.redis.flushAll();
     Lease next = b.acquire("job", TEN_SECONDS);
@@ -171,7 +171,7 @@ final class RenewalTest {
   }
 
   @Test
-  void released_isNeverRenewedAgain() {
+  void releasedLease_isNeverRenewedAgain() {
     Lease lease = a.acquire("job", RENEWED);
     fleet.fate(
         "LEASE_EXTEND",
@@ -190,7 +190,7 @@ final class RenewalTest {
   }
 
   @Test
-  void released_leavesNoTimerForTheRestOfItsTime() {
+  void releasedLease_leavesNoPendingTimer() {
     Lease lease =
         a.acquire(
             "job",
@@ -203,7 +203,7 @@ final class RenewalTest {
   }
 
   @Test
-  void extensionThatComesAfterTheEnd_doesNotReviveTheLease() {
+  void extensionReply_arrivingAfterExpiry_doesNotReviveTheLease() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.fate(
         "LEASE_EXTEND", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(900)));
@@ -230,7 +230,7 @@ final class RenewalTest {
   }
 
   @Test
-  void extend_withoutAnswer_isUnknownAndTheOldValidityCounts() {
+  void extend_withoutAReply_returnsUnknownAndKeepsTheOldExpiry() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.fate("LEASE_EXTEND", RequestFate.LOST_REPLY);
     var extending = lease.extendAsync();
@@ -252,7 +252,7 @@ final class RenewalTest {
   }
 
   @Test
-  void wallClockJump_whileItIsAcquired_bringsTheNewsOfItsLossForwardToo() {
+  void wallClockJumpsForwardDuringAcquire_onLostStillRunsBeforeExpiry() {
     fleet.fate(
         "LEASE_ACQUIRE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(100)));
     var attempt = a.begin("job", TEN_SECONDS);
@@ -279,7 +279,7 @@ final class RenewalTest {
   }
 
   @Test
-  void onLost_ofALostLease_runsAtOnceAndOfAClosedOneNever() {
+  void onLost_runsImmediatelyIfAlreadyLost_andNeverAfterRelease() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     fleet.advance(Duration.ofSeconds(11));
     noteLoss(lease);
@@ -292,7 +292,7 @@ final class RenewalTest {
   }
 
   @Test
-  void onLost_ofTheOptions_takesTheLease() {
+  void onLost_setInTheOptions_receivesTheLostLease() {
     List<Lease> lost = new ArrayList<>();
     Lease lease = a.acquire("job", TEN_SECONDS.onLost(lost::add));
     fleet.advance(Duration.ofSeconds(11));

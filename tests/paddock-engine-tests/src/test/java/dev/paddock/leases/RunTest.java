@@ -72,7 +72,7 @@ final class RunTest {
   }
 
   @Test
-  void runIfAcquired_free_runsOnTheCallersThreadAndReleases() throws Exception {
+  void runIfAcquired_lockIsFree_runsTheWorkOnTheCallersThreadAndReleasesTheLock() throws Exception {
     Thread[] ran = new Thread[1];
     LeaseRun<Void> run =
         a.runIfAcquired(
@@ -89,7 +89,7 @@ final class RunTest {
   }
 
   @Test
-  void runIfAcquired_heldByAnother_skips() {
+  void runIfAcquired_lockHeldByAnother_doesNotRunTheWork() {
     try (Lease held = b.tryAcquire("job", OPTIONS).orElseThrow()) {
       LeaseRun<Void> run =
           a.runIfAcquired(
@@ -104,14 +104,14 @@ final class RunTest {
   }
 
   @Test
-  void callIfAcquired_withResult_returnsIt() {
+  void callIfAcquired_lockIsFree_returnsTheWorksResult() {
     assertThat(
             a.<Long, RuntimeException>callIfAcquired("job", OPTIONS, Lease::fencingToken).value())
         .isPositive();
   }
 
   @Test
-  void runExclusively_heldForTheWholeWaitTime_saysHowLong() {
+  void runExclusively_lockHeldForTheWholeWaitTime_throwsWithTheTimeWaited() {
     try (Lease held = b.tryAcquire("job", OPTIONS).orElseThrow()) {
       assertThatThrownBy(
               () ->
@@ -130,7 +130,7 @@ final class RunTest {
   }
 
   @Test
-  void runExclusively_releasedMeanwhile_runs() throws Exception {
+  void runExclusively_lockReleasedWhileWaiting_runsTheWork() throws Exception {
     Lease held = b.tryAcquire("job", OPTIONS).orElseThrow();
     CompletableFuture<LeaseRun<Void>> result = new CompletableFuture<>();
     Thread waiter =
@@ -146,7 +146,7 @@ final class RunTest {
   }
 
   @Test
-  void work_thatThrows_isThrownAsItIsAndTheLeaseIsFree() {
+  void workThrows_sameExceptionIsRethrownAndTheLockIsReleased() {
     IOException disk = new IOException("disk");
     assertThatThrownBy(
             () ->
@@ -192,7 +192,7 @@ final class RunTest {
   }
 
   @Test
-  void lostLease_isAnOutcomeAndNoException() throws Exception {
+  void leaseLostDuringTheWork_returnsOutcomeLostInsteadOfThrowing() throws Exception {
     LeaseRun<String> run =
         a.callIfAcquired(
             "job",
@@ -206,7 +206,7 @@ final class RunTest {
   }
 
   @Test
-  void interruptOnLoss_interruptsTheWorkAndNothingAfterIt() {
+  void interruptOnLoss_interruptsTheWork_andLeavesNoInterruptFlag() {
     LeaseOptions renewed =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).renewFor(LONG).interruptOnLoss();
     assertThatThrownBy(
@@ -223,7 +223,7 @@ final class RunTest {
   }
 
   @Test
-  void interruptOnLoss_workThatIgnoresIt_endsWithoutTheFlag() throws Exception {
+  void interruptOnLoss_workIgnoresTheInterrupt_flagIsClearedAfterwards() throws Exception {
     LeaseOptions renewed =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).renewFor(LONG).interruptOnLoss();
     LeaseRun<Void> run =
@@ -242,7 +242,7 @@ final class RunTest {
   }
 
   @Test
-  void withoutInterruptOnLoss_theWorkGoesOn() throws Exception {
+  void leaseLost_withoutInterruptOnLoss_workContinues() throws Exception {
     CountDownLatch lost = new CountDownLatch(1);
     LeaseOptions renewed =
         LeaseOptions.defaults()
@@ -263,7 +263,7 @@ final class RunTest {
   }
 
   @Test
-  void interruptedWaiter_keepsItsFlagAndHoldsNothing() throws Exception {
+  void interruptedWaiter_keepsItsInterruptFlagAndHoldsNoLease() throws Exception {
     Lease held = b.tryAcquire("job", OPTIONS).orElseThrow();
     CompletableFuture<Boolean> flag = new CompletableFuture<>();
     Thread waiter =
@@ -289,7 +289,7 @@ final class RunTest {
   }
 
   @Test
-  void release_ofAnInterruptedThread_isReleasedAndTheFlagKept() {
+  void release_onAnInterruptedThread_succeedsAndKeepsTheInterruptFlag() {
     Lease lease = a.tryAcquire("job", OPTIONS).orElseThrow();
     Thread.currentThread().interrupt();
 
@@ -301,7 +301,7 @@ final class RunTest {
   }
 
   @Test
-  void tryAcquire_storeRefuses_throwsAFreshExceptionEachTime() {
+  void tryAcquire_redisDown_throwsWithTheCallersStackTrace() {
     redis.setInterceptor(request -> RequestFate.NOT_SENT);
     assertThatThrownBy(() -> a.tryAcquire("job", OPTIONS))
         .isInstanceOf(StoreException.class)
@@ -310,7 +310,7 @@ final class RunTest {
   }
 
   @Test
-  void async_releasesWhenTheStageOfTheWorkCompletes() {
+  void asyncRun_releasesTheLockWhenTheWorksFutureCompletes() {
     CompletableFuture<String> work = new CompletableFuture<>();
     CompletableFuture<Lease> begun = new CompletableFuture<>();
     CompletableFuture<LeaseRun<String>> run =
@@ -331,7 +331,7 @@ final class RunTest {
   }
 
   @Test
-  void async_workThatFails_failsWithItsCauseAndTheLeaseIsFree() {
+  void asyncWorkFails_futureFailsWithThatCauseAndTheLockIsReleased() {
     assertThatThrownBy(
             () ->
                 a.callIfAcquiredAsync(
@@ -356,7 +356,7 @@ final class RunTest {
   }
 
   @Test
-  void async_held_skipsOrTimesOut() {
+  void asyncRun_lockHeldByAnother_skipsOrTimesOut() {
     try (Lease held = b.tryAcquire("job", OPTIONS).orElseThrow()) {
       assertThat(
               a.callIfAcquiredAsync("job", OPTIONS, lease -> CompletableFuture.completedFuture(1))
@@ -394,7 +394,7 @@ final class RunTest {
   }
 
   @Test
-  void contenders_inTwoLocks_neverOverlapAndTokensGrow() throws Exception {
+  void contenders_inTwoLockInstances_neverOverlapAndTokensIncrease() throws Exception {
     List<Long> tokens = new CopyOnWriteArrayList<>();
     int[] inside = new int[1];
     Thread[] threads = new Thread[8];

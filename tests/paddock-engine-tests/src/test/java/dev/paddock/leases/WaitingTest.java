@@ -49,7 +49,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_freeLease_costsOneCommand() {
+  void acquireWithAWaitTime_whenTheLockIsFree_sendsOneRedisCommand() {
     fleet.redis.resetCommandCounts();
 
     b.acquire("job", PATIENT);
@@ -69,7 +69,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_noHints_isServedByPolls() {
+  void waiter_pubSubDenied_acquiresByPolling() {
     fleet.redis.setChannelsDenied(true);
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", PATIENT);
@@ -82,7 +82,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_hintLost_isServedByThePollUnderneath() {
+  void waiter_notificationLost_acquiresByPolling() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(100));
@@ -115,7 +115,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_hintWhileItsAttemptIsUnderWay_asksAgainAtOnce() {
+  void waiter_notifiedDuringAnAcquireAttempt_retriesImmediately() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(100));
@@ -134,7 +134,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitTime_over_isRefusedAndLeavesNothingBehind() {
+  void waitTimeElapsed_returnsEmptyAndLeavesNoSubscription() {
     a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", TEN_SECONDS.waitTime(Duration.ofSeconds(2)));
     fleet.advance(Duration.ofMillis(2_010));
@@ -146,7 +146,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitTime_storeGone_isAFailureInTimeAndNotLater() {
+  void waiter_redisUnresponsive_failsWithinWaitTimePlusOneTimeout() {
     a.acquire("job", TEN_SECONDS);
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     Attempt waiter = b.begin("job", TEN_SECONDS.waitTime(Duration.ofSeconds(5)));
@@ -156,7 +156,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitTime_endsInAStall_givesEveryWaiterTheFailure() {
+  void waitTimeEndsWhileRedisIsUnresponsive_everyWaiterFailsWithStoreException() {
     fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     LeaseOptions brief = TEN_SECONDS.waitTime(Duration.ofMillis(300));
     List<Attempt> waiters = List.of(b.begin("job", brief), b.begin("job", brief));
@@ -166,7 +166,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitTime_endsBeforeTheWaiterInFrontIsGranted_isRefusedWithThatAnswer() {
+  void waitTimeEndsDuringAnEarlierWaitersAcquire_returnsEmptyOnceThatAcquireSucceeds() {
     fleet.redis.setInterceptor(
         request -> RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(500)));
     LeaseOptions brief = TEN_SECONDS.waitTime(Duration.ofMillis(300));
@@ -191,7 +191,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waitTime_storeComesBack_isServed() {
+  void waiter_redisRecoversWithinTheWaitTime_acquires() {
     fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofSeconds(5));
@@ -203,7 +203,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiters_ofOneProcess_comeInTheirOrder() {
+  void waiters_inOneProcess_acquireInArrivalOrder() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     List<Integer> order = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -252,7 +252,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiters_ofFourProcesses_takeTurnsAFewHoldsEach() {
+  void waitersInFourProcesses_noProcessGetsTheLockMoreThanThreeTimesInARow() {
     List<Node> nodes = List.of(a, b, fleet.node("c"), fleet.node("d"));
     List<Node> holders = new ArrayList<>();
     for (Node node : nodes) {
@@ -286,7 +286,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiters_oneInEachProcess_areServedInTheirOrderAtTwoCommandsEach() {
+  void waiters_onePerProcess_acquireInArrivalOrderWithTwoCommandsEach() {
     List<Node> nodes = List.of(b, fleet.node("c"), fleet.node("d"), fleet.node("e"));
     Lease lease = a.acquire("job", TEN_SECONDS);
     List<Node> holders = new ArrayList<>();
@@ -311,7 +311,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_firstInTheLineIsGone_theNextAsksSoon() {
+  void firstQueuedWaiterIsUnreachable_nextWaiterAcquiresSoon() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(20));
@@ -331,7 +331,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_overtakenWhenItsTurnHadCome_staysInFrontWithThoseBehindIt() {
+  void waiter_overtakenByANewcomer_keepsItsQueuePosition() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt first = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(20));
@@ -357,7 +357,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiters_ofTheReleasingProcess_needNoHint() {
+  void waiterInTheReleasingProcess_acquiresImmediatelyWithoutPubSub() {
     Lease lease = b.acquire("job", TEN_SECONDS);
     Attempt first = b.begin("job", PATIENT);
     Attempt second = b.begin("job", PATIENT);
@@ -372,7 +372,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_joinsWhileTheLastAttemptIsGranted_isHintedNonetheless() {
+  void waiter_arrivesWhileThePreviousWaiterIsAcquiring_isStillWokenOnRelease() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt first = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(100));
@@ -391,7 +391,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_cancelled_leavesItsPlaceToTheNext() {
+  void cancelledWaiter_isSkipped_andTheNextWaiterAcquires() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt first = b.begin("job", PATIENT);
     Attempt second = b.begin("job", PATIENT);
@@ -405,7 +405,7 @@ final class WaitingTest {
   }
 
   @Test
-  void waiter_cancelledWhileItIsGranted_givesTheLeaseToTheNext() {
+  void waiter_cancelledWhileItsAcquireReplyIsPending_nextWaiterGetsTheLock() {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt first = b.begin("job", PATIENT);
     Attempt second = b.begin("job", PATIENT);
@@ -422,7 +422,7 @@ final class WaitingTest {
   }
 
   @Test
-  void close_endsTheWait() {
+  void closingTheLock_failsItsWaiterWithPaddockClosedException() {
     a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(100));
@@ -433,7 +433,7 @@ final class WaitingTest {
   }
 
   @Test
-  void crashedHolderAmongManyWaiters_noWaiterIsLeftBehind() {
+  void holdersThatNeverRelease_everyWaiterEventuallyAcquiresAsTheLeasesExpire() {
     a.acquire("job", TEN_SECONDS);
     List<Attempt> waiters = new ArrayList<>();
     for (int i = 0; i < 5; i++) {

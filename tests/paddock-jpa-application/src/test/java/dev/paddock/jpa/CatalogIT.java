@@ -69,7 +69,7 @@ final class CatalogIT {
   }
 
   @Test
-  void responses_onMissesAndHits_areIdentical() {
+  void httpResponses_onMissesAndHits_matchTheApplicationWithoutPaddock() {
     List<String> expected = browse(original);
     assertThat(expected.get(0))
         .startsWith("200")
@@ -84,7 +84,7 @@ final class CatalogIT {
   }
 
   @Test
-  void mixedFleet_sharesValuesAndEvictions() {
+  void instancesWithAndWithoutPaddock_seeEachOthersCachedValuesAndEvictions() {
     shareAndEvict(original, first, 7);
     shareAndEvict(second, original, 8);
     assertThat(first.get("mixed", "/products"))
@@ -104,7 +104,7 @@ final class CatalogIT {
   }
 
   @Test
-  void herd_onTwoJvms_runsOneQuery() throws IOException {
+  void concurrentRequests_onTwoJvms_runOneQuery() throws IOException {
     assertThat(queriesOfHerd("control", 2, original)).isGreaterThan(1);
 
     long start = System.nanoTime();

@@ -247,7 +247,7 @@ final class DatabaseOverloadIT {
   }
 
   @Test
-  void securityException_isNoOverload_evenIfListedOrBehindAFailedRollback() {
+  void securityException_isNotClassifiedAsOverload_evenIfConfiguredOrHiddenByARollbackError() {
     var database = new DriverManagerDataSource("jdbc:h2:mem:");
     Access access = new Access("H2", new DataSourceTransactionManager(database), sql -> {});
     for (RuntimeException own : List.of(new IllegalStateException(), new SecurityException())) {

@@ -116,7 +116,7 @@ final class GrpcOverloadIT {
 
   @ParameterizedTest
   @EnumSource
-  void deadlineOfTheClient_isAnOverload(Stub stub) {
+  void clientDeadlineExceeded_isClassifiedAsOverload(Stub stub) {
     CallOptions brief = CallOptions.DEFAULT.withDeadlineAfter(50, TimeUnit.MILLISECONDS);
 
     assertThat(stub.failure(channel, Status.Code.OK, brief))

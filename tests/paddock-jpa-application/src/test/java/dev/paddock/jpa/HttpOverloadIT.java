@@ -227,7 +227,7 @@ final class HttpOverloadIT {
   }
 
   @Test
-  void interruptedCallOfOkHttp_hasTheSameType_butIsNoOverload() {
+  void okHttpInterruptedIoException_causedByAThreadInterrupt_isNotClassifiedAsOverload() {
     Thread.currentThread().interrupt();
     Throwable thrown = okHttpFailure("silent", Duration.ofMinutes(1));
     Thread.interrupted();

@@ -56,7 +56,7 @@ final class JpaOutboxIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"spring.cache.type=redis", "spring.main.lazy-initialization=true"})
-  void repositoryWrites_commitAndRollBackWithTheirRows(String setting) {
+  void repositoryWrites_commitAndRollBackWithTheirOutboxRows(String setting) {
     try (RedisServerProcess redis = RedisServerProcess.start();
         var context =
             new SpringApplicationBuilder(Application.class)

@@ -70,7 +70,7 @@ final class OpenInViewIT {
   }
 
   @Test
-  void waiterWithTheOnlyConnection_loadsForTheHerd() throws Exception {
+  void waiterHoldingTheOnlyDatabaseConnection_loadsForAllCallers() throws Exception {
     ExecutorService threads = Executors.newCachedThreadPool();
     try (RedisServerProcess redis = RedisServerProcess.start();
         var context =

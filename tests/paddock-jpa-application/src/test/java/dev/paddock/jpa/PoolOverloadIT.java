@@ -129,7 +129,8 @@ final class PoolOverloadIT {
 
   @ParameterizedTest
   @EnumSource
-  void refusedLogin_isNoOverload_evenIfItsWrapperIsListed(Pool kind) {
+  void refusedDatabaseLogin_isNotClassifiedAsOverload_evenIfItsExceptionTypeIsConfigured(
+      Pool kind) {
     pool = kind.open(server.getJdbcUrl("stranger", "postgres"));
     // A pool that connects in the background knows only of a timeout until it has been refused.
     patiently().until(() -> catchThrowable(pool::getConnection), PoolOverloadIT::isRefused);
@@ -140,7 +141,7 @@ final class PoolOverloadIT {
   }
 
   @Test
-  void missingElementOfTheApplication_isNoOverload_althoughItLooksLikeTheTimeoutOfDbcp2() {
+  void applicationsNoSuchElementException_isNotMistakenForADbcp2Timeout() {
     Throwable missing = new SQLException("no such customer", new NoSuchElementException());
 
     assertThat(FailureClassifier.isOverload(missing, List.of())).isFalse();

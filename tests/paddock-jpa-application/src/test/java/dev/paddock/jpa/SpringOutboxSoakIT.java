@@ -54,7 +54,7 @@ final class SpringOutboxSoakIT {
   private JdbcTemplate sql;
 
   @Test
-  void onPostgreSql() throws Exception {
+  void onPostgreSql_crashesAndRedisDataLoss_leaveNoStaleValues() throws Exception {
     try (EmbeddedPostgres server =
         EmbeddedPostgres.builder().setServerConfig("fsync", "off").start()) {
       soak("PostgreSQL", server.getJdbcUrl("postgres", "postgres"));
@@ -62,7 +62,7 @@ final class SpringOutboxSoakIT {
   }
 
   @Test
-  void onMySql() throws Exception {
+  void onMySql_crashesAndRedisDataLoss_leaveNoStaleValues() throws Exception {
     DatabaseProcess server = DatabaseProcess.startMySql();
     try {
       soak("MySQL", server.url());

@@ -114,7 +114,7 @@ class KotlinIT {
     }
 
     @Test
-    fun blockingCall_loadsOnce() = withPosts("blocking") { posts ->
+    fun blockingGet_calledTwice_loadsAValueOrANullOnlyOnce() = withPosts("blocking") { posts ->
         val database = Database()
         repeat(2) {
             val post: Post? = posts.get(42L) { id -> database.findPost(id) }
@@ -143,7 +143,7 @@ class KotlinIT {
 
     @ParameterizedTest
     @ValueSource(strings = ["--spring.cache.type=redis", "--paddock.enabled=true"])
-    fun suspendFunctionWithUnless_onOneThread_loadsOnce(mode: String) {
+    fun cacheableSuspendFunctionWithUnless_manyCoroutinesOnOneThread_loadOnce(mode: String) {
         val address = "--spring.data.redis.url=${server.uri()}"
         SpringApplication(Application::class.java).run(address, mode, "--paddock.command-timeout=1m").use { context ->
             val titles = context.getBean(Titles::class.java)
@@ -164,7 +164,7 @@ class KotlinIT {
     }
 
     @Test
-    fun observedSuspendFunction_countsAsALoadUntilItReturns() {
+    fun observeMode_threeSuspendedCalls_areCountedAsThreeConcurrentLoads() {
         SpringApplication(Application::class.java).run(
             "--spring.data.redis.url=${server.uri()}",
             "--spring.cache.type=redis",

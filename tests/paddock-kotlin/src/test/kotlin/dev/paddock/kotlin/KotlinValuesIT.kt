@@ -37,7 +37,7 @@ class KotlinValuesIT {
     }
 
     @Test
-    fun hit_inAnotherInstance_equalsTheMiss() {
+    fun cachedKotlinValue_readByAnotherApplicationInstance_equalsTheOriginal() {
         val order = Order(buildList { add(Sku("a")) }, listOf(Open, Shipped(true)), 1L to 2L)
         RedisServerProcess.start().use { redis ->
             fun find(load: () -> Order) =

@@ -21,19 +21,19 @@ final class BenchmarkCommandTest {
   private final CommandLine line = BenchmarkCommand.commandLine(command);
 
   @Test
-  void only_ofTwoNames_choosesThemInTheOrderOfTheTable() {
+  void onlyOption_twoNames_selectsThemInTableOrder() {
     line.parseArgs("--only", "herd,hit");
     assertThat(command.benchmarks()).containsExactly(Benchmark.HIT, Benchmark.HERD);
   }
 
   @Test
-  void only_leftOut_choosesAll() {
+  void onlyOption_omitted_selectsAllBenchmarks() {
     line.parseArgs("--quick");
     assertThat(command.benchmarks()).containsExactly(Benchmark.values());
   }
 
   @Test
-  void only_ofAnUnknownName_isRefusedWithTheNamesThereAre() {
+  void onlyOption_unknownName_isRejectedListingTheValidNames() {
     StringWriter err = new StringWriter();
     line.setErr(new PrintWriter(err));
     assertThat(line.execute("--only", "hits")).isEqualTo(2);
@@ -59,21 +59,21 @@ final class BenchmarkCommandTest {
   }
 
   @Test
-  void help_namesAllFiguresAndOptions() {
+  void help_listsAllBenchmarksAndOptions() {
     String help = line.getUsageMessage();
     assertThat(help).contains(Benchmark.titles());
     assertThat(help).contains("--quick", "--only", "--json", "--check").doesNotContain("worker");
   }
 
   @Test
-  void help_ofTheScript_isThisOne() throws IOException {
+  void helpTextFile_matchesTheCommandsUsage() throws IOException {
     assertThat(Files.readString(Path.of("help.txt")))
         .as("paddock-benchmarks/help.txt, which ./paddock prints without a build")
         .isEqualTo(line.getUsageMessage());
   }
 
   @Test
-  void exitCode_ofAMissedTarget_isZeroUnlessItIsChecked() {
+  void exitCode_missedTarget_isOneOnlyWithTheCheckOption() {
     double[] two = {2};
     List<ResultLine> missed =
         List.of(new Row(Benchmark.HERD, "id", "", "", Target.atMost(1)).of(two));
@@ -87,13 +87,13 @@ final class BenchmarkCommandTest {
   }
 
   @Test
-  void exitCode_ofAFigureThatWasNotMeasured_isOne() {
+  void exitCode_unmeasuredBenchmark_isOne() {
     List<Unmeasured> unmeasured = List.of(new Unmeasured("herd", "why"));
     assertThat(BenchmarkCommand.exitCode(List.of(), unmeasured, false)).isEqualTo(1);
   }
 
   @Test
-  void password_inTheWrongPlace_isNotRepeated() {
+  void passwordInAnInvalidArgument_isNotPrintedInTheUsageError() {
     for (String args :
         List.of(
             "redis://:hunter2@h",

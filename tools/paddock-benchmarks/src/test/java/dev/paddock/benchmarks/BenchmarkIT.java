@@ -140,7 +140,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void burstAndContention_measureBothSides() {
+  void burstAndContentionBenchmarks_reportPositiveRatiosAndNoLoadsForCachedKeys() {
     JsonNode report = measure(EnumSet.of(Benchmark.BURST, Benchmark.CONTENTION));
 
     assertThat(line(report, "burst", "250 cached keys").get("ratio").asDouble()).isPositive();
@@ -149,7 +149,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void spring_adopted_sendsOneCommandPerHitAndLoadsOnce() {
+  void springBenchmark_showsOneCommandPerHitAndOneLoad() {
     JsonNode report =
         measureHerd(
             2, EnumSet.of(Benchmark.SPRING), run -> baseline(run, "spring", "most loads") > 1);
@@ -161,7 +161,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springObserve_measuresBothModes() {
+  void springObserveBenchmark_measuresObserveAndOffModes() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_OBSERVE));
 
     for (String mode : List.of("observe", "off")) {
@@ -175,7 +175,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springMissAndCost_measureEverySide() {
+  void springMissAndCostBenchmarks_measurePaddockAndEveryBaseline() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MISS, Benchmark.SPRING_COST));
 
     for (String what : List.of("miss", "absent row")) {
@@ -204,7 +204,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springNear_measuresHitsAndTheMix() {
+  void springNearCacheBenchmark_reportsRatiosForHitsAndACpuBoundWorkload() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_NEAR));
 
     for (String row : List.of("hit, 16 threads", "CPU-bound, kept warm")) {
@@ -213,7 +213,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springMix_findsItsKeysCached_andMeasuresEveryVariant() {
+  void springMixBenchmark_runsOnAWarmCache_andMeasuresEveryWorkload() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MIX));
 
     for (Mix mix : Mix.values()) {
@@ -235,7 +235,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springClear_tradesLoadsForWaiting() {
+  void springClearBenchmark_showsFewerLoadsThanTheBaseline_andAP99OfAWholeLoad() {
     JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Benchmark.SPRING_CLEAR));
 
     for (SpringClears.Rate rate : SpringClears.Rate.values()) {
@@ -249,7 +249,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springDelete_countsOldKeysOfBothSides() {
+  void springDeleteBenchmark_countsStaleKeysForPaddockAndBaseline() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_DELETE));
 
     assertThat(report.get("lines").values())
@@ -262,7 +262,7 @@ final class BenchmarkIT {
 
   @Tag("full")
   @Test
-  void springWait_measuresBothSides_andOnlyPlainSpringStampedesAHungRedis() {
+  void springWaitBenchmark_showsAStampedeOnAHungRedisOnlyWithoutPaddock() {
     JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Benchmark.SPRING_WAIT));
 
     for (String what : List.of("open-in-view", "never-cached")) {
@@ -274,7 +274,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void recovery_leavesPlainSpringStuck() {
+  void recoveryBenchmark_showsThatPlainSpringKeepsFailingCallsAfterADatabaseStall() {
     JsonNode report = measure(tiny(1, 10, 1), EnumSet.of(Benchmark.RECOVERY));
 
     assertThat(baseline(report, "recovery", "hot keys")).isEqualTo(1);
@@ -284,7 +284,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void springRefresh_tradesWaitsOnHotKeysForLoads() {
+  void springRefreshBenchmark_showsFewerWaitsAtTheCostOfMoreLoads() {
     JsonNode report = measure(tiny(2, 100, 1), EnumSet.of(Benchmark.SPRING_REFRESH));
 
     for (String option : List.of("early-refresh, ", "early-refresh-at, ")) {
@@ -300,7 +300,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void outbox_isComparedWithEachBaseline() {
+  void outboxBenchmark_isComparedWithEachBaseline() {
     JsonNode report = measure(EnumSet.of(Benchmark.OUTBOX));
 
     assertThat(report.get("lines").values())
@@ -313,7 +313,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void herd_ofTwoProcesses_loadsOnceAndCountsTheCommandsOfBothWays() {
+  void herdBenchmark_twoProcesses_loadsOnceAndCountsPaddockAndBaselineCommands() {
     JsonNode report =
         measureHerd(
             2,
@@ -339,7 +339,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void figures_ofOneProcess_areAllMeasured() {
+  void singleProcessBenchmarks_eachReportPlausibleResults() {
     JsonNode report =
         measure(
             EnumSet.of(
@@ -369,7 +369,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void lease_aloneAndOfTwoProcesses_isComparedWithTheRecipe() {
+  void lockBenchmark_uncontendedAndContended_isComparedWithAHandWrittenLock() {
     JsonNode report = measure(EnumSet.of(Benchmark.LEASE));
 
     assertThat(line(report, "lease", "alone, acquire").get("ratio").asDouble()).isPositive();
@@ -395,7 +395,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void libraries_ofTwoProcesses_loadAsOftenAsTheyPromise() {
+  void libraryComparison_twoProcesses_showsEachLibrarysExpectedLoadCount() {
     JsonNode report =
         measureHerd(
             2,
@@ -431,7 +431,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void outage_ofEachKind_isMeasured() {
+  void outageBenchmark_frozenKilledReadOnlyOrFullRedis_reportsResultsAndNoFailedCalls() {
     JsonNode report = measure(EnumSet.of(Benchmark.OUTAGE));
 
     for (String kind : List.of("frozen", "killed", "a replica", "full")) {
@@ -447,7 +447,8 @@ final class BenchmarkIT {
   }
 
   @Test
-  void processes_afterARun_haveEnded() throws IOException, InterruptedException {
+  void closingTheTestbed_stopsItsWorkerAndRedisProcesses()
+      throws IOException, InterruptedException {
     WorkerProcess worker;
     long redis;
     try (Testbed testbed =
@@ -461,7 +462,7 @@ final class BenchmarkIT {
   }
 
   @Test
-  void figure_thatFails_isReportedAndMakesTheRunFail() {
+  void failingBenchmark_isReportedAndFailsTheRun() {
     Scale noSamples = tiny(2, LOAD_MILLIS, 0);
     assertThat(run(noSamples, EnumSet.of(Benchmark.JOIN), false)).isEqualTo(1);
     assertThat(out.toString(UTF_8)).contains("NOT MEASURED: join");

@@ -35,7 +35,7 @@ final class ChartTest {
   }
 
   @Test
-  void ratioOfZero_isRefused() {
+  void drawingAResultWithARatioOfZero_throwsNamingTheRow() {
     assertThatThrownBy(() -> Chart.draw(List.of(Rows.FILLS.of(pairs(1, 0)))))
         .hasMessage("fills: throughput has the invalid ratio 0.0");
   }

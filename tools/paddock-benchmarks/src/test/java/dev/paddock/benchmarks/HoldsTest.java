@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class HoldsTest {
   @Test
-  void holds_oneAfterTheOther_areMeasured() {
+  void sequentialLockHolds_yieldHandoverWaitAndThroughputStatistics() {
     // Request the fourth hold when the lock is already free, so that it is not a handover.
     Holds holds =
         new Holds(
@@ -29,19 +29,19 @@ final class HoldsTest {
   }
 
   @Test
-  void holds_thatOverlap_areRefused() {
+  void overlappingLockHolds_areRejected() {
     List<Hold> two = List.of(new Hold(0, 0, 100, 0), new Hold(0, 99, 150, 0));
     assertThatThrownBy(() -> new Holds(two)).hasMessageContaining("at once");
   }
 
   @Test
-  void holds_whoseTokensDoNotGrow_areRefused() {
+  void lockHolds_withNonIncreasingFencingTokens_areRejected() {
     List<Hold> two = List.of(new Hold(0, 0, 100, 2), new Hold(0, 101, 150, 2));
     assertThatThrownBy(() -> new Holds(two)).hasMessageContaining("did not increase");
   }
 
   @Test
-  void handOver_whereNobodyWaited_isRefused() {
+  void handoverTime_withoutAnyWaiter_throws() {
     Holds alone = new Holds(List.of(new Hold(0, 0, 100, 0)));
     assertThatThrownBy(() -> alone.handOverMicros(0.5)).hasMessageContaining("no thread waited");
   }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class MessagesTest {
   @Test
-  void orders_throughJson_stayTheSame() {
+  void requests_roundTripThroughJson() {
     List<Request> requests =
         List.of(
             new Request.Hello("redis://127.0.0.1:1", List.of(7L, 8L)),
@@ -35,7 +35,7 @@ final class MessagesTest {
   }
 
   @Test
-  void reports_throughJson_stayTheSame() {
+  void replies_roundTripThroughJson() {
     List<Reply> reports =
         List.of(
             new Reply.Ready(),

@@ -23,7 +23,7 @@ final class PairsTest {
   }
 
   @Test
-  void median_ofValues_leavesThemInTheirOrder() {
+  void median_doesNotReorderItsInput() {
     double[] values = {3, 1, 2};
     Pairs.median(values);
     assertThat(values).containsExactly(3, 1, 2);
@@ -35,7 +35,7 @@ final class PairsTest {
   }
 
   @Test
-  void quantile_ofAHundred_isTheSmallestThatSoManyDoNotExceed() {
+  void quantile_usesTheNearestRank() {
     double[] values = new double[100];
     for (int i = 0; i < 100; i++) {
       values[i] = 100 - i;
@@ -56,7 +56,7 @@ final class PairsTest {
   /** The ranks are those of the exact binomial test. */
   @ParameterizedTest
   @CsvSource({"1, 1", "3, 1", "8, 1", "9, 2", "12, 3", "15, 4", "40, 14", "100, 40"})
-  void interval_ofTheMedian_leavesOutTheExtremeRanks(int count, int rank) {
+  void medianConfidenceInterval_excludesTheExtremeRanks(int count, int rank) {
     Pairs pairs = new Pairs();
     for (int ratio = count; ratio > 0; ratio--) {
       pairs.add(2 * ratio, 2);

@@ -43,7 +43,8 @@ final class PublicationTest {
   }
 
   @Test
-  void tables_showTheLeadingResultsAndCountAllMisses_andKeepTheProse() throws IOException {
+  void publish_writesHeadlineResultsAndMissedTargets_andKeepsTheSurroundingPageText()
+      throws IOException {
     set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
     set(Rows.SPRING_HIT_16, pairs(10_000, 9_481));
     set(LibraryMetric.NEAR_1.row(Contender.CAFFEINE), pairs(1000, 700));
@@ -84,7 +85,7 @@ final class PublicationTest {
   }
 
   @Test
-  void missedTargets_areAllListed_withoutUnresolvedOnes() throws IOException {
+  void missedTargets_areAllListed_exceptInconclusiveOnes() throws IOException {
     assertThat(publish()).isZero();
     assertThat(read(Publication.PERFORMANCE)).doesNotContain("Missed target");
     set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
@@ -108,7 +109,7 @@ final class PublicationTest {
   }
 
   @Test
-  void keyResults_includeLoadsOfEarlyRefreshAndAddedCpuTime() throws IOException {
+  void publishedHeadlineResults_includeEarlyRefreshLoadsAndAddedCpuTime() throws IOException {
     set(Rows.EARLY_REFRESH.loads(), pairs(500, 510));
     Row added = row("spring-mix", "CPU-bound, added CPU per call");
     lines.replaceAll(line -> added.matches(line) ? added.of(28, 30, 35) : line);
@@ -122,7 +123,7 @@ final class PublicationTest {
   }
 
   @Test
-  void rowThatIsNewerThanTheStoredRun_isNamedUntilItIsMeasured() throws IOException {
+  void resultRowMissingFromTheStoredRun_isListedAsUnpublishedUntilMeasured() throws IOException {
     lines.removeIf(Rows.HIT_64::matches);
     Files.writeString(docs.resolve(Publication.JSON), runAsJson());
 
@@ -137,7 +138,7 @@ final class PublicationTest {
   }
 
   @Test
-  void clearsAndDeletes_haveTablesOfTheirOwn() throws IOException {
+  void clearAndDeleteBenchmarks_getTheirOwnTables() throws IOException {
     Row stale = Rows.clears(SpringClears.Rate.HIGH).staleReads();
     Row old = Rows.staleKeys(SpringDeletes.Change.TWO_SAVES);
     lines.replaceAll(line -> stale.matches(line) ? stale.ofCounts(0, 1228) : line);
@@ -154,7 +155,7 @@ final class PublicationTest {
   }
 
   @Test
-  void storedJson_reproducesEveryFile() throws IOException {
+  void renderingTheStoredJsonResults_reproducesEveryPublishedFile() throws IOException {
     set(Rows.HIT_1, pairs(3, 1, 2));
     assertThat(publish()).isZero();
 
@@ -164,7 +165,7 @@ final class PublicationTest {
   }
 
   @Test
-  void benchmarkWithoutResults_isNamedAndCanBeAddedLater() throws IOException {
+  void benchmarkWithoutResults_isListedAsUnpublished_untilALaterRunAddsThem() throws IOException {
     List<ResultLine> complete = List.copyOf(lines);
     lines.removeIf(line -> line.benchmark().equals("spring-miss"));
     assertThat(publish()).as("%s", messages).isZero();
@@ -184,7 +185,8 @@ final class PublicationTest {
   }
 
   @Test
-  void laterRuns_replaceTheirBenchmarksAndAreNamedWhileTheyHaveResults() throws IOException {
+  void publishingAPartialRun_replacesOnlyItsBenchmarks_andNamesTheRunBehindEachResult()
+      throws IOException {
     assertThat(publish()).isZero();
     assertThat(publishOnly("second", true, Benchmark.HIT)).isZero();
     // The rows of the memory benchmark are named after the size of the run.
@@ -209,7 +211,7 @@ final class PublicationTest {
   }
 
   @Test
-  void laterRun_thatFailedOrIsEmpty_changesNothing() throws IOException {
+  void publishingAFailedOrEmptyRun_exitsWithOneAndKeepsTheStoredResults() throws IOException {
     assertThat(publish()).isZero();
     String stored = read(Publication.JSON);
 
@@ -222,7 +224,7 @@ final class PublicationTest {
   }
 
   @Test
-  void committedPages_matchTheCommittedRun() throws IOException {
+  void checkedInDocsPages_matchWhatTheCheckedInJsonResultsRender() throws IOException {
     Path committed = Path.of("../../docs");
 
     assertThat(Publication.render(committed.resolve(Publication.JSON), committed))
@@ -245,14 +247,14 @@ final class PublicationTest {
   }
 
   @Test
-  void pageWithoutMarkers_isRefused() throws IOException {
+  void publish_pageLacksTheEndDelimiterOfItsGeneratedBlock_isRefused() throws IOException {
     Files.writeString(docs.resolve(Publication.COMPARISON), Publication.BLOCK_BEGIN);
     assertRefused(publish(), "comparison.md needs one");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "null", "{}", "[]", "{\"lines\": [", "hit: 1 thread"})
-  void otherInput_isRefused(String text) throws IOException {
+  void inputThatIsNotBenchmarkJson_isRejected(String text) throws IOException {
     assertRefused(publish(text), "is not the output of");
   }
 

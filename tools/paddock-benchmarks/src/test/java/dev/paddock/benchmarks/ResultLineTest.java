@@ -20,7 +20,7 @@ final class ResultLineTest {
   }
 
   @Test
-  void target_atItsLimit_isReached() {
+  void ratioExactlyAtTheTarget_countsAsReached_andOneJustPastItDoesNot() {
     assertThat(ratio(97, 100, Target.ratioAtLeast(0.97)).reached()).isTrue();
     assertThat(ratio(96, 100, Target.ratioAtLeast(0.97)).reached()).isFalse();
     assertThat(ratio(150, 100, Target.ratioAtMost(1.5)).reached()).isTrue();
@@ -28,7 +28,7 @@ final class ResultLineTest {
   }
 
   @Test
-  void target_ofAValue_looksAtPaddocksValue() {
+  void absoluteTarget_isComparedWithPaddocksMedian() {
     double[] values = {24, 24, 30};
     ResultLine line = new Row(Benchmark.HERD, "id", "commands", "", Target.atMost(24)).of(values);
     assertThat(line.reached()).isTrue();
@@ -39,14 +39,14 @@ final class ResultLineTest {
   }
 
   @Test
-  void target_ofARatioWithoutABound_isRefused() {
+  void ratioTarget_withoutABaseline_throws() {
     ResultLine line =
         new Row(Benchmark.HERD, "id", "", "", Target.ratioAtMost(1)).of(new double[] {1});
     assertThatThrownBy(line::reached).isInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void target_withinTheInterval_isUnresolvedOnEitherSide() {
+  void target_insideTheConfidenceInterval_isInconclusive() {
     ResultLine above = Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 90, 98, 99));
     ResultLine below = Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 90, 91, 99));
 
@@ -59,7 +59,7 @@ final class ResultLineTest {
   }
 
   @Test
-  void outliers_amongManySamples_hideNeitherADifferenceNorAMiss() {
+  void twoOutliersAmongManySamples_resultStillShowsADifferenceAndAMissedTarget() {
     ResultLine line =
         Rows.SPRING_HIT_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
 
@@ -69,7 +69,7 @@ final class ResultLineTest {
   }
 
   @Test
-  void json_ofALine_tellsWhetherTheTargetIsReached() {
+  void json_includesWhetherTheTargetIsReached() {
     JsonNode json =
         JsonMapper.shared().readTree(Json.write(ratio(96, 100, Target.ratioAtLeast(0.97))));
     assertThat(json.get("figure").asString()).isEqualTo("hit");

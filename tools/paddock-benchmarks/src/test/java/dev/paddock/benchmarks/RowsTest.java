@@ -17,14 +17,14 @@ final class RowsTest {
 
   /** Scripts select results by the JSON fields {@code figure} and {@code what}. */
   @Test
-  void releasedRows_keepTheirIdentifiersAndUnits() throws IOException {
+  void resultRowsOfEarlierReleases_keepTheirJsonIdentifiersAndUnits() throws IOException {
     assertThat(rows)
         .extracting(row -> row.benchmark().title() + "|" + row.id() + "|" + row.unit())
         .containsAll(Files.readAllLines(Path.of("src/test/resources/released-rows.txt")));
   }
 
   @Test
-  void keyResults_existInQuickAndFullRuns() {
+  void everyHeadlineResult_hasARowInBothQuickAndFullRuns() {
     List<Row> key = HeadlineResult.ALL.stream().map(HeadlineResult::row).toList();
     assertThat(rows).containsAll(key);
     assertThat(Rows.all(Scale.fullRun(1))).containsAll(key);

@@ -23,7 +23,7 @@ final class SaturatingSourceTest {
     "5, false, 2000, false",
     "1, true, 2000, false"
   })
-  void queries_shareTheCapacityUntilTheyTimeOut(
+  void concurrentQueries_slowEachOtherDown_andTimeOutWhenTooManyOrStalled(
       int count, boolean stalled, int endMillis, boolean finished) {
     var queries = Stream.generate(source::startQuery).limit(count).toList();
     for (int millis = 0; millis < endMillis; millis += 10) {

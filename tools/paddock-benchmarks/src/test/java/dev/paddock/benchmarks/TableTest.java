@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class TableTest {
   @Test
-  void table_ofAllKindsOfLines_showsWhatThereIs() {
+  void table_rendersLinesWithAndWithoutBaselineAndTarget() {
     Pairs pairs = new Pairs();
     pairs.add(12_345, 10_000);
     pairs.add(9_000, 10_000);
@@ -36,7 +36,7 @@ final class TableTest {
   }
 
   @Test
-  void keyResults_comeFirstAndOnce_withSpringAtTheTop() {
+  void headlineResults_areListedFirstAndOnlyOnce_withSpringAtTheTop() {
     Pairs pairs = PublicationTest.pairs(1, 2);
     String table =
         Table.draw(
@@ -48,7 +48,7 @@ final class TableTest {
   }
 
   @Test
-  void number_ofAnySize_hasThreeDigitsAtLeastUnlessItIsWhole() {
+  void numberFormat_dropsDecimalsAsNumbersGrow_andGroupsThousands() {
     assertThat(Table.number(0)).isEqualTo("0");
     assertThat(Table.number(3)).isEqualTo("3");
     assertThat(Table.number(0.456)).isEqualTo("0.46");
@@ -58,7 +58,7 @@ final class TableTest {
   }
 
   @Test
-  void target_asText_namesSideAndLimit() {
+  void targetToString_showsTheComparisonAndLimit() {
     assertThat(Target.ratioAtMost(1.15)).hasToString("ratio <= 1.15");
     assertThat(Target.ratioAtLeast(2)).hasToString("ratio >= 2");
     assertThat(Target.atMost(1024)).hasToString("<= 1024");

@@ -123,7 +123,7 @@ final class UserServerBenchmarkIT {
   }
 
   @Test
-  void wrongPassword_isToldWithoutIt() {
+  void wrongPassword_isReportedWithoutPrintingIt() {
     try (RedisServerProcess server = RedisServerProcess.start("--requirepass", PASSWORD)) {
       int port = server.port();
       assertThat(measure("redis://:wrong-9c@127.0.0.1:" + port, false, null)).isEqualTo(1);
@@ -135,7 +135,7 @@ final class UserServerBenchmarkIT {
   }
 
   @Test
-  void replica_isToldInPlainWords() {
+  void replica_isRejectedWithAdviceToUseThePrimary() {
     try (RedisServerProcess server = RedisServerProcess.start("--replicaof", "127.0.0.1 1")) {
       assertThat(measure(server.uri(), false, null)).isEqualTo(1);
       assertThat(progress.toString(UTF_8))
@@ -151,13 +151,13 @@ final class UserServerBenchmarkIT {
         "redis-sentinel://:geheim@127.0.0.1:1#primary",
         "http://:geheim@127.0.0.1"
       })
-  void uri_ofAnotherKind_isRefusedWithoutShowingIt(String uri) {
+  void unsupportedUri_isRejectedWithoutPrintingThePassword(String uri) {
     assertThat(measure(uri, false, null)).isEqualTo(2);
     assertThat(progress.toString(UTF_8)).startsWith("--redis: ").doesNotContain("geheim");
   }
 
   @Test
-  void rights_thatAreMissing_areNamedAndFinishedFiguresKept() {
+  void missingAclPermissions_areNamed_andFinishedResultsAreKept() {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().command("ACL", "SETUSER", "default", "-exists", "-unlink");
       assertThat(measure(server.uri(), true, null)).isEqualTo(1);

@@ -30,7 +30,7 @@ final class AdvisedLimitTest {
    * as it can run.
    */
   @Test
-  void overloadOnColdKeys_endsOnlyWithTheLimit() {
+  void overloadOnUncachedKeys_recoversOnlyWithTheAdvisedLoadLimit() {
     Calls calls = new Calls(0, 30_000, 1_200, 200, Timeouts.NONE);
     Incident overload = new Incident(2, 250, 2_000, 2, 0, false, List.of(calls));
 
@@ -46,7 +46,7 @@ final class AdvisedLimitTest {
    * after 1 s. The source has room for every query, so the limit can only do harm.
    */
   @Test
-  void frequentTimeoutsOfAnIdleSource_failMoreCallsWithTheLimit() {
+  void frequentQueryTimeouts_withoutOverload_failMoreCallsWithTheLoadLimitThanWithout() {
     Calls calls = new Calls(0, 15_000, 600, Incident.NEW_KEYS, Timeouts.FREQUENT);
     Incident flaky = new Incident(2, 50, 1_000, 1_000, 0, false, List.of(calls));
 

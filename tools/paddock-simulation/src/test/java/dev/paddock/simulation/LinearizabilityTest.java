@@ -38,7 +38,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void check_writesAtTheSameTime_mayBeInEitherOrder() {
+  void check_concurrentWrites_mayTakeEffectInEitherOrder() {
     for (String last : List.of("a", "b")) {
       assertThat(
               Linearizability.check(
@@ -58,7 +58,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void check_aWriteWithoutAnswer_mayHaveHappenedLateOrNever() {
+  void check_unacknowledgedWrite_mayTakeEffectLateOrNever() {
     Operation<String> open = write("a", 0, Long.MAX_VALUE);
     assertThat(Linearizability.check("", List.of(open, read("", 5, 6)))).isNull();
     assertThat(Linearizability.check("", List.of(open, read("", 5, 6), read("a", 7, 8)))).isNull();
@@ -67,7 +67,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void check_aWriteWithoutAnswer_hasNotHappenedBeforeItsCall() {
+  void check_unacknowledgedWrite_cannotTakeEffectBeforeItsCall() {
     assertThat(Linearizability.check("", List.of(read("a", 0, 1), write("a", 2, Long.MAX_VALUE))))
         .isNotNull();
   }

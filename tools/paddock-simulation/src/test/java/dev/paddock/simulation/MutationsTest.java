@@ -28,7 +28,7 @@ final class MutationsTest {
 
   @ParameterizedTest
   @MethodSource("mutations")
-  void mutation_stillAppliesToItsSource(Mutation mutation) throws Exception {
+  void everyMutation_stillMatchesAndChangesItsSourceFile(Mutation mutation) throws Exception {
     assertThat(mutation.mutatedSource(HOME))
         .isNotEqualTo(Files.readString(HOME.resolve(mutation.file())));
   }
@@ -37,7 +37,8 @@ final class MutationsTest {
   @Tag("any-jdk")
   @ParameterizedTest
   @MethodSource("mutations")
-  void mutation_ofTheProtocol_isCaught(Mutation mutation) throws Exception {
+  void everyBugInjectedIntoTheProtocol_makesTheSimulationViolateAnInvariant(Mutation mutation)
+      throws Exception {
     List<String> caught =
         new MutationTable(HOME, new PrintWriter(System.out, true, UTF_8), false)
             .runUntilCaught(mutation, Runtime.getRuntime().availableProcessors());
@@ -50,7 +51,7 @@ final class MutationsTest {
   }
 
   @Test
-  void mutation_ofATextThatIsNotThere_isRefused() {
+  void mutation_whoseSourceTextIsMissing_isRejected() {
     Mutation stale =
         new Mutation(
             "stale",

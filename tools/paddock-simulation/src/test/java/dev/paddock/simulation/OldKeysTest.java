@@ -39,7 +39,7 @@ final class OldKeysTest {
 
   @ParameterizedTest
   @EnumSource
-  void plainDeletes_inAnyPattern_leaveNoMoreOldKeysThanPlainCaching(Pattern pattern) {
+  void externalDeletes_inAnyPattern_leaveNoMoreStaleKeysThanPlainCaching(Pattern pattern) {
     Count paddock = report.oldKeys.totalFor(pattern);
     Count control = report.oldKeysOfControl.totalFor(pattern);
 
@@ -48,7 +48,7 @@ final class OldKeysTest {
   }
 
   @Test
-  void burstsAndDeletesBeforeACommit_leaveAtMostHalfAsManyOldKeys() {
+  void deleteBurstsAndPreCommitDeletes_leaveAtMostHalfTheStaleKeysOfPlainCaching() {
     long paddock = report.oldKeys.totalFor(TWICE, BURST, BEFORE_COMMIT).oldKeys();
     long control = report.oldKeysOfControl.totalFor(TWICE, BURST, BEFORE_COMMIT).oldKeys();
 
@@ -57,7 +57,7 @@ final class OldKeysTest {
 
   /** If nobody misses after the last change, neither side runs a load that could see it. */
   @Test
-  void burstsAndDeletesBeforeACommit_followedByAMiss_leaveAtMostAFifthAsManyOldKeys() {
+  void missAfterBurstOrPreCommitDeletes_leavesAtMostAFifthOfPlainCachingsStaleKeys() {
     long paddock = report.oldKeys.totalFor(TWICE, BURST, BEFORE_COMMIT).oldDespiteMiss();
     long control = report.oldKeysOfControl.totalFor(TWICE, BURST, BEFORE_COMMIT).oldDespiteMiss();
 
@@ -66,7 +66,7 @@ final class OldKeysTest {
   }
 
   @Test
-  void report_asTextAndJson_hasTheCounts() {
+  void textAndJsonReports_includeRoundAndStaleKeyCounts() {
     Count bursts = report.oldKeysOfControl.totalFor(BURST);
 
     assertThat(report.lines())

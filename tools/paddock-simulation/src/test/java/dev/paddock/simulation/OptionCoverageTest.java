@@ -75,7 +75,7 @@ final class OptionCoverageTest {
   }
 
   @Test
-  void everyPublicMethod_isDrawnOrExcluded() {
+  void everyPublicOption_isRandomizedByTheSimulationOrExplicitlyExcluded() {
     Set<String> notDrawn = new TreeSet<>();
     for (Class<?> type : API) {
       for (Method method : type.getMethods()) {
@@ -93,7 +93,7 @@ final class OptionCoverageTest {
   }
 
   @Test
-  void everySetting_variesAndIsMostOftenTheDefault() throws Exception {
+  void everyRandomizedSetting_variesAndIsMostOftenTheDefault() throws Exception {
     CacheConfiguration<?, ?> defaults;
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       defaults = memory.paddock().cache("c", Codecs.string()).build().configuration();

@@ -28,21 +28,21 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void simulate_someSeeds_tellsHowManyWorldsAndWhichFaults() {
+  void simulate_severalSeeds_reportsTheRunCountAndInjectedFaults() {
     assertThat(run("--seeds", "30", "--first", "1", "--world", "cache")).isZero();
     assertThat(out.toString())
         .contains("Worlds of cache from seed 1 on", "30 worlds", "freeze", "All invariants held.");
   }
 
   @Test
-  void help_ofTheScript_isThisOne() throws IOException {
+  void helpTextFile_matchesTheCommandsUsage() throws IOException {
     assertThat(Files.readString(Path.of("help.txt")))
         .as("paddock-simulation/help.txt, which ./paddock prints without a build")
         .isEqualTo(SimulateCommand.commandLine().getUsageMessage());
   }
 
   @Test
-  void simulate_json_isOneObject() {
+  void simulate_withTheJsonOption_printsOneJsonObjectWithSeedsFaultsAndViolations() {
     assertThat(run("--seeds", "9", "--first", "1", "--json")).isZero();
     assertThat(out.toString().strip())
         .startsWith("{\"seeds\":9,\"firstSeed\":1,\"secondsElapsed\":")
@@ -51,7 +51,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void simulate_oneSeed_printsWhoDidWhatWhen() {
+  void simulate_oneSeed_printsAnEventTrace() {
     assertThat(run("--seed", "3", "--world", "redlock")).isZero();
     assertThat(out.toString())
         .contains("REDLOCK_ACQUIRE", "process", "server", "faults end here")
@@ -59,7 +59,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void simulate_keep_leavesTheOtherStepsOut() {
+  void simulate_keepOption_runsOnlyTheListedSteps() {
     assertThat(run("--seed", "3", "--world", "cache", "--keep", "0,1,2")).isZero();
     String few = out.toString();
     out.getBuffer().setLength(0);
@@ -68,7 +68,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void progress_afterAWhile_tellsHowManyAndHowFast() {
+  void progress_reportsRunCountAndRate_andStopsOnInterruptOrDeadline() {
     assertThat(Progress.line(12_000, 30_000_000_000L))
         .isEqualTo("12,000 worlds in 30 s, 24,000 a minute");
 
@@ -112,7 +112,7 @@ final class SimulateCommandTest {
   }
 
   @Test
-  void simulate_wrongUsage_saysWhatAndExitsWithTwo() {
+  void simulate_invalidOptions_printsTheReasonAndExitsWithTwo() {
     assertThat(run("--world", "mars")).isEqualTo(2);
     assertThat(err.toString()).contains("unknown world \"mars\"; choose from cache, lease");
     assertThat(run("--seeds", "0")).isEqualTo(2);

@@ -50,7 +50,7 @@ final class SimulationTest {
   @Tag("ci")
   @ParameterizedTest
   @EnumSource(WorldType.class)
-  void worlds_ofFixedSeeds_keepTheInvariants(WorldType kind) {
+  void simulation_fixedSeeds_keepsTheInvariants(WorldType kind) {
     run(List.of(kind), 1, QUICK / cost(kind), 100_000);
   }
 
@@ -58,14 +58,14 @@ final class SimulationTest {
   @Tag("any-jdk")
   @ParameterizedTest
   @EnumSource(WorldType.class)
-  void worlds_ofMoreFixedSeeds_keepTheInvariants(WorldType kind) {
+  void simulation_moreFixedSeeds_keepsTheInvariants(WorldType kind) {
     run(List.of(kind), 1 + QUICK, FIXED / cost(kind), 100_000);
   }
 
   @Tag("full")
   @Tag("any-jdk")
   @Test
-  void worlds_ofALongRun_keepTheInvariants() {
+  void simulation_longRun_keepsTheInvariants() {
     Long seconds = Long.getLong("paddock.simulation.seconds");
     run(
         List.of(WorldType.values()),
@@ -87,7 +87,7 @@ final class SimulationTest {
     "UPDATES, 52615638772, 5f6216a9, a transaction rejects a value that is stored after its miss",
     "UPDATES, 56, 6e84c196, a transaction that takes over a lease gets no other load's timeout",
   })
-  void world_ofARegressionCase_keepsTheInvariants(
+  void simulation_regressionSeed_keepsTheInvariants(
       WorldType kind, long seed, String fingerprint, String situation) {
     runUnchanged(kind, seed, fingerprint, situation);
   }
@@ -124,7 +124,7 @@ final class SimulationTest {
     "CHANGES, 260624264217, a61fde57, clocks drift apart while a snapshot ages",
     "TAGS, 8012, 093bb698, the holder of a lease that a rollback restored ends its epoch",
   })
-  void world_withARareSituation_keepsTheInvariants(
+  void simulation_seedsThatReproduceRareRaces_violateNoInvariant(
       WorldType kind, long seed, String fingerprint, String situation) {
     runUnchanged(kind, seed, fingerprint, situation);
   }
@@ -142,7 +142,7 @@ final class SimulationTest {
   @Tag("ci")
   @ParameterizedTest
   @EnumSource(WorldType.class)
-  void world_ofTheSameSeed_takesTheSameCourse(WorldType kind) {
+  void simulation_sameSeed_producesTheSameTrace(WorldType kind) {
     for (long seed = 1; seed <= (kind == WorldType.PERMITS ? 2 : 3); seed++) {
       List<String> once = Simulator.run(kind, seed, null, true).trace.lines();
       List<String> again = Simulator.run(kind, seed, null, true).trace.lines();
@@ -152,7 +152,7 @@ final class SimulationTest {
   }
 
   @Test
-  void traffic_besideItsControl_hasTheSameCallsAndFewerLoads() {
+  void trafficSimulation_hasTheSameCallsAndFewerLoadsThanTheControlRun() {
     Simulator simulator = new Simulator(List.of(WorldType.TRAFFIC));
     simulator.run(2, 3, 1, () -> false);
 
@@ -163,7 +163,7 @@ final class SimulationTest {
   }
 
   @Test
-  void redlock_itsLease_hasOneOfTheCountersThatWereKept() {
+  void redlockSimulation_serversHoldOnlyTheSimulatedTokenCounters() {
     World world = Simulator.run(WorldType.REDLOCK, 1, null, false);
 
     assertThat(world.servers)
@@ -179,7 +179,7 @@ final class SimulationTest {
   @Tag("full")
   @Tag("any-jdk")
   @Test
-  void worlds_ofAHundredSeeds_meetEveryFault() {
+  void simulation_hundredSeeds_injectEveryKindOfFault() {
     for (WorldType kind : WorldType.values()) {
       Simulator simulator = new Simulator(List.of(kind));
       simulator.run(1, 100, 2, () -> false);

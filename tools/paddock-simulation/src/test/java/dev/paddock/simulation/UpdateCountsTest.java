@@ -37,7 +37,7 @@ final class UpdateCountsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"EVICTS", "DELETES"})
-  void readingBack_givesNoMoreOldReadsAndFewerWrongKeysThanPlainCaching(Change change) {
+  void readAfterAnUpdate_isNoStalerAndLeavesFewerWrongKeysThanPlainCaching(Change change) {
     Count paddock = report.updates.totalFor(change);
     Count control = report.updatesOfControl.totalFor(change);
 

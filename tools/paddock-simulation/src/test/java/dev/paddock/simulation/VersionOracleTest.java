@@ -13,7 +13,7 @@ final class VersionOracleTest {
   private final VersionOracle oracle = new VersionOracle();
 
   @Test
-  void floor_invalidateReturned_isItsVersion() {
+  void oldestAllowedVersion_afterASuccessfulWrite_isTheVersionWhenThatWriteBegan() {
     oracle.incrementVersion();
     VersionOracle.WriteStart begun = oracle.beginWrite();
     oracle.incrementVersion();
@@ -23,7 +23,7 @@ final class VersionOracleTest {
   }
 
   @Test
-  void floor_putUnderWay_isNoHigherThanWhatItBrings() {
+  void oldestAllowedVersion_whileAPutIsInProgress_staysAtThatPutsVersion() {
     VersionOracle.WriteStart put = oracle.beginPut();
     oracle.incrementVersion();
     oracle.onWriteSucceeded(oracle.beginWrite());
@@ -34,7 +34,7 @@ final class VersionOracleTest {
   }
 
   @Test
-  void floor_putsAtTheSameTime_isThatOfTheOlder() {
+  void oldestAllowedVersion_afterConcurrentPuts_isTheOlderPutsVersion() {
     oracle.incrementVersion();
     VersionOracle.WriteStart older = oracle.beginPut();
     oracle.incrementVersion();
@@ -45,7 +45,7 @@ final class VersionOracleTest {
   }
 
   @Test
-  void floor_serverSetBack_beginsAnewWithWhatBeganAfterIt() {
+  void oldestAllowedVersion_afterAServerRollback_ignoresWritesBegunBeforeIt() {
     oracle.incrementVersion();
     VersionOracle.WriteStart before = oracle.beginWrite();
     oracle.onRollback();

@@ -96,7 +96,7 @@ final class AdoptedLifecycleIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void bootsManager_andAnExplicitOne_keepTheWriterTheyWereBuiltWith(boolean boots) {
+  void applicationsRedisCacheManager_loadsOnce_andKeepsItsOriginalRedisCacheWriter(boolean boots) {
     List<Object> writers = new ArrayList<>();
     try (Instance app =
         new Instance(
@@ -113,7 +113,7 @@ final class AdoptedLifecycleIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"false", "off"})
-  void adoptableWriter_withoutPaddock_onlyDelegates(String enabled) {
+  void wrappedCacheWriter_withPaddockInactive_onlyDelegates(String enabled) {
     try (Instance app = new Instance(redis.port(), explicit(), "paddock.enabled=" + enabled)) {
       String keysDuringLoad =
           app.library.find("1", () -> String.valueOf(redis.console().command("DBSIZE")));
@@ -142,7 +142,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void clusterWithADeadShardAtTheStart_protectsTheOtherShards() {
+  void clusterWithADeadShardAtStartup_stillProtectsKeysOnOtherShards() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       cluster
           .nodes()
@@ -179,7 +179,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void redisThatHangsAtTheStart_isNotAwaited_andTheFirstLoadTakesALease() {
+  void redisHangingAtStartup_doesNotBlockStartup_andTheFirstLoadTakesALease() {
     redis.pause();
     try (EngineLog log = new EngineLog();
         Instance app =
@@ -204,7 +204,8 @@ final class AdoptedLifecycleIT {
 
   @ParameterizedTest
   @CsvSource({"redis, lettuce", "redis, jedis", ", lettuce", ", jedis"})
-  void shutdown_duringALoad_handsTheKeyToAnotherInstance(String cacheType, String client) {
+  void shutdown_duringALoad_releasesTheLeaseSoThatAWaiterInAnotherInstanceLoads(
+      String cacheType, String client) {
     String[] properties = {
       cacheType == null ? "test.manager=own" : ADOPTED, "spring.data.redis.client-type=" + client
     };
@@ -228,7 +229,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void shutdown_afterRedisHasStopped_waitsForNoLeaseOrFill() {
+  void shutdown_whileRedisIsDown_doesNotWaitForInFlightLoads() {
     HeldQuery running = new HeldQuery(() -> "Tides");
     try (Instance app = new Instance(redis.port(), ADOPTED, "paddock.command-timeout=1s")) {
       var unused = Library.later(() -> app.library.find("1", running));
@@ -245,7 +246,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void tenantsInCacheNames_addNoStateAndNoMeters_andStayProtected() {
+  void manyDynamicCacheNames_keepStateAndMetersBounded_andStayProtected() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     try (Instance app =
         new Instance(
@@ -267,7 +268,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void evictionOnAStoppedFactory_blamesNoAcl() {
+  void evictionOnAStoppedConnectionFactory_logsNoMisleadingAclAdvice() {
     try (EngineLog log = new EngineLog();
         Instance app = new Instance(redis.port(), ADOPTED)) {
       ((Lifecycle) app.context.getBean(RedisConnectionFactory.class)).stop();
@@ -281,7 +282,7 @@ final class AdoptedLifecycleIT {
 
   @Test
   @Tag("ci")
-  void factoryThatIsStopped_losesItsEngine_andGetsANewOneWhenItRestarts() {
+  void stoppedConnectionFactory_hasItsPaddockClosed_andLoadsOnceAgainAfterARestart() {
     LettuceConnectionFactory other =
         new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port()));
     other.afterPropertiesSet();
@@ -303,7 +304,8 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  void missingPrivateMember_isOneWarning_thatNamesWhatIsLost(CapturedOutput log) {
+  void unreadablePrivateFieldOfSpring_warnsOnceThatStaticReplicaListsGoUndetected(
+      CapturedOutput log) {
     Object stranger =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -317,7 +319,7 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  void everyPrivateMember_isFoundInThisVersionOfSpring(CapturedOutput log) {
+  void everyReflectivelyReadField_existsInThisVersionOfSpring(CapturedOutput log) {
     LettuceConnectionFactory factory = new LettuceConnectionFactory();
     RedisCacheWriter keys = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
     CacheStatisticsCollector statistics = CacheStatisticsCollector.create();

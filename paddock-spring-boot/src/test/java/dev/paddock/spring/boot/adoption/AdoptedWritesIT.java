@@ -79,7 +79,8 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void methodThatChangesItsOwnKey_isCached_unlessAnotherCallerChangesItToo(String client) {
+  void methodThatEvictsOrPutsItsOwnKey_hasItsResultCached_unlessAnotherCallerEvictsIt(
+      String client) {
     Instance app = start(CLIENT + client);
     Library library = app.library;
     List<Consumer<String>> changes =
@@ -114,7 +115,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
-  void evictionInATransaction_fencesLoadsThatBeganBeforeTheCommit(String client, boolean all) {
+  void evictionInATransaction_discardsLoadsThatBeganBeforeTheCommit(String client, boolean all) {
     Instance writer = start(CLIENT + client);
     Instance reader = start(CLIENT + client);
     HeldQuery old = new HeldQuery(() -> "old");
@@ -160,7 +161,8 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void evictionsInATransaction_costOneCommandEach_andReportOnlyValues(String client) {
+  void evictionsInATransaction_sendOneCommandEach_andEvictIfPresentIsFalseForALoadingKey(
+      String client) {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
     redis.console().command("SET", "books::stored", "x");
@@ -196,7 +198,8 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @CsvSource({"lettuce, true", "lettuce, false", "jedis, true", "jedis, false"})
   @Tag("ci")
-  void writeOnOneRoute_stopsLoadsOnTheOther(String client, boolean directWrite) {
+  void evictOrPutThroughAStandardCacheWriter_discardsLoadsThroughACustomOne_andViceVersa(
+      String client, boolean directWrite) {
 
     Instance direct =
         start(CLIENT + client, "spring.cache.redis.time-to-live=" + Instance.SHORT_TTL);
@@ -231,7 +234,7 @@ final class AdoptedWritesIT {
 
   @Test
   @Tag("ci")
-  void commitThatComesLate_isStillCached_andStillFenced() {
+  void slowTransaction_cachesItsLoadedValueAtCommit_unlessAnotherCallerEvictedTheKey() {
     Instance app = start().allowHedges();
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
 
@@ -275,7 +278,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
-  void syncMethod_returnsOnlyWhenItsValueIsStored(Library.Shape shape) {
+  void cacheableSyncMethod_returnsOnlyAfterItsValueIsStored(Library.Shape shape) {
     Library library = start().library;
 
     for (int id = 0; id < 50; id++) {
@@ -287,7 +290,7 @@ final class AdoptedWritesIT {
 
   @Test
   @Tag("ci")
-  void putAfterALongClear_isReadableAndSurvives_andNoClearedValueIsRead() {
+  void putDuringALongClear_isKept_andClearedValuesAreNeverRead() {
     Instance app = start();
     Cache books = app.cache("books");
     books.put("old", "old");
@@ -322,7 +325,7 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void replayOfARefusedClear_removesOnlyOlderValues(String client) {
+  void retryOfAFailedClear_removesOnlyOlderValues(String client) {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
     books.put("old", "old");
@@ -343,7 +346,7 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {ADOPTED, "spring.data.redis.client-type=jedis"})
-  void absentRows_leaveNoKeys(String setting) {
+  void uncachedNullResults_leaveNoKeysInRedis(String setting) {
     Library library = start(setting).library;
 
     IntStream.range(0, 50).forEach(id -> library.unless(String.valueOf(id % 10), () -> null));
@@ -354,7 +357,7 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
   @Tag("ci")
-  void unreadableValue_underSync_isReplacedByOneLoad(Library.Shape shape) {
+  void undeserializableValue_withSyncTrue_isReplacedByOneLoad(Library.Shape shape) {
     Instance app = start();
     redis.console().command("SET", "books::1", "from an older release");
     HeldQuery query = new HeldQuery(() -> "Tides");
@@ -369,7 +372,7 @@ final class AdoptedWritesIT {
 
   @Test
   @Tag("ci")
-  void callsOfACache_neverAskForItsHashCode() {
+  void putAndGet_onACustomCache_neverCallTheCacheObjectsHashCode() {
     class Unhashable extends ConcurrentMapCache {
       Unhashable(String name) {
         super(name);

@@ -145,7 +145,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void mixedFleet_sharesValuesAndEvictions_andRollsBack() {
+  void instancesWithAndWithoutPaddock_shareValuesAndEvictions() {
     Library old = start(ADOPTED, WITHOUT_PADDOCK).library;
     old.find("1", () -> "before");
     eventually(() -> exists("books::1"));
@@ -178,7 +178,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void vetoedResult_thatNobodyWaitsFor_isNotSerialized() {
+  void resultExcludedByUnless_withoutWaiters_isNotSerialized() {
     List<String> serialized = new CopyOnWriteArrayList<>();
     var serializer =
         new StringRedisSerializer() {
@@ -204,7 +204,7 @@ final class AdoptionIT {
 
   /** On Spring Boot 4 these evictions complete in the background. */
   @Test
-  void annotatedEvictions_duringALoad_refuseTheFill() {
+  void cacheEvict_duringALoad_discardsTheLoadedValue() {
     Library here = start(ADOPTED).library;
     Library there = start(ADOPTED).library;
     for (Runnable eviction : List.<Runnable>of(() -> there.evict("1"), there::evictAll)) {
@@ -229,7 +229,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void repositoryMethod_isProtected_andInTheSummary(CapturedOutput log) {
+  void repositoryProxyMethod_loadsOnce_andAppearsInTheStartupSummary(CapturedOutput log) {
     ProxyFactoryBean factory = new ProxyFactoryBean();
     factory.setTarget(new Object());
     factory.addInterface(Titles.class);
@@ -246,7 +246,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void hit_isOneCommand() {
+  void cacheHit_sendsOneRedisCommand() {
     Instance app = start(ADOPTED);
     Library library = app.library;
     library.unless("1", () -> "Tides");
@@ -341,7 +341,7 @@ final class AdoptionIT {
   @ParameterizedTest
   @EnumSource
   @Tag("ci")
-  void ownManager_onJedis_isProtected(Manager kind) {
+  void applicationsCacheManager_onJedis_loadsOnce_andDiscardsALoadOnEviction(Manager kind) {
     var beans = manager(factory -> build(kind, factory));
     assertProtected(start(beans, JEDIS), start(beans, JEDIS));
     if (kind == Manager.WRITER_CLASS) {
@@ -354,7 +354,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void jedisPool_ofOneConnection_isEnough() {
+  void jedisPoolOfOneConnection_loaderAndWaiterBothFinishWithoutDeadlock() {
     String[] properties = {ADOPTED, JEDIS, "spring.data.redis.jedis.pool.max-active=1"};
     Instance here = start(properties);
     HeldQuery query = new HeldQuery(() -> null);
@@ -370,7 +370,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void summary_listsLazyBeans_withoutCreatingThem() {
+  void startupSummary_listsCacheableMethodsOfLazyBeans_withoutCreatingTheBeans() {
     var context =
         start(
                 beans -> beans.registerBean("feeds", Feeds.class, bean -> bean.setLazyInit(true)),
@@ -414,7 +414,7 @@ final class AdoptionIT {
   @ParameterizedTest
   @ValueSource(strings = {WITHOUT_PADDOCK, ADOPTED})
   @Tag("ci")
-  void asynchronousMethod_keepsThreadLocals_whereSpringDoes(String mode) {
+  void reactiveMethod_whenTheLookupCompletesImmediately_seesTheCallersThreadLocals(String mode) {
     Library library = start(manager(AdoptionIT::answeringAtOnce), mode).library;
     Library.TENANT.set("north");
     assertThat(library.mono("1", () -> Mono.just(Library.TENANT.get())).block()).isEqualTo("north");
@@ -439,7 +439,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void ownInterceptor_stays_andWhatItLeavesUnprotectedIsNamed(CapturedOutput log) {
+  void customCacheInterceptor_isKept_andMethodsItLeavesUnprotectedAreLogged(CapturedOutput log) {
     Consumer<AnnotationConfigApplicationContext> beans =
         context ->
             context.registerBean(
@@ -468,7 +468,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void severalManagers_onDifferentDatabases_areEachProtected() {
+  void twoCacheManagers_onDifferentDatabases_eachLoadOnceAndWriteToTheirOwnDatabase() {
     RedisConnectionFactory other =
         start(ADOPTED, WITHOUT_PADDOCK, "spring.data.redis.database=1")
             .context
@@ -493,7 +493,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void lease_isRenewed_andTakenOverOnceItIsNot() {
+  void lease_isRenewedDuringALoad_andTakenOverWithoutRenewal() {
     List<CacheEvent> events = new CopyOnWriteArrayList<>();
     Instance stalled =
         start(ADOPTED, "paddock.caches.books.lease-time=200ms", "paddock.defaults.renewal=false");
@@ -536,7 +536,8 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void application_thatExcludesLettuce_isProtected() throws Exception {
+  void application_withoutLettuceOnTheClassPath_usesJedis_andConcurrentMissesLoadOnce()
+      throws Exception {
     List<URL> path = new ArrayList<>();
     for (String entry :
         StringUtils.delimitedListToStringArray(
@@ -554,7 +555,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void locks_workOnJedis_andExcludeLettuceInstances() {
+  void lockHeldThroughJedis_cannotBeAcquiredThroughLettuce_andViceVersa() {
     assertSharesLocksWithLettuce(start(ADOPTED, JEDIS));
   }
 
@@ -574,21 +575,22 @@ final class AdoptionIT {
   }
 
   @Test
-  void ownCaches_workOnJedis() {
+  void paddocksCacheManager_onJedis_loadsOnce() {
     assertHerdLoadsOnce(Shape.PLAIN, start(JEDIS), start(JEDIS));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void notifications_arriveThroughTheFactory(String client) {
+  void pubSubNotifications_arriveThroughTheApplicationsConnectionFactory(String client) {
     assertNotifies(start(ADOPTED, "spring.data.redis.client-type=" + client));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void deleteMatching_throughTheFactory_scansOutsideScripts(String client) throws IOException {
+  void deleteMatching_proxyHidesKeysFromScripts_stillDeletesAllMatches(String client)
+      throws IOException {
     try (CloudRedisProxy endpoint = new CloudRedisProxy(redis.port());
         Instance app =
             new Instance(endpoint.port(), ADOPTED, "spring.data.redis.client-type=" + client);
@@ -649,7 +651,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void redissonFactory_isProtected() {
+  void redissonConnectionFactory_loadsOnce_deliversPubSub_andSharesLocksWithLettuce() {
     assumeTrue(
         ClassUtils.isPresent("org.redisson.Redisson", null), "Redisson is tested on Spring Boot 4");
     Consumer<AnnotationConfigApplicationContext> beans =
@@ -664,7 +666,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void cluster_isProtected_onBothClients() {
+  void redisCluster_withLettuceAndJedis_loadsOnce_andDiscardsALoadOnEviction() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       String nodes = "spring.data.redis.cluster.nodes=127.0.0.1:" + cluster.masters().get(0).port();
       try (Instance lettuce = start(ADOPTED, nodes);
@@ -677,7 +679,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void sentinel_isProtected_onBothClients_andAfterAFailover() {
+  void sentinel_withLettuceAndJedis_loadsOnceBeforeAndAfterAFailover() {
     try (SentinelGroup group = SentinelGroup.start()) {
       String master = "spring.data.redis.sentinel.master=" + SentinelGroup.NAME;
       String nodes = "spring.data.redis.sentinel.nodes=" + group.addresses();
@@ -726,7 +728,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void tenantsWithAPrefix_neverShareALoad() {
+  void tenantsWithDifferentKeyPrefixes_missingTheSameKey_loadOncePerTenant() {
     Instance instance =
         start(
             context ->
@@ -783,7 +785,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void transactionAwareManager_fillsAtTheCommit() {
+  void transactionAwareManager_storesTheLoadedValueAtCommit() {
     Instance instance =
         start(manager(factory -> RedisCacheManager.builder(factory).transactionAware().build()));
     HeldQuery query = new HeldQuery(() -> "Tides");
@@ -813,7 +815,7 @@ final class AdoptionIT {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Tag("ci")
-  void transactionThatEvictedAKey_getsAndStoresItsOwnRow_besideAnOlderLoad(boolean clears) {
+  void transactionThatEvictedAKey_loadsItsOwnRow_despiteAnOlderInFlightLoad(boolean clears) {
     Instance instance = start(ADOPTED);
     HeldQuery outside = new HeldQuery(() -> "old");
 
@@ -856,7 +858,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void method_slowerThanMaxLoadTime_failsNobody_andIsCached() {
+  void methodSlowerThanMaxLoadTime_failsNoCaller_andIsCached() {
     Instance instance = start(ADOPTED, "paddock.defaults.max-load-time=100ms");
     HeldQuery query = new HeldQuery(() -> "slow");
     var load = later(() -> instance.library.find("1", query));
@@ -868,7 +870,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void publishers_streamAndCancel_asInSpring() {
+  void cacheableFlux_emitsBeforeItCompletes_andADisposedMonoCancelsItsSource() {
     Library library = start(ADOPTED).library;
     assertThat(library.flux("1", Flux.just("first").concatWith(Flux.never())).blockFirst())
         .isEqualTo("first");
@@ -889,7 +891,7 @@ final class AdoptionIT {
         "jedis ~books* +@all"
       })
   @Tag("ci")
-  void restrictiveAcl_leavesTheCacheWorking_andDegradesHealth(String setting) {
+  void aclThatDeniesScriptsOrLeaseKeys_stillCachesAndEvicts_butHealthIsDegraded(String setting) {
     List<String> words = Pattern.compile(" ").splitAsStream(setting).toList();
     redis
         .console()
@@ -911,7 +913,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void fullRedis_reachesTheErrorHandler_andHealth() {
+  void redisOutOfMemory_reachesTheErrorHandler_andDegradesHealth() {
     Instance instance = start(ADOPTED, JEDIS);
     Library.Query fillUp =
         () -> String.valueOf(redis.console().command("CONFIG", "SET", "maxmemory", "1"));
@@ -925,7 +927,7 @@ final class AdoptionIT {
 
   @Test
   @Tag("ci")
-  void writerWithoutAFactory_worksAsBefore_withOneWarning(CapturedOutput log) {
+  void customWriterWithoutAConnectionFactory_staysUnprotected_withOneWarning(CapturedOutput log) {
     Instance instance =
         start(
             manager(
@@ -947,7 +949,8 @@ final class AdoptionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"defaults", "caches.books"})
-  void adoption_canBeSwitchedOff(String scope, CapturedOutput log) {
+  void adoptPropertyFalse_concurrentMissesEachLoad_andNoLeaseIsTaken(
+      String scope, CapturedOutput log) {
     Library library = start(ADOPTED, "paddock." + scope + ".adopt=false").library;
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls = Stream.generate(() -> later(() -> library.find("1", query))).limit(2).toList();
@@ -959,7 +962,7 @@ final class AdoptionIT {
   }
 
   @Test
-  void summary_isLoggedOnce_andShownByTheEndpoint(CapturedOutput log) {
+  void protectionSummary_isLoggedOnce_andShownByTheActuatorEndpoint(CapturedOutput log) {
     Instance instance = start(ADOPTED);
     assertThat(log.getAll())
         .containsOnlyOnce("Paddock protects 13 of 14")

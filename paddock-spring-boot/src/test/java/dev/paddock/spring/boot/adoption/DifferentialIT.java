@@ -114,13 +114,13 @@ final class DifferentialIT {
 
   @ParameterizedTest
   @EnumSource
-  void application_behavesAsWithoutPaddock(Setup setup) {
+  void randomCacheCalls_giveTheSameResultsWithAndWithoutPaddock(Setup setup) {
     assertSame(trace(setup, false), trace(setup, true));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void cacheAside_behavesAsTheSameLogicByHand(String client) {
+  void cacheAside_behavesLikeHandWrittenTemplateCode(String client) {
     try (Instance instance =
         new Instance(redis.port(), "spring.data.redis.client-type=" + client)) {
       for (boolean transactionSupport : new boolean[] {false, true}) {

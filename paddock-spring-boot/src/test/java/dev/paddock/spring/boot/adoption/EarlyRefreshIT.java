@@ -145,7 +145,7 @@ final class EarlyRefreshIT {
 
   @ParameterizedTest
   @EnumSource
-  void failedRefresh_returnsTheHit_andLeavesTheValue(Shape shape) {
+  void failedRefresh_returnsTheCachedValue_andLeavesItStored(Shape shape) {
     String stored = due(shape);
     Query failing =
         counted(
@@ -161,7 +161,7 @@ final class EarlyRefreshIT {
 
   @ParameterizedTest
   @EnumSource(names = {"UNLESS", "LIST", "FUTURE", "MONO"})
-  void vetoedResult_isNotReturnedEither(Shape shape) {
+  void refreshResultExcludedByUnless_isNeitherReturnedNorStored(Shape shape) {
     String stored = due(shape);
 
     assertThat(hits(() -> shape.read(app.library, id, counted(() -> "draft")))).containsOnly("old");
@@ -171,7 +171,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void fluxThatFailsHalfway_emitsOnlyTheHit() {
+  void fluxRefreshThatFailsHalfway_emitsOnlyTheCachedValue() {
     due(Shape.FLUX);
     Flux<String> failing =
         Mono.fromSupplier(counted(() -> "half")).concatWith(Mono.error(new RuntimeException()));
@@ -232,7 +232,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void methodThatIsOnlyCalledInTransactions_getsOneWarning() {
+  void methodOnlyCalledInTransactions_logsOneWarningThatItIsNotRefreshedEarly() {
     due(Shape.PLAIN);
     try (EngineLog log = new EngineLog();
         Instance fresh = new Instance(redis.port(), REFRESHING)) {
@@ -273,7 +273,8 @@ final class EarlyRefreshIT {
 
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "SYNC", "FUTURE"})
-  void refreshThatCallsAnotherMethodWithItsKey_reachesTheSource(Shape inner) {
+  void nestedCacheableCallForTheKeyBeingRefreshed_runsItsMethodInsteadOfReturningTheOldValue(
+      Shape inner) {
     due(Shape.UNLESS);
     Query delegating = () -> inner.read(app.library, id, () -> "new");
 
@@ -301,7 +302,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void interruptedRefresh_returnsTheHit_andKeepsTheInterrupt() {
+  void interruptedRefresh_returnsTheCachedValue_andKeepsTheInterrupt() {
     due(Shape.PLAIN);
     Query interrupted =
         counted(
@@ -318,7 +319,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void defaults_neitherRefreshNorExpire_soACacheThatIsAStoreIsSafe(CapturedOutput output) {
+  void refreshAndTtlInPaddockDefaults_areNotAppliedToExistingCaches(CapturedOutput output) {
     try (Instance store =
         new Instance(
             redis.port(),
@@ -341,7 +342,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void timeToLiveAndJitter_ofTheCacheItself_applyToEveryWrite() {
+  void perCacheTtlAndJitter_applyToEveryWrite() {
     try (Instance own =
         new Instance(
             redis.port(),
@@ -368,7 +369,7 @@ final class EarlyRefreshIT {
   }
 
   @Test
-  void ttlFunction_decidesWhenEachValueIsDue() {
+  void ttlFunction_decidesWhenEachValueIsRefreshed() {
     RedisCacheConfiguration perValue =
         RedisCacheConfiguration.defaultCacheConfig()
             .entryTtl(
@@ -405,7 +406,8 @@ final class EarlyRefreshIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void cacheWithTimeToIdleOrNoTtl_isSkipped_andStartupSaysSo(boolean idle, CapturedOutput output) {
+  void cacheWithTimeToIdleOrNoTtl_isNotRefreshed_andLogsThisAtStartup(
+      boolean idle, CapturedOutput output) {
     RedisCacheConfiguration plain = RedisCacheConfiguration.defaultCacheConfig();
     try (Instance own =
         withConfiguration(idle ? plain.entryTtl(Duration.ofHours(10)).enableTimeToIdle() : plain)) {

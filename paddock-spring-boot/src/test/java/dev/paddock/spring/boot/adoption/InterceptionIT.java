@@ -162,7 +162,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void adviceOnTheFactory_keepsTenantsApart_andGetsOneWarning(CapturedOutput output) {
+  void tenantRoutingAopAdviceOnTheFactory_keepsTenantsApart_andWarnsOnce(CapturedOutput output) {
     try (Instance app =
         new Instance(redis.port(), advised(new SelectsDatabase()), Instance.ADOPTED, JEDIS)) {
       CacheAside<String, String> aside = aside(app, template(app));
@@ -177,7 +177,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void failedEvictionOfOneTenant_isNotReplayedForAnother() {
+  void failedEvictionOfOneTenant_isNotRetriedForAnother() {
     MethodInterceptor oneIsDown =
         call -> {
           if (TENANT.get() == 1) {
@@ -219,7 +219,8 @@ final class InterceptionIT {
   }
 
   @Test
-  void factoryThatNeedsATenant_storesAndEvictsAsWithoutPaddock(CapturedOutput output) {
+  void connectionFactoryThatThrowsWithoutATenant_stillStoresAndEvictsForATenantsCalls(
+      CapturedOutput output) {
     MethodInterceptor strict =
         call -> {
           if (call.getMethod().getName().equals("getConnection") && TENANT.get() == 0) {
@@ -256,7 +257,8 @@ final class InterceptionIT {
   }
 
   @Test
-  void adviceOnTheFactory_switchesPaddocksOwnCachesOff_unlessItIsTrusted(CapturedOutput output) {
+  void aopAdviceOnTheConnectionFactory_turnsCachingOff_unlessListedAsTrustedAdvice(
+      CapturedOutput output) {
     try (Instance app = new Instance(redis.port(), advised(new Traces()))) {
       app.cache("books").put("own", "put");
       assertThat(app.library.find("own", () -> "first")).isEqualTo("first");
@@ -271,7 +273,8 @@ final class InterceptionIT {
   }
 
   @Test
-  void trustedAdvice_keepsTheProtectionOfFutures(CapturedOutput output) {
+  void aopAdviceListedAsTrusted_methodReturningAFutureLoadsOnce_withoutAWarning(
+      CapturedOutput output) {
     String trusted = "paddock.trusted-advice=" + Traces.class.getName();
     try (Instance app =
         new Instance(redis.port(), advised(new Traces()), Instance.ADOPTED, trusted)) {
@@ -281,7 +284,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void deleteThroughALazyTemplateOrFactory_stopsALoadOnThePlainOne() {
+  void deleteThroughALazyProxy_discardsALoadThroughTheUnproxiedTemplate() {
     LazyBeans lazy = plain.context.getBean(LazyBeans.class);
     for (var template : List.of(lazy.template(), new StringRedisTemplate(lazy.factory()))) {
       String key = UUID.randomUUID().toString();
@@ -297,7 +300,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void sessionThatSelectsADatabase_readsAndStoresThere() {
+  void cacheAside_inASessionCallbackThatSelectsADatabase_readsAndStoresInThatDatabase() {
     var factory = new LettuceConnectionFactory("127.0.0.1", redis.port());
     factory.setShareNativeConnection(false);
     factory.afterPropertiesSet();
@@ -328,7 +331,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void scopedOrSwappableProxy_isResolvedPerCall_butNeverForAnEngine() {
+  void scopedProxy_ofATemplateIsUnwrappedPerCall_butOfAFactoryCountsAsIntercepting() {
     try (var context = new AnnotationConfigApplicationContext()) {
       context.getBeanFactory().registerScope("thread", new SimpleThreadScope());
       context.register(ScopedBeans.class);
@@ -350,7 +353,7 @@ final class InterceptionIT {
   }
 
   @Test
-  void subclass_isPlainOnlyIfNoCommandCanPassThroughIt() {
+  void templateSubclass_overridingACommandHook_countsAsIntercepting_unlessListedAsTrusted() {
     Interception interception = new Interception(plain.context, List.of());
     var starts =
         new StringRedisTemplate() {

@@ -60,7 +60,8 @@ final class PlainPutIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void longLivedPut_revokesNothing_untilItsProcessUsesBothRoutes(String client) {
+  void putWithALongTtl_leavesRunningLoadsTheirLeases_untilARedisTemplateSubclassIsUsed(
+      String client) {
     Duration ttl = Duration.ofMinutes(1);
     try (Instance app = start(client, ttl)) {
       for (ProtectionMode mode : List.of(ProtectionMode.OFF, ProtectionMode.ON)) {
@@ -77,7 +78,7 @@ final class PlainPutIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void shortLivedPut_revokesTheLeasesOfBothRoutes(String client) {
+  void putWithAShortTtl_revokesTheLeasesOfAllInFlightLoads(String client) {
     Duration ttl = Instance.SHORT_TTL;
     try (Instance app = start(client, ttl)) {
       putDuringLoads(app, ttl);

@@ -100,7 +100,7 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void herdDuringTheLoadAfterADelete_sharesOneConfirmingLoad(String client) {
+  void callersDuringALoadAfterAnExternalDelete_shareOneSecondLoad(String client) {
     start(2, "spring.data.redis.client-type=" + client);
     for (Shape shape : Shape.values()) {
       if (shape.isBlocking() || client.equals("lettuce")) {
@@ -112,7 +112,7 @@ final class UnseenDeletesIT {
   }
 
   @Test
-  void cacheAside_isConfirmedToo_andItsLoaderDoesNotReadTheOldValue() {
+  void cacheAside_afterAnExternalDelete_reloadsWithoutReadingTheOldValue() {
     start(1, "spring.data.redis.client-type=lettuce");
     Instance app = fleet.get(0);
     CacheAside<String, String> aside =
@@ -126,7 +126,7 @@ final class UnseenDeletesIT {
   }
 
   @Test
-  void confirmingLoad_thatCallsAnotherMethodWithItsKey_doesNotReadTheOldValue() {
+  void reloadAfterAnExternalDelete_nestedCallForTheSameKey_skipsTheOldValue() {
     start(1, "spring.data.redis.client-type=lettuce");
     Read read = (app, query) -> app.library.find("1", () -> app.library.unless("1", query));
 
@@ -135,7 +135,7 @@ final class UnseenDeletesIT {
   }
 
   @Test
-  void herdAfterAnEvictionThroughTheCache_loadsOnce() {
+  void concurrentCallers_afterAnEvictionThroughSpring_loadOnce() {
     start(1, "spring.data.redis.client-type=lettuce");
     Instance app = fleet.get(0);
     Read read = (any, query) -> app.library.find("1", query);
@@ -159,7 +159,8 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @CsvSource({"paddock.defaults", "paddock.caches.books"})
-  void always_confirmsAKeyThatWasNeverCached_evenIfTheMethodEvictsIt(String prefix) {
+  void confirmLoadsAlways_waitersOnANeverCachedKeyGetASecondLoad_evenIfTheMethodEvictsIt(
+      String prefix) {
     start(1, prefix + ".confirm-loads=always");
 
     assertHerdGets("new 1", (app, query) -> app.library.find("1", query));
@@ -175,7 +176,7 @@ final class UnseenDeletesIT {
   }
 
   @Test
-  void never_sharesTheFirstLoad_andLeavesNoKey() {
+  void confirmLoadsNever_afterAnExternalDelete_waitersGetTheFirstLoad_andNoExtraKeyIsWritten() {
     start(1, "paddock.caches.books.confirm-loads=never");
     Read read = (app, query) -> app.library.find("1", query);
 
@@ -206,7 +207,7 @@ final class UnseenDeletesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void scanningClear_deletesTheReceiptsThatItsRevocationHasMissed(String client) {
+  void clearWithScan_alsoDeletesBookkeepingKeysWrittenDuringTheClear(String client) {
     Instance app = startScanning(client);
     Cache books = app.cache("books");
 
@@ -243,7 +244,7 @@ final class UnseenDeletesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   @Tag("ci")
-  void scanningClear_whoseAclForbidsReceipts_deletesTheValues(String client) {
+  void clearWithScan_aclDeniesPaddocksKeys_stillDeletesTheValues(String client) {
     Instance app = startScanning(client);
     redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~books::*");
 

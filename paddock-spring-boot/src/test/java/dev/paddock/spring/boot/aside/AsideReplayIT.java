@@ -37,7 +37,7 @@ final class AsideReplayIT {
   }
 
   @Test
-  void patternDeleteThatThrew_isNotReplayed() {
+  void patternDeleteThatThrew_isNotRetried() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
       aside.put("user:profile", "old");
@@ -53,7 +53,7 @@ final class AsideReplayIT {
   }
 
   @Test
-  void patternDeleteThatReturnedWhenQueued_hidesTheOldValues_andIsReplayed() {
+  void failedPatternDelete_withReturnWhenQueuedSet_makesReadsMiss_andIsRetried() {
     try (Instance app =
         new Instance(redis.port(), ADOPTED, "paddock.defaults.return-when-queued=true")) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
@@ -71,7 +71,7 @@ final class AsideReplayIT {
 
   @ParameterizedTest
   @CsvSource({"OFF, false", "OBSERVE, false", "ON, true"})
-  void replay_sparesALaterPut(ProtectionMode mode, boolean pipelined) {
+  void retriedDelete_keepsALaterPut(ProtectionMode mode, boolean pipelined) {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
       allowDeletes(false);

@@ -181,7 +181,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void keyBytesAndTtl_areTheTemplates(String client) {
+  void storedKeyValueAndTtl_matchHandWrittenTemplateCode(String client) {
     Instance app = app(client);
     RedisTemplate<byte[], byte[]> raw = new RedisTemplate<>();
     raw.setEnableDefaultSerializer(false);
@@ -196,7 +196,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void herd_loadsOnce_sharesNoInstance_andIsMetered() {
+  void concurrentCallers_loadOnce_getSeparateCopies_andAreMetered() {
     HeldQuery query = new HeldQuery(() -> "Ada");
     List<CompletableFuture<Object>> calls = new ArrayList<>();
     for (Instance app : List.of(lettuce, lettuce, lettuce, jedis, jedis)) {
@@ -218,7 +218,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void changeDuringALoad_keepsItsValueOut(String client) {
+  void putOrDeleteDuringALoad_discardsTheLoadedValue(String client) {
     CacheAside<String, String> aside = strings(app(client));
 
     for (Instance app : List.of(lettuce, jedis)) {
@@ -233,7 +233,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void keyOfAnotherType_isAnError_andStays(String client) {
+  void keyOfAnotherRedisType_throws_andIsNotOverwritten(String client) {
     CacheAside<String, String> aside = strings(app(client));
 
     for (String moment : List.of("during the load", "before it")) {
@@ -249,7 +249,7 @@ final class CacheAsideIT {
 
   @Test
   @SuppressWarnings("NullArgumentForNonNullParameter") // Applications do store null this way.
-  void unreadableValue_throws_butOneThatReadsAsNull_isReplaced() {
+  void get_throwsOnAnUndeserializableValue_butReloadsAndReplacesAStoredNull() {
     RedisTemplate<String, Object> template = new RedisTemplate<>();
     template.setKeySerializer(RedisSerializer.string());
     CacheAside<String, Object> aside = aside(lettuce, on(lettuce, template));
@@ -315,7 +315,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
-  void policy_decidesWhatIsAHit_andWhatIsStored(String route) {
+  void valuePolicy_decidesWhichValuesCountAsHitsAndAreStored(String route) {
     CacheAside<String, Object> aside = aside(route);
     ValuePolicy<List<Long>> policy =
         ValuePolicy.<List<Long>>of(List.class)
@@ -336,7 +336,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"jedis", "intercepted"})
-  void rejectedValue_isReplacedByOneLoad(String route) {
+  void valueRejectedByThePolicy_isReplacedByOneLoad(String route) {
     HeldQuery query = new HeldQuery(() -> "text");
     // Its bytes change when it is read and serialized again.
     aside(route).put("k", new HashMap<>(Map.of(1, 2)));
@@ -354,7 +354,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
-  void deleteAll_isLiteral_andDeleteMatching_sparesPaddocksKeys(String route) {
+  void deleteAll_treatsKeysLiterally_andDeleteMatchingKeepsPaddocksOwnKeys(String route) {
     CacheAside<String, Object> aside = aside(route);
     List<String> many = IntStream.range(0, 1_200).mapToObj(id -> "user:" + id).toList();
     objects(route).opsForValue().multiSet(many.stream().collect(toMap(key -> key, key -> 1)));
@@ -394,7 +394,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void transactionThatDeletedAKey_takesNoStoredValue_afterItsMiss() {
+  void getAfterADeleteInTheSameTransaction_loadsANewValue_thoughRedisStillHasTheOldOne() {
     RedisTemplate<String, Object> template = new RedisTemplate<>();
     template.setKeySerializer(RedisSerializer.string());
     template.setEnableTransactionSupport(true);
@@ -459,7 +459,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void failedDeleteAll_hidesTheOldValues_andIsReplayed() {
+  void failedDeleteAll_hidesTheOldValues_andIsRetried() {
     CacheAside<String, String> aside = strings(lettuce);
     List<String> many = IntStream.range(0, 300).mapToObj(id -> "user:" + id).toList();
     List.of("user:0", "user:299").forEach(key -> aside.put(key, "old"));
@@ -509,7 +509,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void pipeline_hasTheRepliesOfHandWrittenCode(String client) {
+  void pipeline_returnsTheSameRepliesAsHandWrittenTemplateCode(String client) {
     StringRedisTemplate template = on(app(client), new StringRedisTemplate());
     CacheAside<String, String> aside = aside(app(client), template);
 
@@ -526,7 +526,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void writesInAPipeline_revokeInIt_aheadOfTheirCommands(String client) {
+  void writesInAPipeline_revokeLeasesInThatPipelineWithoutBlocking(String client) {
     StringRedisTemplate template = on(app(client), new StringRedisTemplate());
     CacheAside<String, String> aside = aside(app(client), template);
     List<byte[]> leases = leasesOnBothRoutes("k");
@@ -553,7 +553,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void writesInARedisTransaction_revokeOnce_beforeItsExec(String client) {
+  void writesInARedisTransaction_revokeLeasesAtCommit(String client) {
     StringRedisTemplate template = on(app(client), new StringRedisTemplate());
     template.setEnableTransactionSupport(true);
     CacheAside<String, String> aside = aside(app(client), template);
@@ -579,7 +579,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void delete_revokesTheLeasesOfBothRoutes(boolean direct) {
+  void delete_throughAPlainOrSubclassedTemplate_revokesAllLeasesOfTheKey(boolean direct) {
     StringRedisTemplate routing =
         new StringRedisTemplate() {
           @Override
@@ -606,7 +606,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void sessionThatHoldsAPooledConnection_needsNoSecondOne() {
+  void get_insideASessionCallbackOnAJedisPool_loadsAndStoresWithoutTakingALease() {
     StringRedisTemplate template = on(jedis, new StringRedisTemplate());
     CacheAside<String, String> aside = aside(jedis, template);
 
@@ -633,7 +633,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void transactionThatDeletedAKey_readsItsOwnRow_andFencesAgainAtTheCommit() {
+  void transactionThatDeletedAKey_readsItsOwnRow_andDiscardsOlderLoadsAtCommit() {
     CacheAside<String, String> aside = strings(lettuce);
     HeldQuery before = new HeldQuery(() -> "old row");
 
@@ -653,7 +653,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void adoptedCacheOnTheSameKey_sharesLoadsAndFences() {
+  void cacheableMethodOnTheSameKey_sharesLoadsAndInvalidations() {
     RedisTemplate<String, Object> template = new RedisTemplate<>();
     template.setKeySerializer(RedisSerializer.string());
     CacheAside<String, Object> aside = aside(jedis, on(jedis, template));
@@ -742,7 +742,8 @@ final class CacheAsideIT {
 
   @Test
   @ExtendWith(OutputCaptureExtension.class)
-  void withoutACacheManager_itsPropertiesApply_andItCostsNothingUnused(CapturedOutput output) {
+  void withoutACacheManager_maxWaitPropertyApplies_andPaddockStartsOnlyForACacheAside(
+      CapturedOutput output) {
     var runner =
         Contexts.runner(server.port())
             .withPropertyValues(
@@ -779,7 +780,7 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"paddock.enabled=false", "paddock.caches.tokens.enabled=false"})
-  void switchedOff_itSendsOnlyThePlainCommands(String property) {
+  void protectionOff_sendsOnlyThePlainTemplateCommands(String property) {
     Contexts.runner(server.port())
         .withConfiguration(AutoConfigurations.of(PlainAsideAutoConfiguration.class))
         .withPropertyValues(
@@ -802,7 +803,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void failedDelete_hidesTheOldValue_andIsReplayed() {
+  void failedDelete_hidesTheOldValue_andIsRetried() {
     CacheAside<String, String> aside = strings(lettuce);
     aside.put("k", "old");
     redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
@@ -868,7 +869,7 @@ final class CacheAsideIT {
   }
 
   @Test
-  void aclWithoutScripts_stillLetsAPutRevoke() {
+  void aclWithoutScripts_putStillRevokesLeases() {
     redis.command("ACL", "SETUSER", "unscripted", "on", ">secret", "~*", "+@all", "-@scripting");
     try (Instance app =
         new Instance(
@@ -887,7 +888,7 @@ final class CacheAsideIT {
   @Tag("full")
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void hungOrDeadRedis_leavesOneLoadPerProcess(String client) {
+  void hungOrDeadRedis_loadsOncePerProcess(String client) {
     try (RedisServerProcess own = RedisServerProcess.start();
         Instance app =
             new Instance(
@@ -928,7 +929,7 @@ final class CacheAsideIT {
 
   @Tag("full")
   @Test
-  void cluster_takesAnyKey() {
+  void cluster_supportsKeysWithAnyHashTags() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       for (String client : List.of("lettuce", "jedis")) {
         int port = cluster.masters().get(0).port();

@@ -47,7 +47,7 @@ final class PassThroughTest {
   }
 
   @Test
-  void mockedTemplate_getsTheCallsOfHandWrittenCode() {
+  void mockedTemplate_getsTheSameCallsAsFromHandWrittenCode() {
     CacheAside<String, String> aside = CacheAsideFactory.passThrough().create("names", mock());
 
     assertThat(aside.get("a", Duration.ofHours(1), () -> "loaded")).isEqualTo("loaded");
@@ -69,7 +69,8 @@ final class PassThroughTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"test.autoconfigure.data.redis", "data.redis.test.autoconfigure"})
-  void dataRedisTest_importsAFactory_thatSurvivesABadProperty(String slice) throws IOException {
+  void dataRedisTestSlice_providesACacheAsideFactory_evenWithAnInvalidProperty(String slice)
+      throws IOException {
     String file =
         "META-INF/spring/org.springframework.boot." + slice + ".AutoConfigureDataRedis.imports";
 

@@ -91,7 +91,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void resources_ofTheApplication_areUsedAndClosingLeavesNoConnection() {
+  void applicationsClientResources_areUsed_andClosingLeavesNoConnection() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       String before = redis.console().text("CLIENT", "LIST");
       Contexts.runner(redis.port())
@@ -116,7 +116,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void resources_withLongPausesBetweenReconnects_delayNoCacheAndAreLeftRunning() {
+  void applicationsClientResources_theirLongReconnectDelayIsIgnored_andTheyAreNotShutDown() {
     List<Channel> channels = new CopyOnWriteArrayList<>();
     DefaultClientResources slow =
         DefaultClientResources.builder()
@@ -175,7 +175,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void cluster_isUsedByItsNodes_andAMasterThatHangsIsLeft() {
+  void cluster_connectsFromItsNodeList_andFailsOverFromAHangingMaster() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       String nodes =
           cluster.nodes().stream()
@@ -254,7 +254,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void redis_thatIsNotThereAtTheStart_isUsedOnceItIs() {
+  void redisDownAtStartup_isUsedOnceItIsUp() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       redis.stop();
       Contexts.runner(redis.port())
@@ -282,7 +282,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void severalFactories_takeThePrimaryOne_orStopTheStart() {
+  void severalConnectionFactories_useThePrimaryBeanOrFailStartup() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       Contexts.runner()
           .withBean(
@@ -313,7 +313,7 @@ final class ConnectionsIT {
   }
 
   @Test
-  void redis_thatIsRequiredAndNotThere_stopsTheStartInTime() {
+  void requireRedis_whileRedisIsDown_failsStartup() {
     int port;
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       port = redis.port();

@@ -131,7 +131,8 @@ final class ProxyIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void protectedCaches_loadOnce_fromTheStartOrAfterASwitch(String client) {
+  void protectionOn_atStartupOrAtRuntime_loadsOnce_usingOnlyCommandsThatProxiesSupport(
+      String client) {
     Instance first = start(client, "paddock.defaults.protection=on");
     Instance second = start(client, OBSERVE);
     second.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.ON);
@@ -156,7 +157,7 @@ final class ProxyIT {
   }
 
   @Test
-  void lock_onTheApplicationsConnections_isGranted() {
+  void lock_throughARedisProxyOnJedis_isAcquired() {
     Instance app = start("jedis", OBSERVE);
 
     app.context

@@ -70,7 +70,7 @@ final class RepointedFactoryIT {
   }
 
   @Test
-  void callerInTheNewDatabase_sharesNoLoadOfTheOldOne() {
+  void factorySwitchedToAnotherDatabase_newCallersDoNotWaitForLoadsInTheOldOne() {
     try (Instance app = new Instance(redis.port(), Instance.ADOPTED)) {
       var aside =
           app.context
@@ -109,7 +109,7 @@ final class RepointedFactoryIT {
   }
 
   @Test
-  void withTheOutbox_andWithoutARestart_noLoadIsSharedEither() throws SQLException {
+  void databaseChangedWithoutARestart_withTheOutbox_sharesNoLoadOfTheOldOne() throws SQLException {
     var database =
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
@@ -139,7 +139,7 @@ final class RepointedFactoryIT {
   @ParameterizedTest
   @CsvSource({"lettuce,false", "lettuce,true", "jedis,false"})
   @ExtendWith(OutputCaptureExtension.class)
-  void ownManager_stopsCaching_andItsWritesFollowTheFactory(
+  void paddocksCacheManager_factoryRepointed_stopsCachingAndWritesToTheNewTarget(
       String client, boolean otherServer, CapturedOutput log) {
     try (RedisServerProcess other = RedisServerProcess.start();
         Instance app =
@@ -188,7 +188,7 @@ final class RepointedFactoryIT {
   }
 
   @Test
-  void ownManager_whoseFirstServerIsGone_replaysAClearThatTheNewOneRefused() {
+  void paddocksCacheManager_oldServerDown_retriesAFailedClearOnTheNewServer() {
     try (RedisServerProcess other = RedisServerProcess.start();
         Instance app = new Instance(redis.port());
         Instance south = new Instance(other.port())) {
@@ -209,7 +209,7 @@ final class RepointedFactoryIT {
   }
 
   @Test
-  void failedEviction_isNotReplayedOnTheNewServer() {
+  void failedEviction_isNotRetriedOnTheNewServer() {
     try (RedisServerProcess other = RedisServerProcess.start();
         Instance app =
             new Instance(redis.port(), Instance.ADOPTED, "spring.data.redis.client-type=jedis")) {

@@ -54,7 +54,8 @@ final class SpringAclIT {
           .orElseThrow();
 
   @Test
-  void standalone() throws IOException {
+  void documentedAcl_onAStandaloneServer_sufficesForSpringsAndPaddocksCacheManagers()
+      throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "cache|tags|spring");
       useBothManagers(List.of(server), "spring.data.redis.database=0");
@@ -63,7 +64,7 @@ final class SpringAclIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void otherFronts(String client) throws Exception {
+  void documentedAcl_allowsCustomCachesOutboxAndCacheAside(String client) throws Exception {
     DataSource database =
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
@@ -113,7 +114,7 @@ final class SpringAclIT {
   }
 
   @Test
-  void nearCache_needsOnlyTheDocumentedRules() throws IOException {
+  void nearCache_withTheDocumentedAcl_servesHitsAndHasNoCommandDenied() throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "cache|tags|spring|spring,near-cache");
       try (Instance app = asUser(server, "lettuce", "paddock.caches.books.near-max-entries=10")) {
@@ -125,7 +126,7 @@ final class SpringAclIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void locksAlone(String client) throws IOException {
+  void documentedAclForLocksOnly_allowsLocks(String client) throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "leases");
       try (Instance app = asUser(server, client, "paddock.defaults.protection=off")) {
@@ -137,7 +138,7 @@ final class SpringAclIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void withoutProbeAndSignalKeys_cachesAndLocksWork(String client) throws IOException {
+  void aclLimitedToValueAndLeaseKeys_cachesAndLocksWork(String client) throws IOException {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "cache|spring|leases");
       server
@@ -197,7 +198,7 @@ final class SpringAclIT {
   }
 
   @Test
-  void cluster() throws IOException {
+  void documentedAcl_onACluster_sufficesForSpringsAndPaddocksCacheManagers() throws IOException {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       for (RedisServerProcess node : cluster.nodes()) {
         grant(node, "cache|tags|spring|cluster");

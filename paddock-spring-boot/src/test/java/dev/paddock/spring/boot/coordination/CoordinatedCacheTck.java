@@ -57,13 +57,13 @@ abstract class CoordinatedCacheTck {
 
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "SYNC", "UNLESS", "TWO_CACHES", "GROUP", "RESOLVED", "OPTIONAL"})
-  void herd_loadsOnce(Shape shape) {
+  void concurrentCallersInTwoInstances_loadOnce(Shape shape) {
     Instance.assertHerdLoadsOnce(shape, here, there);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "SYNC"})
-  void nullValue_isSharedThroughTheCache(Shape shape) {
+  void methodReturningNull_runsOnce_andCallersInBothInstancesGetNull(Shape shape) {
     String id = newId();
     HeldQuery query = new HeldQuery(() -> null);
     var calls = Instance.herd(6, query, library -> shape.read(library, id, query), here, there);
@@ -111,7 +111,7 @@ abstract class CoordinatedCacheTck {
 
   @ParameterizedTest
   @EnumSource
-  void change_duringALoad_keepsTheOldValueOutOfTheCache(Change change) {
+  void evictClearOrPut_duringALoad_keepsTheLoadedOldValueOutOfTheCache(Change change) {
     for (Instance changing : List.of(here, there)) {
       for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC)) {
         String id = newId();

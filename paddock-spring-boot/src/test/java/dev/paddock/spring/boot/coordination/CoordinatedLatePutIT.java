@@ -57,7 +57,7 @@ final class CoordinatedLatePutIT {
   }
 
   @Test
-  void waiter_readsAgain_butOnlyAFewTimes() {
+  void waiter_valueAppearsLate_rereadsAFewTimesBeforeLoadingItself() {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance here = instance(redis.port());
         Instance there = instance(redis.port())) {

@@ -112,7 +112,8 @@ final class CoordinationIT {
   }
 
   @Test
-  void withoutTheProperty_nothingChanges_evenWithAdoptSet(CapturedOutput log) {
+  void customCache_withoutTheCoordinateProperty_isNotProxied_andTheLogSuggestsIt(
+      CapturedOutput log) {
     Instance instance = shared("paddock.defaults.adopt=true", "paddock.caches.books.adopt=true");
 
     assertThat(instance.library.find(id, () -> "Tides")).isEqualTo("Tides");
@@ -123,7 +124,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void property_ofOneCache_coordinatesOnlyThatOne(CapturedOutput log) {
+  void coordinateProperty_onOneCache_protectsOnlyThatCache(CapturedOutput log) {
     Instance instance =
         shared(
             "paddock.caches.books.coordinate=true",
@@ -146,7 +147,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void localAndAdoptedCaches_stayAsTheyAre() {
+  void coordinateProperty_onAConcurrentMapCacheOrRedisCache_doesNotProxyTheCache() {
     Instance local = start(manager(factory -> new ConcurrentMapCacheManager()), COORDINATE);
     Instance adopted = start(manager(RedisCacheManager::create), COORDINATE);
 
@@ -158,7 +159,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void withoutOneConnectionFactory_startupFailsAndNamesTheProperty() {
+  void ambiguousConnectionFactory_failsStartupNamingTheCoordinateProperty() {
     Consumer<AnnotationConfigApplicationContext> beans =
         context -> {
           for (String name : List.of("first", "second")) {
@@ -204,7 +205,8 @@ final class CoordinationIT {
   }
 
   @Test
-  void localCache_isLoadedByAllInstancesConcurrently_andThenNotWaitedFor(CapturedOutput log) {
+  void customCacheThatDoesNotShareValues_isDetected_andInstancesStopWaitingForEachOther(
+      CapturedOutput log) {
     Instance[] fleet =
         Stream.generate(() -> start(manager(any -> inMap(new ConcurrentHashMap<>())), COORDINATE))
             .limit(3)
@@ -241,7 +243,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void value_thatExpiresRightAfterItsLoad_isLoadedOnceAgain(CapturedOutput log) {
+  void valueThatExpiresRightAfterEachLoad_loadsOncePerExpiry_andLogsNoWarning(CapturedOutput log) {
     Instance here = shared(COORDINATE);
     Instance there = shared(COORDINATE);
     for (int round = 0; round < 5; round++) {
@@ -302,7 +304,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void peer_thatDropsItsLocalCopyAfterAPut_leavesTheLoadedValue() {
+  void peerEvictingOnlyItsLocalCopyAfterAPut_keepsTheSharedValue() {
     Instance peer = twoLevel(key -> {});
     Cache local = peer.context.getBean("local", CacheManager.class).getCache("books");
     List<Consumer<Object>> listeners =
@@ -320,7 +322,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void peer_thatHasCalledNoMethod_revokesThroughTheTwoLevelCache() {
+  void evictionByAnIdlePeer_throughATwoLevelCache_discardsAnInFlightLoad() {
     Instance here = twoLevel(key -> {});
     Instance peer = twoLevel(key -> {});
     HeldQuery old = new HeldQuery(() -> "old");
@@ -335,7 +337,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void syncHit_reachesTheCachesOwnLoadingGet_whichMayRefresh() {
+  void syncHit_callsTheCachesGetWithLoader_soThatItCanRefresh() {
     CacheManager refreshing =
         new HomeMade.Manager(
             name ->
@@ -353,7 +355,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void miss_thatWaitsForNobody_readsTheCacheOnce() {
+  void uncontendedMiss_readsTheCacheOnce() {
     AtomicInteger reads = new AtomicInteger();
     CacheManager counting = onEachRead(reads::incrementAndGet);
     Library library = start(manager(factory -> counting), COORDINATE).library;
@@ -381,7 +383,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void manager_withAFieldThatOthersCanSet_isNotProxied(CapturedOutput log) {
+  void cacheManagerWithANonPrivateMutableField_isNotProxied(CapturedOutput log) {
     Instance instance = start(manager(factory -> new Switchable(values)), COORDINATE);
     Instance.assertHerdLoadsOnce(Shape.PLAIN, instance);
     instance.library.find(id, () -> "first");
@@ -398,7 +400,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void transactionAwareCache_answersWaitersAfterTheCommit() {
+  void transactionAwareCache_waiterInAnotherInstanceGetsTheValueStoredAtCommit() {
     Instance here = transactionAware();
     Instance there = transactionAware();
 
@@ -504,7 +506,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void keyWithoutToString_isCoordinatedByItsFields_orLeftAlone(CapturedOutput log) {
+  void keyWithoutToString_isMatchedByItsFields_orLeftUnprotected(CapturedOutput log) {
     Instance instance =
         start(
             manager(factory -> inMap(values)).andThen(context -> context.register(Searches.class)),
@@ -524,7 +526,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void failingCache_throwsItsOwnException_andIsNotWaitedFor() {
+  void cacheWhoseReadsFail_throwsItsOwnException_andCallersDoNotWaitForEachOther() {
     RuntimeException failure = new IllegalStateException("no store");
     CacheManager failing =
         new HomeMade.Manager(
@@ -567,7 +569,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void redis_thatHangsOrIsGone_failsAndStallsNothing_untilItIsBack(CapturedOutput log) {
+  void redisHungOrDown_callsNeitherFailNorStall_andProtectionResumes(CapturedOutput log) {
     try (RedisServerProcess own = RedisServerProcess.start()) {
       String[] properties = {
         COORDINATE,
@@ -603,7 +605,7 @@ final class CoordinationIT {
   }
 
   @Test
-  void syncCall_afterAnotherCachesTimeout_makesNoExtraRead() {
+  void syncCall_afterAnotherCachesReadTimedOut_readsItsCacheOnceAndThrowsItsTimeout() {
     AtomicInteger reads = new AtomicInteger();
     CacheManager timingOut =
         onEachRead(

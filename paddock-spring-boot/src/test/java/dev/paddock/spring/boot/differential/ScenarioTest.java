@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 final class ScenarioTest {
   @Test
-  void parse_textOfADrawnScenario_givesAnEqualOne() {
+  void parse_textOfARandomScenario_roundTrips() {
     for (long seed = 0; seed < 100; seed++) {
       Setup setup = Setup.draw(new SplittableRandom(~seed));
       Scenario drawn = Scenario.draw(seed, setup, seed % 2 == 0, seed % 3 == 0);

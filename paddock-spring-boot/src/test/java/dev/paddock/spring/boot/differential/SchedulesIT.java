@@ -25,14 +25,14 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
   @MethodSource("common")
-  void schedule_common_isNoWorseWithPaddock(Path file) throws IOException {
+  void commonInterleaving_isNoWorseThanPlainSpring(Path file) throws IOException {
     new Comparison(file).verify();
   }
 
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
   @MethodSource("refreshing")
-  void schedule_withEarlyRefresh_isNoWorseWithPaddock(Path file) throws IOException {
+  void interleavingWithEarlyRefresh_isNoWorseThanPlainSpring(Path file) throws IOException {
     Comparison comparison = new Comparison(file);
     comparison.verify();
     assertThat(comparison.refreshed()).as("a call refreshed a value").isTrue();
@@ -41,7 +41,7 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
   @MethodSource("hanging")
-  void schedule_withAHungLoad_boundsEveryWait(Path file) throws IOException {
+  void interleavingWithAHungLoad_boundsEveryWait(Path file) throws IOException {
     Comparison comparison = new Comparison(file);
     comparison.verify();
     assertThat(comparison.waitedForAHungLoad()).as("a call waited for a hung load").isTrue();
@@ -50,7 +50,8 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
   @MethodSource("doubting")
-  void schedule_withKeysInDoubt_letsTransactionsReadTheirChanges(Path file) throws IOException {
+  void interleavingWithExternalDeletes_letsTransactionsReadTheirOwnChanges(Path file)
+      throws IOException {
     Comparison comparison = new Comparison(file);
     comparison.verify();
     assertThat(comparison.missesInDoubt()).as("misses of keys in doubt").isPositive();
@@ -59,7 +60,7 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
   @MethodSource("committing")
-  void schedule_withTwoTransactions_letsNeitherWaitForTheOther(Path file) throws IOException {
+  void interleavingWithTwoTransactions_letsNeitherWaitForTheOther(Path file) throws IOException {
     Comparison comparison = new Comparison(file);
     comparison.verify();
     assertThat(comparison.meetingsOfCommits()).as("misses of a key before its commit").isPositive();
@@ -68,35 +69,37 @@ final class SchedulesIT {
   @Tag("full")
   @ParameterizedTest(name = "{0}")
   @MethodSource("moreRefreshing")
-  void moreSchedules_withEarlyRefresh_areNoWorseWithPaddock(Path file) throws IOException {
-    schedule_withEarlyRefresh_isNoWorseWithPaddock(file);
+  void moreInterleavingsWithEarlyRefresh_areNoWorseThanPlainSpring(Path file) throws IOException {
+    interleavingWithEarlyRefresh_isNoWorseThanPlainSpring(file);
   }
 
   @Tag("full")
   @ParameterizedTest(name = "{0}")
   @MethodSource("moreDoubting")
-  void moreSchedules_withKeysInDoubt_letTransactionsReadTheirChanges(Path file) throws IOException {
-    schedule_withKeysInDoubt_letsTransactionsReadTheirChanges(file);
+  void moreInterleavingsWithExternalDeletes_letTransactionsReadTheirOwnChanges(Path file)
+      throws IOException {
+    interleavingWithExternalDeletes_letsTransactionsReadTheirOwnChanges(file);
   }
 
   @Tag("full")
   @ParameterizedTest(name = "{0}")
   @MethodSource("saved")
-  void schedule_saved_isNoWorseWithPaddock(Path file) throws IOException {
+  void interleaving_savedInAFile_isNoWorseThanPlainSpring(Path file) throws IOException {
     new Comparison(file).verify();
   }
 
   @Tag("full")
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void schedule_drawn_isNoWorseWithPaddock(long seed) throws IOException {
+  void interleaving_drawnAtRandom_isNoWorseThanPlainSpring(long seed) throws IOException {
     verify(seed + ".txt", Scenario.draw(seed, setupOf(seed), false, true));
   }
 
   @Tag("full")
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void schedule_drawnWithEarlyRefresh_isNoWorseWithPaddock(long seed) throws IOException {
+  void interleaving_drawnAtRandomWithEarlyRefresh_isNoWorseThanPlainSpring(long seed)
+      throws IOException {
     verify(seed + "-refresh.txt", Scenario.draw(seed, setupOf(seed), true, false));
   }
 

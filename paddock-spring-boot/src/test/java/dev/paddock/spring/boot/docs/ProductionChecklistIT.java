@@ -52,7 +52,8 @@ final class ProductionChecklistIT {
   }
 
   @Test
-  void settings_together_boundEveryWaitAndKeepValuesFresh() throws IOException {
+  void recommendedSettings_refreshHotKeysEarly_andTimeOutOnHungLoadsAndHungRedis()
+      throws IOException {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       Contexts.withDatabase(Contexts.runner(redis.port()))
           .withUserConfiguration(Caching.class, Posts.class)

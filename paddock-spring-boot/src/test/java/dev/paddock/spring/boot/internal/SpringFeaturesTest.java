@@ -16,7 +16,7 @@ final class SpringFeaturesTest {
   }
 
   @Test
-  void writer_withAnUnknownCommand_isNamed() {
+  void unknownRedisCacheWriterMethod_isReportedByName() {
     assertThat(SpringFeatures.WRITER_UNSUPPORTED_REASON).isNull();
     assertThat(SpringFeatures.describeUnknownWriterMethod(FutureWriter.class))
         .get()
@@ -25,7 +25,7 @@ final class SpringFeaturesTest {
   }
 
   @Test
-  void missingMethod_isNamed() {
+  void missingSpringMethod_isReportedByName() {
     assertThat(SpringFeatures.INTERCEPTOR_UNSUPPORTED_REASON).isNull();
     assertThat(SpringFeatures.describeMissingMethod(FutureWriter.class, "put", "purge"))
         .contains("this version of Spring has no FutureWriter.purge");

@@ -62,7 +62,8 @@ final class BatchJobsIT {
 
   @ParameterizedTest
   @CsvSource({"LETTUCE,false", "JEDIS,false", "CUSTOM_WRITER,false", "LETTUCE,true"})
-  void valuesReadAfterTheirEviction_areStored_howeverLateTheCommit(CacheKind kind, boolean early) {
+  void valuesLoadedAfterTheirEviction_areStored_evenIfTheCommitIsLate(
+      CacheKind kind, boolean early) {
     Instance app = start(kind);
     // Enough for keys to share the stamps by which a process tracks changes.
     List<String> ids = IntStream.range(0, 300).mapToObj(id -> "" + 7 * id).toList();
@@ -85,7 +86,7 @@ final class BatchJobsIT {
   }
 
   @Test
-  void hugeTransaction_holdsABoundedNumberOfLoads_andStoresAllValues() {
+  void transactionLoadingVeryManyKeys_holdsACappedNumberOfLeases_andStoresAllValues() {
     Instance app = start(CacheKind.LETTUCE);
 
     Instance.TRANSACTION.executeWithoutResult(
@@ -104,7 +105,7 @@ final class BatchJobsIT {
   }
 
   @Test
-  void hugeTransactionOfACacheAside_holdsABoundedNumberOfLoads_andStoresAllValues() {
+  void cacheAsideTransactionLoadingVeryManyKeys_holdsACappedNumberOfLeases_andStoresAll() {
     Instance app = start(CacheKind.LETTUCE);
     var template = Templates.plain(app);
     template.setEnableTransactionSupport(true);
@@ -143,7 +144,7 @@ final class BatchJobsIT {
   /** A hedged load would fail the test, and without a load time the first one comes after 5 s. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void chunksThatReadEachOthersKeys_waitForNoCommit(boolean oneInstance) {
+  void transactionsThatReadEachOthersKeys_doNotWaitForEachOthersCommit(boolean oneInstance) {
     Instance here = start(CacheKind.LETTUCE);
     Instance there = oneInstance ? here : start(CacheKind.LETTUCE);
 

@@ -59,7 +59,7 @@ final class ComparedArgumentsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
-  void arguments_areComparedOnTheirOwnCallersThread(String mode) {
+  void argumentEquals_runsOnlyOnItsOwnCallersThread(String mode) {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app =
             new Instance(

@@ -110,7 +110,7 @@ final class DeepNestingIT {
 
   @ParameterizedTest
   @EnumSource
-  void deepCall_takesLittleMoreStackThanWithoutPaddock(CacheKind kind) {
+  void deeplyNestedCall_takesLittleMoreStackThanWithoutPaddock(CacheKind kind) {
     try (Instance app = start(kind);
         Instance plain =
             start(
@@ -169,7 +169,7 @@ final class DeepNestingIT {
 
   @ParameterizedTest
   @EnumSource
-  void deepCall_isCached_unlessItsResultIsVetoed(CacheKind kind) {
+  void deeplyNestedCall_isCached_exceptResultsExcludedByUnless(CacheKind kind) {
     try (Instance app = start(kind)) {
       readers(app, kind)
           .forEach(
@@ -193,7 +193,7 @@ final class DeepNestingIT {
 
   @ParameterizedTest
   @EnumSource
-  void deepCall_waitsForNoOtherLoad(CacheKind kind) {
+  void deeplyNestedCall_doesNotWaitForAnotherCallersLoad(CacheKind kind) {
     try (Instance app = start(kind)) {
       var other = later(() -> app.library.find("1", held));
       held.awaitRuns(1);
@@ -208,7 +208,7 @@ final class DeepNestingIT {
 
   @ParameterizedTest
   @EnumSource
-  void deepCall_forTheKeyOfAnOuterLoad_leavesItToThatLoad(CacheKind kind) {
+  void deeplyNestedCall_forAnOuterLoadsKey_letsTheOuterLoadStoreTheValue(CacheKind kind) {
     try (Instance app = start(kind)) {
       readers(app, kind)
           .forEach(
@@ -264,7 +264,7 @@ final class DeepNestingIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "COORDINATED", "OWN_MANAGER"})
-  void deepCall_needsAPermit_unlessAnOuterLoadHasOne(CacheKind kind) {
+  void deeplyNestedCall_needsALoadPermit_unlessAnOuterLoadHoldsOne(CacheKind kind) {
     try (Instance app =
         start(
             kind,

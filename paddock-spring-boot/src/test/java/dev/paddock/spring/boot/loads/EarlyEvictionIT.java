@@ -123,7 +123,7 @@ final class EarlyEvictionIT {
 
   @ParameterizedTest
   @EnumSource
-  void loadThatBeganDuringTheMethod_isStoppedWhenItEnds(CacheKind kind) {
+  void evictBeforeInvocation_loadBegunDuringTheMethod_isDiscardedWhenItEnds(CacheKind kind) {
     start(kind);
     Instance other = kind.start(redis.port(), context -> {});
     started.add(other);
@@ -151,7 +151,7 @@ final class EarlyEvictionIT {
   @ParameterizedTest
   @EnumSource(names = "OWN_MANAGER", mode = EnumSource.Mode.EXCLUDE)
   @Tag("ci")
-  void clear_stopsLoadsToo_andKeepsWhatTheMethodHasStored(CacheKind kind) {
+  void clearBeforeInvocation_discardsInFlightLoads_butKeepsTheMethodsOwnPuts(CacheKind kind) {
     start(kind);
 
     assertStopsLoad(app, (id, update) -> editor.editAll(update));
@@ -164,7 +164,7 @@ final class EarlyEvictionIT {
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "OWN_MANAGER"})
   @Tag("ci")
-  void asynchronousMethod_stopsLoadsWhenItsResultIsComplete(CacheKind kind) {
+  void evictBeforeInvocation_asyncMethod_discardsLoadsWhenItsResultCompletes(CacheKind kind) {
     start(kind);
 
     assertStopsLoad(app, (id, update) -> editor.mono(id, update).block());
@@ -182,7 +182,7 @@ final class EarlyEvictionIT {
 
   @Test
   @Tag("ci")
-  void putAfterAnAsynchronousMethod_isKept() {
+  void putRightAfterAnAsyncEvictBeforeInvocationMethodCompletes_staysCached() {
     start(CacheKind.OWN_MANAGER);
 
     for (int round = 0; round < 20; round++) {
@@ -198,7 +198,7 @@ final class EarlyEvictionIT {
 
   @Test
   @Tag("ci")
-  void future_keepsItsFailure_andCanBeCancelled() {
+  void evictBeforeInvocation_returnedFuture_propagatesItsExceptionAndCancellation() {
     start(CacheKind.LETTUCE);
     CompletableFuture<String> failing = new CompletableFuture<>();
     CompletableFuture<String> unwanted = new CompletableFuture<>();

@@ -96,7 +96,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("frontsAndInstances")
-  void deletingTransaction_whileAReaderLoads_readsAndLeavesItsOwnChange(Front front, int instance) {
+  void transactionThatDeletedTheKey_duringAnotherLoad_readsAndCachesItsOwnRow(
+      Front front, int instance) {
     FleetKey key = cachedKey(front);
 
     Held reader =
@@ -114,7 +115,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("frontsAndInstances")
-  void deletingTransaction_behindOtherWaiters_readsItsOwnChange(Front front, int instance) {
+  void transactionThatDeletedTheKey_withOtherCallersWaiting_readsItsOwnRow(
+      Front front, int instance) {
     FleetKey key = cachedKey(front);
     List<CompletableFuture<String>> waiters = new ArrayList<>();
 
@@ -134,7 +136,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("frontsAndInstances")
-  void deletingTransaction_whoseMethodOutlastsAnOlderLoad_replacesItsValue(
+  void transactionThatDeletedTheKey_outlastsAnOlderLoad_replacesThatLoadsValue(
       Front front, int instance) {
     FleetKey key = cachedKey(front);
 
@@ -172,7 +174,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("fronts")
-  void waiters_ofATransactionThatLoadsAlone_shareAConfirmingLoad(Front front) {
+  void waitersOnATransactionsLoad_afterAnExternalDelete_shareOneSecondLoad(Front front) {
     FleetKey key = evictedKeyInDoubt(front);
     Held transaction = loadInTransaction(key.here(), "own", true);
     var waiters = waiters(key, 4, counting("confirmed"));
@@ -198,7 +200,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("fronts")
-  void readOnlyTransaction_waits(Front front) {
+  void readOnlyTransactions_afterAnExternalDelete_waitAndShareOneSecondLoad(Front front) {
     FleetKey key = cachedKey(front);
     key.here().delete();
     var readOnly = new TransactionTemplate(requireNonNull(TRANSACTION.getTransactionManager()));
@@ -229,7 +231,7 @@ final class KeysInDoubtIT {
   }
 
   @Test
-  void instanceThatHasNoticedNoDelete_sharesItsLoad() {
+  void instanceUnawareOfAnExternalDelete_sharesItsLoadWithWaiters() {
     FleetKey key = cachedKey(Front.LETTUCE);
     notice(key, key.there());
     evict(key);
@@ -243,7 +245,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("frontsAndInstances")
-  void deletingTransaction_thatAnotherOneOvertakes_leavesNoOldRow(Front front, int instance) {
+  void transactionThatDeletedTheKey_whenAnotherCachesTheOldRowFirst_leavesNoOldRowCached(
+      Front front, int instance) {
     FleetKey key = cachedKey(front);
     notice(key, key.on(instance));
     key.here().delete();
@@ -263,7 +266,7 @@ final class KeysInDoubtIT {
     "TRANSACTIONAL_ASIDE,0",
     "TRANSACTIONAL_ASIDE,1"
   })
-  void putThatWaitsForTheCommit_andThatAnotherTransactionOvertakes_leavesNoOldRow(
+  void putDeferredUntilCommit_overtakenByAnotherTransaction_leavesNoOldRowCached(
       Front front, int instance) {
     FleetKey key = cachedKey(front);
 
@@ -280,7 +283,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @CsvSource({"LETTUCE,1", "ASIDE,0", "TRANSACTION_AWARE,0"})
-  void deletingTransaction_thatAHedgeOvertakes_leavesNoOldRow(Front front, int instance) {
+  void transactionThatDeletedTheKey_whenAWaiterGivesUpAndCachesTheOldRow_removesThatRow(
+      Front front, int instance) {
     FleetKey key = cachedKey(front);
     key.here().delete();
     Held deleter = loadInTransaction(key.here(), "new", true);
@@ -295,7 +299,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @CsvSource({"TRANSACTION_AWARE,1", "TRANSACTIONAL_ASIDE,0"})
-  void putThatWaitsForTheCommit_andThatAHedgeOvertakes_leavesNoOldRow(Front front, int instance) {
+  void putDeferredUntilCommit_whenAWaiterGivesUpAndCachesTheOldRow_removesThatRow(
+      Front front, int instance) {
     FleetKey key = cachedKey(front);
 
     TRANSACTION.executeWithoutResult(
@@ -313,7 +318,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("fronts")
-  void herdOfTransactions_eachRunsItsMethod_andTheLastToStartIsCached(Front front) {
+  void concurrentTransactions_afterAnExternalDelete_eachLoad_andLastStartedIsCached(Front front) {
     for (boolean lastEndsFirst : List.of(false, true)) {
       FleetKey key = evictedKeyInDoubt(front);
       List<Held> herd = transactions(key, 6);
@@ -329,7 +334,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("fronts")
-  void herdsOfTransactions_afterOneDelete_evictInTheFirstHerdAtMost(Front front) {
+  void twoRoundsOfConcurrentTransactions_afterAnExternalDelete_cacheTheLastStartedLoad(
+      Front front) {
     for (boolean lastEndsFirst : List.of(false, true)) {
       FleetKey key = cachedKey(front);
       key.here().delete();
@@ -344,7 +350,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @EnumSource(names = "ALWAYS.*", mode = EnumSource.Mode.MATCH_NONE)
-  void herdOfTransactions_onAnotherKeyOfTheCache_loadsOnce(Front front) {
+  void concurrentTransactions_onAKeyNotDeletedExternally_loadOnce(Front front) {
     evictedKeyInDoubt(front);
     FleetKey key = fleets.newKey(front);
 
@@ -355,7 +361,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @EnumSource(names = {"NEVER", "CUSTOM_WRITER"})
-  void herdOfTransactions_afterADeleteThatLeavesNoReceipt_loadsOnce(Front front) {
+  void concurrentTransactions_afterAnUndetectableExternalDelete_loadOnce(Front front) {
     FleetKey key = cachedKey(front);
     notice(key, key.here());
     key.here().delete();
@@ -365,7 +371,7 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @EnumSource(names = "ALWAYS.*", mode = EnumSource.Mode.MATCH_ALL)
-  void always_letsATransactionReadItsOwnChange_ofAKeyThatWasNeverCached(Front front) {
+  void confirmLoadsAlways_transactionMissingANewKeyDuringAnotherLoad_runsItsOwnLoad(Front front) {
     for (int instance = 0; instance < 2; instance++) {
       FleetKey key = fleets.newKey(front);
       Held reader = load(key.on(instance), "old");
@@ -383,7 +389,7 @@ final class KeysInDoubtIT {
     "ALWAYS_COORDINATED,new,old",
     "ALWAYS_INTERCEPTED_ASIDE,new,new"
   })
-  void always_keepsAnOlderLoadsValueOut_onlyIfPaddockStoresTheValues(
+  void confirmLoadsAlways_olderLoadEndingLast_isDiscardedExceptWithACustomWriterOrCache(
       Front front, String ifItEndsFirst, String ifItEndsLast) {
     for (boolean endsLast : List.of(false, true)) {
       FleetKey key = fleets.newKey(front);
@@ -398,7 +404,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("indirectFronts")
-  void always_behindTheApplicationsOwnWrites_removesTheRowOfARollback(Front front) {
+  void confirmLoadsAlways_withACustomWriterCacheOrTemplate_evictsARowLoadedBeforeARollback(
+      Front front) {
     FleetKey key = fleets.newKey(front);
 
     loadInTransaction(key.here(), "rolled back", false).end();
@@ -408,7 +415,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("indirectFronts")
-  void always_behindTheApplicationsOwnWrites_confirmsNoLoad(Front front) {
+  void confirmLoadsAlways_withACustomWriterCacheOrTemplate_waitersGetTheFirstLoadsValue(
+      Front front) {
     FleetKey key = cachedKey(front);
     key.here().delete();
     Held reader = load(key.here(), "old");
@@ -421,7 +429,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("indirectFronts")
-  void always_behindTheApplicationsOwnWrites_givesWaitersTheRowOfATransaction(Front front) {
+  void confirmLoadsAlways_withACustomWriterCacheOrTemplate_waitersGetTheUncommittedRow(
+      Front front) {
     FleetKey key = fleets.newKey(front);
     List<CompletableFuture<String>> waiters = new ArrayList<>();
 
@@ -439,7 +448,8 @@ final class KeysInDoubtIT {
 
   @ParameterizedTest
   @MethodSource("sharedBySpring")
-  void herdOfTransactions_whereSpringWouldShareTheLoad_sharesAConfirmingLoad(Front front) {
+  void concurrentTransactions_withSpringsOwnLocking_afterAnExternalDelete_shareOneReload(
+      Front front) {
     FleetKey key = evictedKeyInDoubt(front);
     Held first = loadInTransaction(key.here(), "first", true);
     Query query = counting("confirmed");
@@ -452,7 +462,7 @@ final class KeysInDoubtIT {
   }
 
   @Test
-  void transaction_onTheLockingWriterWithoutSync_runsItsOwnMethod() {
+  void transactionOnALockingCacheWriter_afterAnExternalDelete_doesNotWaitForAnotherLoad() {
     FleetKey key = evictedKeyInDoubt(Front.LOCKING);
     Held reader = load(key.here(), "old");
 

@@ -98,7 +98,7 @@ final class LoadLimitIT {
 
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
-  void differentKeys_loadInTurn_andNestedCallsShareThePermit(String mode) {
+  void limitOfOne_differentKeysLoadSequentially_andNestedCallsShareThePermit(String mode) {
     Library here = start(mode).library;
     Library there = start(mode, "spring.data.redis.client-type=jedis").library;
     List<CompletableFuture<String>> calls = new ArrayList<>();
@@ -153,7 +153,7 @@ final class LoadLimitIT {
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
   @Tag("ci")
-  void waitersOfAVetoedResult_needPermitsToo(String mode) {
+  void waitersOnAResultExcludedByUnless_needPermitsForTheirOwnLoads(String mode) {
     Instance app = start(mode);
     HeldQuery vetoed = new HeldQuery(() -> "draft");
     // Their arguments differ, so no caller may use another's vetoed result.
@@ -168,7 +168,7 @@ final class LoadLimitIT {
   }
 
   @Test
-  void adoptedCache_withoutRedis_keepsItsShare() {
+  void loadLimit_whileRedisIsDown_isStillEnforcedInTheProcess() {
     Library library = start(Instance.ADOPTED, "spring.data.redis.client-type=jedis").library;
     library.find("warm", () -> "Tides");
     redis.kill();
@@ -181,7 +181,7 @@ final class LoadLimitIT {
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
   @Tag("ci")
-  void callersInTransactions_getThePermitThatOthersLeave(String mode) {
+  void callersInTransactions_whileOtherLoadsQueueForPermits_loadWithAReservedPermit(String mode) {
     beans = context -> context.registerBean(DataSource.class, () -> new DriverManagerDataSource());
     Library here = start(mode, "paddock.load-limits.db.permits=2").library;
     Library there = start(mode, "paddock.load-limits.db.permits=2").library;
@@ -204,7 +204,7 @@ final class LoadLimitIT {
 
   @Test
   @ExtendWith(OutputCaptureExtension.class)
-  void limitOfOne_isReportedIfThereIsAPool(CapturedOutput output) {
+  void limitOfOne_logsAWarningIfThereIsADataSource(CapturedOutput output) {
     start(Instance.ADOPTED);
     assertThat(output).doesNotContain("A limit of 1");
     beans = context -> context.registerBean(DataSource.class, () -> new DriverManagerDataSource());
@@ -231,7 +231,7 @@ final class LoadLimitIT {
   }
 
   @Test
-  void undefinedLimit_failsStartup() {
+  void cacheReferringToAnUndefinedLoadLimit_failsStartupNamingThePropertyToSet() {
     assertThatThrownBy(() -> start(Instance.ADOPTED, "paddock.caches.books.load-limit=typo"))
         .hasMessageContaining(
             "paddock.caches.books.load-limit = typo: set paddock.load-limits.typo.permits");

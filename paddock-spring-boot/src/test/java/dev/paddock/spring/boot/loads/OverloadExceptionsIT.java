@@ -44,7 +44,7 @@ final class OverloadExceptionsIT {
 
   @Test
   @ExtendWith(OutputCaptureExtension.class)
-  void coordinatedCache_countsAListedType(CapturedOutput log) {
+  void customCache_treatsAListedExceptionTypeAsOverload(CapturedOutput log) {
     try (Instance app =
         new Instance(
             REDIS.port(),
@@ -63,7 +63,7 @@ final class OverloadExceptionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
-  void unlistedType_isNamedInTheWarning_withTheProperty(String mode) {
+  void unlistedExceptionType_isNamedInTheWarning_withThePropertyToSet(String mode) {
     Library.Query failing =
         () -> {
           LockSupport.parkNanos(20_000_000);
@@ -88,7 +88,8 @@ final class OverloadExceptionsIT {
 
   @ParameterizedTest
   @CsvSource({Instance.ADOPTED + ", defaults", "paddock.enabled=true, caches.books"})
-  void subclassOfAListedType_amongTheCauses_isAnOverload(String mode, String scope) {
+  void causeThatSubclassesAConfiguredOverloadException_isLoggedAsAnOverload(
+      String mode, String scope) {
     String listed = ".overload-exceptions=java.lang.ArithmeticException, java.io.IOException";
     try (Instance app = new Instance(REDIS.port(), mode, "paddock." + scope + listed)) {
       assertThat(app.overload(new EOFException())).contains("Cache books", "Library.find");

@@ -79,7 +79,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void herd_onEveryShapeOfMethod_loadsOnce(Mode mode) {
+  void concurrentCallers_onEveryKindOfCacheableMethod_loadOnce(Mode mode) {
     for (Shape shape : Shape.values()) {
       Instance.assertHerdLoadsOnce(shape, mode.fleet());
     }
@@ -87,7 +87,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void eviction_duringALoadElsewhere_refusesTheFill(Mode mode) {
+  void eviction_duringALoadInAnotherInstance_discardsTheLoadedValue(Mode mode) {
     for (Shape shape : Shape.values()) {
       HeldQuery query = new HeldQuery(() -> "old");
       var load = later(() -> shape.read(mode.first().library, id + shape, query));
@@ -139,7 +139,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void vetoedResult_makesTheWaitersOfEveryInstanceRunTheirOwnMethod(Mode mode) {
+  void resultExcludedByUnless_makesAllWaitersRunTheirOwnMethod(Mode mode) {
     HeldQuery query = new HeldQuery(() -> "draft");
     var calls = Instance.herd(6, query, library -> library.list(id, query).remove(0), mode.fleet());
 
@@ -153,7 +153,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void secondFailure_givesEachWaiterItsOwnException_andLaterCallsLoadAgain(Mode mode) {
+  void twoFailedLoadsInARow_remainingWaitersEachRunTheMethod_andLaterCallsLoadAgain(Mode mode) {
     for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC, Shape.FUTURE)) {
       HeldQuery query = new HeldQuery(ProtectedMethodsIT::fail);
       for (var call : twoRounds(mode, query, library -> shape.read(library, id + shape, query))) {
@@ -180,7 +180,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void securityException_isNeverShared(Mode mode) {
+  void loadThrowingSecurityException_everyWaiterRunsTheMethodItself(Mode mode) {
     HeldQuery query =
         new HeldQuery(
             () -> {
@@ -194,7 +194,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void vetoedNull_ofAnOlderLoad_doesNotHideANewRow(Mode mode) {
+  void nullExcludedByUnless_fromAnOlderLoad_doesNotHideANewRow(Mode mode) {
     AtomicBoolean first = new AtomicBoolean(true);
     HeldQuery query = new HeldQuery(() -> first.getAndSet(false) ? null : "Tides");
     var calls = Instance.herd(6, query, library -> library.unless(id, query), mode.first());
@@ -212,7 +212,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void nestedCall_forTheSameKey_callsThrough(Mode mode) {
+  void nestedCall_forTheSameKey_runsWithoutWaitingForItself(Mode mode) {
     Library library = mode.first().library;
     var blocking = later(() -> library.find(id, () -> library.sync(id, () -> "inner") + " outer"));
     var reactive =
@@ -231,7 +231,7 @@ final class ProtectedMethodsIT {
 
   @ParameterizedTest
   @EnumSource
-  void explicitMaxWait_andCoolDown_apply(Mode mode) {
+  void configuredMaxWait_timesOutAWaiter_andConfiguredBackoffRethrowsWithoutReloading(Mode mode) {
     try (Instance impatient = mode.start("paddock.defaults.max-wait=10ms");
         Instance cautious = mode.start("paddock.defaults.cool-down=1h")) {
       HeldQuery query = new HeldQuery(ProtectedMethodsIT::fail);

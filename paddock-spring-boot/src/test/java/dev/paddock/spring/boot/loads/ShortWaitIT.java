@@ -82,7 +82,7 @@ final class ShortWaitIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER", "COORDINATED"})
-  void runMethod_behindAHungLoad_runsTheMethodAndReportsNoFailure(CacheKind kind) {
+  void waitTimeout_withOtherwiseRunMethod_runsTheMethodAndLogsNoFailure(CacheKind kind) {
     try (Instance app = start(kind, RUN_METHOD);
         EngineLog log = new EngineLog()) {
       // The coordinated cache serializes sync methods with a lock of its own.
@@ -104,7 +104,7 @@ final class ShortWaitIT {
   }
 
   @Test
-  void runMethod_onACacheAside_runsTheLoader() {
+  void cacheAsideWaitTimeout_withOtherwiseRunMethod_runsTheCallersOwnLoader() {
     try (Instance app = start(CacheKind.LETTUCE, RUN_METHOD)) {
       CacheAside<String, String> users =
           app.context
@@ -117,7 +117,7 @@ final class ShortWaitIT {
   }
 
   @Test
-  void runMethod_withoutAFreePermit_isRefusedWithTheCallersStack() {
+  void waitTimeout_withOtherwiseRunMethodButNoLoadPermit_throwsTooManyLoadsException() {
     String limit = "paddock.defaults.load-limit=database";
     String permits = "paddock.load-limits.database.permits=1";
     try (Instance holder = new Instance(REDIS.port(), Instance.ADOPTED, limit, permits);
@@ -132,7 +132,8 @@ final class ShortWaitIT {
   }
 
   @Test
-  void runMethod_onPaddocksOwnManager_isWarnedOfAndFailsWithTheCallersStack(CapturedOutput log) {
+  void otherwiseRunMethod_onPaddocksCacheManager_isIgnoredWithAWarning_soTheWaiterTimesOut(
+      CapturedOutput log) {
     try (Instance app =
         start(CacheKind.OWN_MANAGER, RUN_METHOD, "paddock.caches.books.otherwise=run-method")) {
       Throwable failure =
@@ -149,7 +150,7 @@ final class ShortWaitIT {
   }
 
   @Test
-  void maxWait_alone_failsWithTheCallersStackAndSuggestsRunMethod() {
+  void waitTimeout_byDefault_throwsWithTheCallersStack_andTheLogSuggestsOtherwiseRunMethod() {
     try (Instance app = start(CacheKind.LETTUCE);
         EngineLog log = new EngineLog()) {
       assertThatThrownBy(() -> besideHungLoad(query -> app.library.find(id, query)))

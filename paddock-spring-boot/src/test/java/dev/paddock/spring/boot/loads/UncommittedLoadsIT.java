@@ -152,7 +152,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource
-  void readerThatEndsLast_getsAndLeavesTheCommittedRow(Front front) {
+  void readerFinishingAfterARollback_getsAndCachesTheCommittedRow(Front front) {
     Key here = shared(front, 0);
     Key there = shared(front, 1);
     HeldQuery committed = new HeldQuery(() -> "committed");
@@ -179,7 +179,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource
-  void rollback_afterTheLoadHasDisplacedAReader_leavesNoUncommittedRow(Front front) {
+  void rollback_afterTheTransactionTookOverAReadersLoad_leavesNoUncommittedRow(Front front) {
     Key key = shared(front, 0);
     HeldQuery committed = new HeldQuery(() -> "committed");
 
@@ -210,7 +210,7 @@ final class UncommittedLoadsIT {
     "ASIDE,false"
   })
   @Tag("ci")
-  void confirmingLoadOfATransaction_staysOnlyIfThatCommits(Front front, boolean commits) {
+  void reloadInsideATransaction_staysCachedOnlyIfItCommits(Front front, boolean commits) {
     Key key = start(front);
     // The key is in doubt only there, so a transaction waits here.
     Key there = start(front, "paddock.defaults.confirm-loads=always");
@@ -240,7 +240,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource
-  void readerThatEndsFirst_leavesNoWrongRow_howeverTheTransactionEnds(Front front) {
+  void readerFinishingBeforeATransaction_leavesNoWrongRowOnCommitOrRollback(Front front) {
     Key key = shared(front, 0);
     Query own =
         () -> {
@@ -281,7 +281,8 @@ final class UncommittedLoadsIT {
     "INTERCEPTED_ASIDE,false"
   })
   @Tag("ci")
-  void readerThatLosesItsLeaseAndEndsFirst_leavesNoOldRow(Front front, boolean equalSeq) {
+  void readerThatLosesItsLeaseAndFinishesBeforeATransaction_leavesNoOldRow(
+      Front front, boolean equalSeq) {
     Key key = start(front);
     Query losing =
         () -> {
@@ -320,7 +321,7 @@ final class UncommittedLoadsIT {
     "ASIDE,true,false"
   })
   @Tag("ci")
-  void oldRowThatOvertookTheLoad_isGoneForOtherInstances_whenThePutWouldHaveReplacedIt(
+  void transactionStoringItsLoad_evictsAnOldRowThatAnotherInstanceCachedMeanwhile(
       Front front, boolean deletes, boolean transactionAware) {
     Key here = start(front, link.port());
     Key there = start(front);
@@ -367,7 +368,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource
   @Tag("ci")
-  void openTransaction_keepsNoLoadedValue(Front front) {
+  void openTransaction_doesNotRetainLoadedValuesInMemory(Front front) {
     Key key = shared(front, 0);
 
     Instance.TRANSACTION.executeWithoutResult(
@@ -396,7 +397,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "JEDIS", "CUSTOM_WRITER"})
   @Tag("ci")
-  void putThatWaitsForTheCommit_leavesNoOldRowOfALoadThatOvertookIt(CacheKind kind) {
+  void putDeferredUntilCommit_overtakenByAnotherLoad_leavesNoOldRowCached(CacheKind kind) {
     Instance app = kind.start(redis.port(), context -> context.register(Early.class)).allowHedges();
     started.add(app);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -417,7 +418,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "ASIDE"})
   @Tag("ci")
-  void evictionAtARollback_isNoUnseenDelete(Front front) {
+  void evictionAtRollback_leavesNoKeysInRedis(Front front) {
     Key key = start(front);
 
     Instance.TRANSACTION.executeWithoutResult(
@@ -433,7 +434,7 @@ final class UncommittedLoadsIT {
 
   @ParameterizedTest
   @EnumSource
-  void undisturbedLoad_isStored_unlessAnotherCallerEvictsItsKey(Front front) {
+  void transactionsLoad_isStored_unlessAnotherCallerEvictsItsKey(Front front) {
     Key here = shared(front, 0);
     Key there = shared(front, 1);
 
@@ -464,7 +465,7 @@ final class UncommittedLoadsIT {
     "CUSTOM_WRITER,true"
   })
   @Tag("ci")
-  void evictionThatWaitsForTheCommit_stillLetsTheTransactionReadItsChange(
+  void evictionDeferredUntilCommit_stillLetsTheTransactionReadItsChange(
       Front front, boolean commits) {
     Key key = start(front);
     started.get(0).context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -493,7 +494,7 @@ final class UncommittedLoadsIT {
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER"})
   @Tag("ci")
-  void updateThatWaitsForTheCommit_stillLetsTheTransactionReadItsChange(Front front) {
+  void putDeferredUntilCommit_stillLetsTheTransactionReadItsChange(Front front) {
     Key key = start(front);
     Instance app = started.get(0);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -515,7 +516,7 @@ final class UncommittedLoadsIT {
   }
 
   @Test
-  void putThatWaitsForTheCommit_isStillAwaited() {
+  void putDeferredUntilCommit_otherCallersWaitForIt() {
     Instance app = new Instance(redis.port(), Instance.ADOPTED);
     started.add(app);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);

@@ -105,7 +105,7 @@ final class UnreadableCopiesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "JEDIS", "CUSTOM_WRITER"})
-  void waiters_runTheirOwnMethods_andAHitStillThrows(CacheKind kind) {
+  void undeserializableResult_waitersRunTheirOwnMethods_butAHitStillThrows(CacheKind kind) {
     try (Instance app = start(kind)) {
       for (Shape shape : Shape.values()) {
         if (kind == CacheKind.LETTUCE || List.of(Shape.PLAIN, Shape.SYNC).contains(shape)) {
@@ -127,7 +127,7 @@ final class UnreadableCopiesIT {
   }
 
   @Test
-  void waitersOfACacheAside_runTheirOwnLoaders() {
+  void undeserializableResult_cacheAsideWaitersRunTheirOwnLoaders() {
     try (Instance app = start(CacheKind.LETTUCE)) {
       for (StringRedisTemplate template :
           List.of(Templates.plain(app), Templates.intercepted(app))) {
@@ -142,7 +142,7 @@ final class UnreadableCopiesIT {
   }
 
   @Test
-  void waitersOfACoordinatedCache_runTheirOwnMethods() {
+  void undeserializableResult_customCacheWaitersRunTheirOwnMethods() {
     Map<Object, Object> values = new ConcurrentHashMap<>();
     Function<String, Cache> caches =
         name ->

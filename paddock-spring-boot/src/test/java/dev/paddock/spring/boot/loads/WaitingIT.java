@@ -76,7 +76,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void hungLoad_onEveryShapeOfMethod_isHedged_andTheHedgeIsStored(String mode) {
+  void hungLoad_onEveryKindOfMethod_startsASecondLoadWhoseValueIsStored(String mode) {
     Library library = instance(mode).library;
     HeldQuery hung = new HeldQuery(() -> "late");
     var loads =
@@ -103,7 +103,7 @@ final class WaitingIT {
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
   @Tag("ci")
-  void waiterThatHoldsTheLoadersMonitor_isChosenFromTheHerd(String mode) {
+  void waiterHoldingAMonitorThatTheLoaderNeeds_doesNotDeadlock(String mode) {
     Instance instance = instance(mode);
     Object monitor = new Object();
     AtomicInteger entered = new AtomicInteger();
@@ -136,7 +136,7 @@ final class WaitingIT {
   }
 
   @Test
-  void waiterInATransaction_isChosenFromTheHerd() {
+  void hungLoad_aWaiterInATransactionIsChosenToRunTheSecondLoad() {
     Instance instance = instance(Instance.ADOPTED);
     HeldQuery needsConnection = new HeldQuery(() -> "starved");
     List<CompletableFuture<String>> calls = new ArrayList<>();
@@ -158,7 +158,7 @@ final class WaitingIT {
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
   @Tag("ci")
-  void nestedCallOnAnotherThread_ends_andTheOuterResultIsStored(String mode) {
+  void nestedCallOnAnotherThread_doesNotDeadlock_andTheOuterResultIsStored(String mode) {
     Library library = instance(mode).library;
 
     var outer = library.future(id, () -> library.find(id, () -> "inner") + " outer");
@@ -173,7 +173,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void cancelledMono_goesOnForItsWaiters(String mode) {
+  void cancelledMono_keepsLoadingForItsWaiters(String mode) {
     // An instance of its own, where a hedged load fails the test.
     try (Instance instance = new Instance(redis.port(), mode)) {
       CompletableFuture<String> source = new CompletableFuture<>();
@@ -212,7 +212,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void keyWithUnshareableResults_isBypassed_untilOneIsStored(String mode) {
+  void keyWhoseResultsAreNeverCached_callersStopWaitingUntilAResultIsStored(String mode) {
     Instance instance = instance(mode);
     // Different queries are different arguments, whose vetoed results are never shared.
     assertThat(isBypassed(instance)).isFalse();
@@ -228,7 +228,7 @@ final class WaitingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void keyThatKeepsFailingWhileCallersArrive_isBypassed(String mode) {
+  void keyWhoseLoadsKeepFailing_callersStopWaitingForEachOther(String mode) {
     Instance instance = instance(mode);
     HeldQuery failing =
         new HeldQuery(

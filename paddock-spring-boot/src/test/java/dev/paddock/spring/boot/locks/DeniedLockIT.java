@@ -77,7 +77,7 @@ final class DeniedLockIT {
   /** Redis refuses the first as a command, and the second inside the script. */
   @ParameterizedTest
   @ValueSource(strings = {"-evalsha", "-hset"})
-  void acquire_withoutAPermission_failsAfterOneAttempt(String rule) {
+  void acquire_whenTheRedisAclDeniesACommand_failsWithoutRetrying(String rule) {
     applicationWithout(rule)
         .run(
             context -> {
@@ -100,7 +100,7 @@ final class DeniedLockIT {
   }
 
   @Test
-  void acquire_withoutAPermissionToOpenTheStore_doesNotWait() {
+  void acquire_whenTheAclDeniesTheTimeCommandAtStartup_throwsInsteadOfWaiting() {
     applicationWithout("-time")
         .run(
             context ->

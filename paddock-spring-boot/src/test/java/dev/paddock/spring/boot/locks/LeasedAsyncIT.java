@@ -119,7 +119,8 @@ final class LeasedAsyncIT {
   }
 
   @Test
-  void cancelledCall_neverStartsAndLeavesNoMinimumHold(CapturedOutput log) {
+  void asyncCallCancelledWhileAcquiringTheLock_neverRunsItsMethod_andLeavesTheLockFree(
+      CapturedOutput log) {
     VirtualEnvironment env = new VirtualEnvironment(1);
     LeaseStore store =
         env.await(

@@ -132,7 +132,7 @@ final class LeasedIT {
   }
 
   @Test
-  void method_thatRunsElsewhere_isSkippedAndLaterRunsWithALargerToken() {
+  void methodRunningOnAnotherInstance_isSkipped_andLaterRunsWithALargerToken() {
     twoApplications(
         (here, there, lock) -> {
           CompletableFuture<@Nullable String> running = inBackground(here);
@@ -148,7 +148,7 @@ final class LeasedIT {
   }
 
   @Test
-  void firstCall_inAnOutage_failsAsAnyOther() {
+  void firstCall_duringAnOutage_throwsStoreException() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       Contexts.runner(redis.port())
           .withBean(Jobs.class)
@@ -164,7 +164,7 @@ final class LeasedIT {
   }
 
   @Test
-  void key_ofTheArguments_isPartOfTheName() {
+  void keyExpression_isPartOfTheLockName() {
     twoApplications(
         (here, there, lock) -> {
           try (var held = lock.tryAcquire("region:eu", LeaseOptions.defaults()).orElseThrow()) {
@@ -180,7 +180,7 @@ final class LeasedIT {
   }
 
   @Test
-  void shortMethod_keptAtLeastForAWhile_doesNotRunAgainAtOnce() {
+  void shortMethod_withAMinimumHold_isSkippedIfCalledAgainImmediately() {
     twoApplications(
         (here, there, lock) -> {
           assertThat(here.brief()).isEqualTo("ran");
@@ -190,7 +190,7 @@ final class LeasedIT {
   }
 
   @Test
-  void future_underALease_keepsItUntilItHasCompleted() {
+  void methodReturningAFuture_holdsTheLeaseUntilItCompletes() {
     twoApplications(
         (here, there, lock) -> {
           CompletableFuture<String> running = here.async();

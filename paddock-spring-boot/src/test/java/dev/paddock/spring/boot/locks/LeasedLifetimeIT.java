@@ -216,7 +216,7 @@ final class LeasedLifetimeIT {
   @ParameterizedTest
   @ValueSource(
       classes = {FinalMethod.class, StaticMethod.class, MisspelledKey.class, TooLong.class})
-  void unprotectableMethod_failsAtStartup(Class<?> type) {
+  void finalStaticOrMisconfiguredLeasedMethod_failsAtStartup(Class<?> type) {
     runner()
         .withBean(type)
         .run(
@@ -232,12 +232,12 @@ final class LeasedLifetimeIT {
 
   @ParameterizedTest
   @ValueSource(classes = {TemplateInName.class, ParameterInName.class, TemplateInKey.class})
-  void misplacedParameter_failsAtStartup(Class<?> type) {
+  void parameterReference_inTheLockNameOrAsATemplate_failsAtStartup(Class<?> type) {
     assertStartupFails(runner().withBean(type), "key = \"#hotel\"");
   }
 
   @Test
-  void names_thatNeedNoArgument_areAccepted() {
+  void unusualLockNames_thatReferToNoParameter_areAccepted() {
     runner()
         .withBean(UnusualNames.class)
         .run(
@@ -249,7 +249,7 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void lifecycleCallback_failsAtStartup() {
+  void leasedAnnotationOnALifecycleCallback_failsAtStartup() {
     String advice = "@EventListener(ApplicationReadyEvent.class)";
     assertStartupFails(runner().withBean(AtStart.class), advice);
     assertStartupFails(runner().withBean(Initializing.class), advice);
@@ -279,7 +279,7 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void skippedCall_warnsOnlyWithAKeyOrAWait(CapturedOutput output) {
+  void skippedCall_warnsOnlyIfTheAnnotationHasAKeyOrWaitTime(CapturedOutput output) {
     assertThat(other.tryAcquire("taken:7", LeaseOptions.defaults().renewUntilReleased()))
         .isPresent();
     runner()
@@ -332,7 +332,7 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void loss_isLoggedAndStopsTheWork(CapturedOutput output) {
+  void lostLease_isLoggedAndInterruptsOrCancelsTheMethod(CapturedOutput output) {
     withJobs(
         jobs -> {
           assertThatThrownBy(
@@ -366,7 +366,7 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void keys_areEqualForEqualArgumentsOrRejected() {
+  void lockKeys_areEqualForEqualArguments_andUnstableKeysAreRejected() {
     withJobs(
         jobs -> {
           Set<String> backwards = new LinkedHashSet<>(List.of("b", "a"));
@@ -386,13 +386,13 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void atLeastFor_longerThanRenewFor_outlivesTheApplication() {
+  void minimumHoldLongerThanTheRenewalLimit_keepsTheLockAfterShutdown() {
     withJobs(jobs -> assertThat(jobs.daily()).isEqualTo("ran"));
     assertThat(stored("daily").remaining()).isGreaterThan(Duration.ofHours(23));
   }
 
   @Test
-  void shutdown_keepsTheLockOpenForRunningAndQueuedJobs() {
+  void shutdown_keepsLockingAvailableForRunningAndQueuedJobs() {
     CountDownLatch closing = new CountDownLatch(1);
     ThreadPoolTaskExecutor executor =
         new ThreadPoolTaskExecutor() {
@@ -459,7 +459,7 @@ final class LeasedLifetimeIT {
   }
 
   @Test
-  void holderAndEpoch_comeFromProperties() {
+  void lockHolderNameAndFencingTokenOffset_areTakenFromProperties() {
     runner()
         .withPropertyValues("paddock.leases.holder=pod-7", "paddock.leases.token-epoch=2")
         .run(

@@ -119,7 +119,8 @@ final class LeasedTransactionsIT {
   }
 
   @Test
-  void methodThatJoinsAReadWriteTransaction_getsOneWarning(CapturedOutput log) {
+  void leasedMethodThatJoinsItsCallersReadWriteTransaction_logsOneWarningPerMethod(
+      CapturedOutput log) {
     TransactionTemplate readOnly =
         new TransactionTemplate(Instance.TRANSACTION.getTransactionManager());
     readOnly.setReadOnly(true);

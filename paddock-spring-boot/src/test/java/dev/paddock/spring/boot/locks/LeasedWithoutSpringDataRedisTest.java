@@ -64,7 +64,7 @@ final class LeasedWithoutSpringDataRedisTest {
   }
 
   @Test
-  void noLeasedMethod_startsAndSaysWhatToAdd(CapturedOutput output) {
+  void applicationWithoutLeasedMethods_starts_andLogsThatPaddockIsInactive(CapturedOutput output) {
     runner.run(context -> assertThat(context).hasNotFailed());
     assertThat(output).contains("Paddock is inactive", "Spring Data Valkey", "coordinate=true");
   }

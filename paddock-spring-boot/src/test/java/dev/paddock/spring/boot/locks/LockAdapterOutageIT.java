@@ -72,7 +72,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void lock_waitsAndCountsItsDurationsFromThen() {
+  void lock_duringAnOutage_waitsAndCountsLockAtMostForFromTheAcquisition() {
     outage();
     Instant start = Instant.now();
     assertThat(lock(HOUR, ZERO)).isPresent();
@@ -81,7 +81,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void lock_whoseGrantWasLost_isNotRefusedByIt() {
+  void lock_acquireReplyIsLost_retryIsNotBlockedByItsOwnLock() {
     lock(HOUR, ZERO).orElseThrow().unlock();
     failuresLeft.set(2);
     proxy.blackHoleDown(true);
@@ -96,7 +96,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void extend_waits() {
+  void extend_duringAnOutage_waitsAndSucceeds() {
     SimpleLock lock = lock(HOUR, ZERO).orElseThrow();
     outage();
     assertThat(lock.extend(HOUR.multipliedBy(3), ZERO)).isPresent();
@@ -104,7 +104,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void unlock_thenClose_freesTheLock() {
+  void unlockDuringAnOutage_thenClose_freesTheLock() {
     SimpleLock lock = lock(HOUR, ZERO).orElseThrow();
     outage();
     lock.unlock();
@@ -113,7 +113,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void unlock_thenClose_leavesOnlyTheMinimumHold() {
+  void unlockDuringAnOutage_thenClose_keepsTheLockOnlyForLockAtLeastFor() {
     SimpleLock lock = lock(HOUR, Duration.ofMinutes(20)).orElseThrow();
     outage();
     lock.unlock();
@@ -122,7 +122,7 @@ final class LockAdapterOutageIT {
   }
 
   @Test
-  void registry_waitsToLockRenewAndUnlock() {
+  void lockRegistry_duringAnOutage_stillLocksRenewsAndUnlocks() {
     Lock lock = registry.obtain("key");
     outage();
     assertThat(lock.tryLock()).isTrue();

@@ -74,7 +74,7 @@ final class LockAdaptersIT {
   }
 
   @Test
-  void schedulerLock_excludesExtendsAndExposesItsToken() {
+  void schedulerLock_isExclusiveExtendableAndExposesItsFencingToken() {
     new ApplicationContextRunner()
         .withBean(Report.class)
         .withBean(LockProvider.class, () -> new PaddockLockProvider(other, "shop:"))
@@ -103,7 +103,7 @@ final class LockAdaptersIT {
   }
 
   @Test
-  void leaderInitiator_stepsDownOnLossAndHandsOverOnStop() throws Exception {
+  void leaderInitiator_stepsDownOnALostLease_andHandsOverOnStop() throws Exception {
     BlockingQueue<Lease> terms = new LinkedBlockingQueue<>();
     AtomicInteger revoked = new AtomicInteger();
     Supplier<LockRegistryLeaderInitiator> started =

@@ -73,7 +73,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void lock_excludesItsOwnNameUntilUnlocked() {
+  void heldLock_cannotBeAcquiredAgainUntilUnlocked_whileOtherNamesCan() {
     SimpleLock lock = lock("first").orElseThrow();
     assertThat(lock("first")).isEmpty();
     assertThat(lock("second")).isPresent();
@@ -82,7 +82,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void lock_afterUnlockOrExtend_refusesFurtherCalls() {
+  void lockHandle_alreadyUnlockedOrExtended_throwsIllegalStateOnUnlockOrExtend() {
     SimpleLock lock = lock("spent").orElseThrow();
     SimpleLock extended = lock.extend(HOUR, ZERO).orElseThrow();
     extended.unlock();
@@ -93,7 +93,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void lock_withExpiredConfiguration_lastsItsFullDurations() {
+  void lock_withAConfigurationOlderThanLockAtMostFor_countsItsDurationsFromNow() {
     var reused =
         new LockConfiguration(
             Instant.now().minus(HOUR.multipliedBy(2)), "reused", HOUR, Duration.ofMinutes(20));
@@ -105,7 +105,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void lock_withEarlierCreationTime_countsFromThen() {
+  void lock_withAConfigurationYoungerThanLockAtMostFor_expiresCountingFromItsCreation() {
     Instant created = Instant.now().minus(Duration.ofMinutes(40));
     assertThat(provider.lock(new LockConfiguration(created, "early", HOUR, ZERO))).isPresent();
     assertThat(remaining("early")).isBetween(Duration.ofMinutes(10), Duration.ofMinutes(21));
@@ -136,7 +136,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void lock_withLongOrOddName_excludesOnlyThatName() {
+  void lockNames_veryLongOrWithControlCharacters_eachGetADistinctExclusiveLock() {
     for (String name : List.of("n".repeat(300) + 1, "n".repeat(300) + 2, "a\nb", "a\tb")) {
       assertThat(lock(name)).isPresent();
       assertThat(lock(name)).isEmpty();
@@ -152,7 +152,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void extend_afterLoss_isEmptyAndLeavesTheSuccessor() {
+  void extend_afterTheLockWasLost_isEmptyAndKeepsTheNewHoldersLock() {
     SimpleLock lock = lock("lost").orElseThrow();
     server.console().command("DEL", StoredForm.leaseKey("lost"));
     assertThat(lock("lost")).isPresent();
@@ -161,7 +161,7 @@ final class LockProviderContractIT {
   }
 
   @Test
-  void unlock_beforeTheMinimum_keepsTheLockOnlyUntilThen() {
+  void unlock_beforeLockAtLeastFor_keepsTheLockOnlyUntilThatTime() {
     provider.lock(job("held", HOUR, Duration.ofMillis(50))).orElseThrow().unlock();
     awaitFree("held");
   }

@@ -113,7 +113,7 @@ final class LockRegistryContractIT {
   }
 
   @Test
-  void obtain_withLongOrOddKey_excludesOnlyThatKey() {
+  void lockKeys_veryLongOrWithControlOrSurrogateCharacters_eachGetADistinctExclusiveLock() {
     String path = "folder/".repeat(50);
     List<String> keys =
         List.of(
@@ -126,7 +126,7 @@ final class LockRegistryContractIT {
   }
 
   @Test
-  void leaseNames_neverChange() {
+  void leaseName_isThePrefixedLockKey_withAFixedHashAppendedIfItHasControlCharacters() {
     assertThat(Stream.of("k".repeat(196), "a\tb").map(this::leaseName))
         .containsExactly(
             "app:" + "k".repeat(196),
@@ -227,7 +227,7 @@ final class LockRegistryContractIT {
   }
 
   @Test
-  void interrupt_endsOnlyInterruptibleCalls() {
+  void interrupt_abortsOnlyLockInterruptibly() {
     Lock lock = here.obtain("interrupt");
     Thread.currentThread().interrupt();
     lock.lock();
@@ -242,7 +242,7 @@ final class LockRegistryContractIT {
   }
 
   @Test
-  void timeToLive_endsTheLock() throws Exception {
+  void lockWithATtl_onceExpired_canBeTakenByAnotherInstance_andUnlockThrows() throws Exception {
     DistributedLock lock = distributed("ttl");
     assertThat(lock.tryLock(Duration.ZERO, Duration.ofMillis(1))).isTrue();
     assertThat(canLock(there.obtain("ttl"), LIMIT)).isTrue();
@@ -297,7 +297,8 @@ final class LockRegistryContractIT {
   }
 
   @Test
-  void registry_withoutDistributedLockOnTheClassPath_works() throws Exception {
+  void registry_withoutSpringIntegrationsDistributedLockClass_returnsUsablePlainLocks()
+      throws Exception {
     ClassLoader version6 =
         new OverridingClassLoader(getClass().getClassLoader()) {
           @Override

@@ -128,7 +128,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void nestedCalls_runUnderTheOuterLeaseAndLeaveItAsItIs() {
+  void nestedCallsForTheSameLock_reuseTheOuterLeaseWithoutReleasingIt() {
     jobs.blocking(
         "a",
         () -> {
@@ -191,7 +191,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void lossInANestedCall_interruptsOuterWorkThatLostItsLeaseAndAskedForIt() {
+  void lostLease_interruptsTheOuterCall_onlyIfItHeldThatLeaseAndSetInterruptOnLoss() {
     Supplier<Boolean> nested = () -> isInterruptedAfter("stop", () -> loseAndStop(current()));
     assertThat(jobs.interruptible("stop", nested)).as("same lock").isTrue();
     assertThat(jobs.blocking("stop", nested)).as("no interruptOnLoss").isFalse();
@@ -257,7 +257,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void nestedPublisher_subscribedAfterTheOuterCall_getsItsOwnLeaseOrFails() {
+  void nestedPublisher_subscribedAfterTheOuterCall_acquiresAnew_orTimesOutIfStillLocked() {
     Supplier<Mono<Boolean>> inner =
         () -> jobs.mono("late", () -> leaseInContext().map(Lease::isValid));
 
@@ -268,7 +268,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void callUnderAnAdaptersLock_sharesItsLeaseBeyondTheUnlock() {
+  void leasedCallUnderAShedLockOrRegistryLock_keepsTheSharedLeaseAfterUnlock() {
     SimpleLock shedLock =
         new PaddockLockProvider(leases)
             .lock(new LockConfiguration(Instant.now(), "job:shed", LIMIT, Duration.ZERO))
@@ -292,7 +292,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void callInsideTheLocksOwnWork_sharesItsLeaseUntilBothHaveEnded() {
+  void leasedCallInsideCallIfAcquired_sharesTheLeaseUntilBothHaveEnded() {
     CompletableFuture<String> work = new CompletableFuture<>();
     LeaseRun<CompletableFuture<String>> run =
         leases.callIfAcquired(
@@ -319,7 +319,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void callInsideTheLocksOwnWork_failsAfterALossAndAcquiresAfterARelease() {
+  void leasedCallInsideRunIfAcquired_failsIfTheLeaseWasLost_reacquiresIfReleased() {
     leases.runIfAcquired(
         "job:gone",
         LeaseOptions.defaults(),
@@ -365,7 +365,7 @@ final class NestedLeasedIT {
   }
 
   @Test
-  void sameNameInAnotherStore_isAnotherLock() {
+  void leasedCall_whileHoldingTheSameLockNameOnAnotherRedis_acquiresItsOwnLock() {
     try (RedisServerProcess second = RedisServerProcess.start();
         LeaseLock elsewhere = LeaseLock.connect(second.uri())) {
       Lock lock = new PaddockLockRegistry(elsewhere, "job").obtain("twin");

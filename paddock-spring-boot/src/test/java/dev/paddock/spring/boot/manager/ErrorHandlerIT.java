@@ -96,7 +96,7 @@ final class ErrorHandlerIT {
   }
 
   @Test
-  void errorHandler_isAskedAboutWrites_andNeverAboutReadsOrFailedMethods() {
+  void errorHandler_getsFailedWrites_butNotFailedReadsOrMethodExceptions() {
     RedisServerProcess redis = RedisServerProcess.start();
     Contexts.runner(redis.port())
         .withBean(Posts.class)

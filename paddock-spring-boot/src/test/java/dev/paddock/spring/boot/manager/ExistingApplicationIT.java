@@ -123,7 +123,7 @@ final class ExistingApplicationIT {
   }
 
   @Test
-  void finalCollectionWithAGetter_onAHit_hasItsItems(CapturedOutput log) {
+  void valueWithAFinalGetterOnlyCollection_onACacheHit_stillHasItsItems(CapturedOutput log) {
     with(
         methods -> {
           methods.order("tea");
@@ -185,14 +185,14 @@ final class ExistingApplicationIT {
   }
 
   @Test
-  void properties_withoutEffect_areNamed(CapturedOutput log) {
+  void propertyWithAMisspelledCacheName_logsTheCorrectSpelling(CapturedOutput log) {
     runner("paddock.caches.open-orders.time-to-live=10s")
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(log.getAll()).contains("write paddock.caches[openOrders].*");
   }
 
   @Test
-  void property_thatThereIsNot_stopsTheStart() {
+  void unknownProperty_failsStartup() {
     for (String name : List.of("paddock.defaults.ttl", "paddock.caches.orders.ttl")) {
       runner(name + "=10s")
           .run(context -> assertThat(context.getStartupFailure()).hasStackTraceContaining(name));

@@ -85,7 +85,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void springProperties_applyUnlessPaddockSetsThem() {
+  void springCacheProperties_applyUnlessAPaddockPropertyOverridesThem() {
     runner(
             "spring.cache.redis.key-prefix=app:",
             "spring.cache.redis.time-to-live=10h",
@@ -132,7 +132,7 @@ final class NativeCacheIT {
 
   @Test
   @SuppressWarnings("unchecked")
-  void clear_coversOnlyTheCallersPrefix_alsoAfterACommit() {
+  void clear_removesOnlyKeysWithTheCallingTenantsPrefix_evenWhenDeferredToTheCommit() {
     Contexts.withDatabase(runner())
         .withBean(
             RedisCacheConfiguration.class,
@@ -191,7 +191,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void colonsAndLongNames_doNotCollide() {
+  void cacheNamesWithColonsOrLongNames_doNotCollide() {
     runner()
         .run(
             context -> {
@@ -224,7 +224,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void argumentThatIsNotData_missesWithAWarning(CapturedOutput log) {
+  void lambdaInACacheKey_alwaysMissesWithOneWarning(CapturedOutput log) {
     withCache(
         runner(),
         cache -> {
@@ -238,7 +238,7 @@ final class NativeCacheIT {
 
   @Tag("ci")
   @Test
-  void unusableKeyThatSpringAccepts_missesWithOneWarningForEachCause(CapturedOutput log) {
+  void oversizedOrInvalidUnicodeKey_alwaysMisses_andWarnsOncePerKindOfProblem(CapturedOutput log) {
     record Search(Object token) {}
     List<Object> keys =
         List.of(
@@ -263,7 +263,8 @@ final class NativeCacheIT {
   }
 
   @Test
-  void unsupportedValue_isReturned_andRemovesThePreviousOne(CapturedOutput log) {
+  void unserializableValue_isReturnedButNotStored_andItsPutRemovesThePreviousValue(
+      CapturedOutput log) {
     withCache(
         runner(),
         cache -> {
@@ -279,7 +280,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void callers_cannotChangeTheNearCache() {
+  void mutatingAReturnedValue_doesNotChangeTheValueInTheNearCache() {
     withCache(
         runner("paddock.defaults.near-max-entries=10"),
         cache -> {
@@ -293,7 +294,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void failures_areNotReplayed_andNestedLoadsCallThrough() {
+  void failedLoad_isNotCached_andANestedLoadOfTheSameKeyDoesNotDeadlock() {
     withCache(
         runner(),
         cache -> {
@@ -310,7 +311,7 @@ final class NativeCacheIT {
   }
 
   @Test
-  void transactions_warnOfUnstoredResults_andSeeTheirOwnEvictions(CapturedOutput log) {
+  void transaction_seesItsOwnEvictions_andWarnsThatLoadsAreNotCached(CapturedOutput log) {
     Contexts.withDatabase(runner())
         .run(
             context -> {

@@ -312,7 +312,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void null_andEmptyOptional_areRemembered() {
+  void nullAndEmptyOptional_areCached() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);
@@ -329,7 +329,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void expressionsConditionsAndGenerators_decideKeys() {
+  void keyExpressionsConditionsAndKeyGenerators_areHonored() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);
@@ -354,7 +354,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void putAndEvict_byAnnotations_changeWhatIsRead() {
+  void cachePut_replacesTheCachedValue_andCacheEvictMakesTheNextCallReload() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);
@@ -377,7 +377,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void allEntries_evicted_areLoadedAgainHereAndSoonInOtherProcesses() {
+  void evictAllEntries_causesMissesImmediatelyInThisInstance_andEventuallyInOthers() {
     run(
         here ->
             run(
@@ -402,7 +402,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void registry_ofMeters_getsOurs() {
+  void meterRegistryBean_receivesPaddocksMeters() {
     Contexts.runner(redis().port())
         .withBean(MeterRegistry.class, SimpleMeterRegistry::new)
         .run(
@@ -418,7 +418,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void twoTypes_inOneCache_comeBackAsWhatTheyWere() {
+  void twoValueTypes_inOneCache_keepTheirTypes() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);
@@ -431,7 +431,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void typeName_thatTheCacheDoesNotHold_isAMiss() {
+  void storedValueOfAnUndeclaredType_isAMiss() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);
@@ -500,7 +500,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void cache_byHand_keepsSpringsContract() {
+  void getPutPutIfAbsentEvictAndRetrieve_returnWhatSpringsCacheInterfaceSpecifies() {
     run(
         context -> {
           Cache cache = cache(context, "posts");
@@ -530,7 +530,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void redis_gone_costsReadsNothingAndWritesFail() {
+  void redisDown_readsStillSucceedAndWritesFail() {
     RedisServerProcess other = RedisServerProcess.start();
     Contexts.runner(other.port())
         .withBean(Posts.class)
@@ -549,7 +549,7 @@ final class SpringCacheIT {
   }
 
   @Test
-  void method_withUnless_isProtected_andSkipsVetoedResults() {
+  void methodWithUnless_cachesOnlyResultsNotExcluded_andIsNotListedAsUnprotected() {
     run(
         context -> {
           Posts posts = context.getBean(Posts.class);

@@ -191,7 +191,7 @@ final class TransactionsIT {
   @ParameterizedTest
   @ValueSource(
       ints = {TransactionDefinition.PROPAGATION_REQUIRED, TransactionDefinition.PROPAGATION_NEVER})
-  void exception_thrownBeforeThereIsAFutureOrPublisher_isItsFailure(int propagation) {
+  void exceptionThrownBeforeReturningAFutureOrPublisher_failsThatResult(int propagation) {
     run(
         context -> {
           Accounts accounts = accounts(context);
@@ -235,7 +235,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void miss_insideATransactionWithASnapshot_isNotStored() {
+  void miss_insideARepeatableReadTransaction_isNotStored() {
     run(
         context -> {
           TransactionTemplate snapshot = transaction(context);
@@ -256,7 +256,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void putByHand_insideATransaction_isStoredAfterTheCommitOnly() {
+  void directPut_insideATransaction_isStoredOnlyAfterTheCommit() {
     run(
         context -> {
           transaction(context)
@@ -278,7 +278,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void evictIfPresent_insideATransaction_happensAtOnceAndAfterTheCommitAgain() {
+  void evictIfPresent_insideATransaction_evictsImmediatelyAndAgainAfterCommit() {
     run(
         context -> {
           accounts(context).balance(1);
@@ -297,7 +297,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void eviction_byWhoIsToldOfTheCommit_isNotLost() {
+  void eviction_inAnAfterCommitCallback_isNotLost() {
     run(
         context -> {
           accounts(context).balance(1);
@@ -316,7 +316,7 @@ final class TransactionsIT {
   }
 
   @Test
-  void eviction_afterTheCommit_thatFails_reachesTheCallerAndTheOthersAreTried() {
+  void failedEvictionAfterTheCommit_reachesTheCaller_andOtherEvictionsAreTried() {
     RedisServerProcess other = RedisServerProcess.start();
     try {
       Contexts.withDatabase(Contexts.runner(other.port()))

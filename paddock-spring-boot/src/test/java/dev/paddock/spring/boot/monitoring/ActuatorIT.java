@@ -162,7 +162,7 @@ final class ActuatorIT {
   }
 
   @Test
-  void health_ofAWellApplication_isUpWithDetails() {
+  void health_ofAHealthyApplication_isUpWithDetails() {
     Answer health = ask("GET", "/health/paddock");
     assertThat(health.status()).isEqualTo(200);
     assertThat(health.at("status")).isEqualTo("UP");
@@ -195,7 +195,7 @@ final class ActuatorIT {
 
   @Test
   @Tag("ci")
-  void health_whileRedisIsSilentOrWasNeverThere_takesNobodyOutOfService() {
+  void health_whileRedisIsDown_isDegradedButNotOutOfService() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       redis.stop();
       try (ConfigurableApplicationContext late =
@@ -257,7 +257,7 @@ final class ActuatorIT {
   @Test
   @ExtendWith(OutputCaptureExtension.class)
   @Tag("ci")
-  void observing_logsTheAddressOfTheReport(CapturedOutput log) {
+  void observeMode_startupLogNamesTheActuatorEndpointUnderItsCustomBasePath(CapturedOutput log) {
     start(
             requireNonNull(server).port(),
             "--spring.main.sources=" + Instance.Setup.class.getName(),
@@ -273,7 +273,8 @@ final class ActuatorIT {
   @ParameterizedTest
   @CsvSource({"health, false", "paddock, true"})
   @Tag("ci")
-  void exposingEveryEndpoint_showsKeysOnlyIfPaddockIsNamedToo(String named, boolean shown) {
+  void wildcardEndpointExposure_masksKeysUnlessPaddockIsListedExplicitly(
+      String named, boolean shown) {
     try (var open =
             start(
                 requireNonNull(server).port(),
@@ -299,7 +300,7 @@ final class ActuatorIT {
   }
 
   @Test
-  void caches_areShownWithSettingsInForceHotKeysAndLeases() {
+  void endpoint_showsEffectiveSettingsHotKeysAndLeases() {
     bean(Posts.class).find(42);
     LeaseOptions options = LeaseOptions.defaults().leaseTime(Duration.ofMinutes(1));
     var lease = bean(LeaseLock.class).tryAcquire("report", options).orElseThrow();
@@ -327,7 +328,7 @@ final class ActuatorIT {
   }
 
   @Test
-  void invalidation_ofAKeyATagAndAll_isSeenByReads() {
+  void httpDelete_byKeyByTagOrForAll_removesTheMatchingCacheEntries() {
     Posts posts = bean(Posts.class);
     Cache<Object, Object> routes = cache("routes");
     posts.route("a", "b");
@@ -352,7 +353,7 @@ final class ActuatorIT {
   }
 
   @Test
-  void switch_thatNoPropertyAllows_isRefused() {
+  void postToSwitchProtectionOff_withoutAllowEndpointSwitch_gets403() {
     for (String path : List.of("/paddock", "/paddock/posts")) {
       Answer refused = ask(requireNonNull(context), "POST", path, "{\"protection\": \"off\"}");
 

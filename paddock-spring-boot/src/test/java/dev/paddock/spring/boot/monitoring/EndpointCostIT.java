@@ -33,7 +33,7 @@ final class EndpointCostIT {
   }
 
   @Test
-  void requestForAllCaches_ranksTheKeysNoMoreOftenThanARequestForOne() {
+  void requestForAllTwentyCaches_allocatesLessThanThreeTimesARequestForOne() {
     HotKeys hotKeys = HotKeys.create();
     for (int key = 0; key < 10_000; key++) {
       hotKeys.onEvent(new CacheEvent.LeaseContended("cache0", "key" + key, Duration.ZERO));

@@ -43,7 +43,7 @@ final class EndpointEvictionIT {
   }
 
   @Test
-  void unreadableValue_ofACacheThatThisInstanceHasNotUsed_isTheOnlyOneEvicted() {
+  void delete_unreadableValueInACacheNotYetUsed_evictsOnlyThatKey() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       redis.console().command("MSET", "books::1", "wrong", "books::2", "right");
 
@@ -54,7 +54,7 @@ final class EndpointEvictionIT {
   }
 
   @Test
-  void eviction_leavesNoReceipt_andStopsARunningLoad() {
+  void delete_leavesNoKeysInRedis_andDiscardsAnInFlightLoad() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       app.library.find("1", () -> "wrong");
       app.awaitIdle();
@@ -74,7 +74,7 @@ final class EndpointEvictionIT {
 
   @Tag("ci")
   @Test
-  void ownCacheWithAColonInItsName_isFoundBySpringsName() {
+  void delete_onPaddocksCacheWithAColonInItsName_evictsTheKeyAndGets204() {
     try (Instance app = new Instance(redis.port())) {
       app.cache("shop:books").put("1", "wrong");
 
@@ -85,7 +85,7 @@ final class EndpointEvictionIT {
   }
 
   @Test
-  void refusedDelete_gets503() {
+  void delete_whenTheRedisAclDeniesDel_gets503() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       redis.console().command("SET", "books::1", "wrong");
       redis.console().command("ACL", "SETUSER", "default", "-del", "-unlink");
@@ -97,7 +97,7 @@ final class EndpointEvictionIT {
   }
 
   @Test
-  void valueUnderATenantsPrefix_isNotReportedAsEvicted() {
+  void delete_ofAKeyStoredUnderATenantsPrefix_gets404MentioningTenants() {
     var prefixed =
         RedisCacheConfiguration.defaultCacheConfig()
             .computePrefixWith(name -> Library.TENANT.get() + ":");
@@ -128,7 +128,7 @@ final class EndpointEvictionIT {
   }
 
   @Test
-  void coordinatedCacheAndCacheAside_getAReason() {
+  void delete_onACustomCacheOrCacheAside_gets400WithTheReason() {
     try (Instance app =
         new Instance(
             redis.port(),

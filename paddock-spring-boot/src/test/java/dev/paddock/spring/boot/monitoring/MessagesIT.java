@@ -111,7 +111,7 @@ final class MessagesIT {
     "CUSTOM_WRITER, books::1",
     "COORDINATED, a value of cache books"
   })
-  void waitTimeout_ofTheApplicationsCache_namesItsKeyAndOnlyTheProperty(
+  void waitTimeout_onAnExistingCache_errorNamesTheKeyAndTheMaxWaitProperty(
       CacheKind kind, String key) {
     try (Instance app = start(kind, "paddock.defaults.max-wait=50ms")) {
       assertThat(behindALoad(app, () -> app.library.find("1", () -> "own")))
@@ -125,7 +125,7 @@ final class MessagesIT {
   }
 
   @Test
-  void waitTimeout_ofPaddocksOwnManager_alsoNamesStaleValuesAndFallbacks() {
+  void waitTimeout_onPaddocksCacheManager_errorAlsoSuggestsStaleValuesAndFallbacks() {
     try (Instance app = start(CacheKind.OWN_MANAGER, "paddock.defaults.max-wait=50ms")) {
       assertThat(behindALoad(app, () -> app.library.find("1", () -> "own")).getMessage())
           .contains(
@@ -138,7 +138,7 @@ final class MessagesIT {
   }
 
   @Test
-  void fullQueue_ofAnAdoptedCache_namesTheLimitAndTheQueue() {
+  void fullLoadQueue_errorNamesThePermitAndQueueProperties() {
     try (Instance app =
         start(
             CacheKind.LETTUCE,
@@ -158,7 +158,7 @@ final class MessagesIT {
   }
 
   @Test
-  void permitTimeout_underTheLimitOfTheProcess_namesThatLimit() {
+  void permitTimeout_underTheProcessWideLimit_errorNamesThatProperty() {
     try (Instance app =
         start(
             CacheKind.OWN_MANAGER,
@@ -170,7 +170,7 @@ final class MessagesIT {
   }
 
   @Test
-  void cacheBuiltInCode_onThePaddockBean_keepsTheNamesOfItsBuilder() {
+  void cacheBuiltInCode_errorsNameBuilderOptionsInsteadOfProperties() {
     try (Instance app = start(CacheKind.OWN_MANAGER)) {
       var cache =
           app.context
@@ -185,7 +185,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_ofAnAdoptedCache_saysThatCallsFail() {
+  void outageLog_forAnExistingRedisCache_saysThatCallsFail() {
     try (Instance app = start(CacheKind.LETTUCE, "spring.data.redis.timeout=2s")) {
       redis.stop();
 
@@ -198,7 +198,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_behindALenientHandler_saysThatTheMethodRuns() {
+  void outageLog_withALenientErrorHandler_saysThatTheMethodRuns() {
     try (Instance app =
         CacheKind.JEDIS.start(redis.port(), context -> context.register(LenientErrors.class))) {
       redis.stop();
@@ -209,7 +209,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_ofACacheAside_saysThatReadsLoadAndWritesThrow() {
+  void outageLog_forACacheAside_saysThatReadsLoadAndWritesThrow() {
     try (Instance app = start(CacheKind.JEDIS)) {
       CacheAside<String, String> users = aside(app);
       redis.stop();
@@ -224,7 +224,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_ofACoordinatedCache_saysThatItsOwnReadsDecide(CapturedOutput log) {
+  void outageLog_forACustomCache_saysThatCallsFailIfItsReadsFail(CapturedOutput log) {
     try (Instance app = start(CacheKind.COORDINATED, "spring.data.redis.client-type=jedis")) {
       redis.stop();
 
@@ -235,7 +235,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_ofPaddocksOwnManager_saysThatReadsLoadAndWritesFail() {
+  void outageLog_forPaddocksCacheManager_saysThatReadsLoadAndWritesFail() {
     try (Instance app = start(CacheKind.OWN_MANAGER, "paddock.command-timeout=1s")) {
       redis.stop();
 
@@ -249,7 +249,7 @@ final class MessagesIT {
   }
 
   @Test
-  void outage_withLettucesDefaultTimeout_namesWhereToSetIt() {
+  void outageLog_withLettucesDefaultTimeout_saysHowToSetATimeout() {
     int port = redis.port();
     redis.stop();
     var runner =
@@ -293,7 +293,7 @@ final class MessagesIT {
   }
 
   @Test
-  void silentRedis_forALock_namesTheTimeoutsAsProperties() {
+  void lockTimeoutErrors_nameTheSpringTimeoutProperties() {
     try (Instance app = start(CacheKind.OWN_MANAGER, "paddock.command-timeout=1s")) {
       LeaseLock locks = app.context.getBean(LeaseLock.class);
       redis.pause();
@@ -313,7 +313,7 @@ final class MessagesIT {
   }
 
   @Test
-  void lockUri_withATimeout_namesThePropertiesAndNoPassword() {
+  void lockUriWithATimeoutParameter_errorNamesThePropertiesButNoPassword() {
     Contexts.runner(redis.port())
         .withPropertyValues(
             "paddock.leases.uri=redis://:hush@127.0.0.1:" + redis.port() + "?timeout=1s")
@@ -325,7 +325,7 @@ final class MessagesIT {
   }
 
   @Test
-  void springsCacheProperties_underTheStarter_areWarnedOfWithARemedyThatWorks(CapturedOutput log) {
+  void starterReplacesAConfiguredRedisCacheManager_warnsWithAWorkingFix(CapturedOutput log) {
     String ttl = "spring.cache.redis.time-to-live=10m";
     try (Instance app = new Instance(redis.port(), ttl, ADOPTED)) {
       Instance.TRANSACTION.executeWithoutResult(status -> app.library.find("1", () -> "Tides"));
@@ -356,7 +356,7 @@ final class MessagesIT {
   }
 
   @Test
-  void springsCacheBean_withoutEnableCaching_isWarnedOfWithThatAnnotation(CapturedOutput log) {
+  void redisCacheConfigurationBean_withoutEnableCaching_warnsToAddIt(CapturedOutput log) {
     Contexts.runner(redis.port())
         .withBean(RedisCacheConfiguration.class, RedisCacheConfiguration::defaultCacheConfig)
         .run(
@@ -373,7 +373,7 @@ final class MessagesIT {
     "COORDINATED, max-load-time=200ms, run-method",
     "LETTUCE, max-wait=200ms, fail"
   })
-  void endpoint_forACallerThatWaitsTooLong_showsWhatItGets(
+  void endpoint_showsWhetherATimedOutWaiterFailsOrRunsItsMethod(
       CacheKind kind, String limit, String otherwise) {
     try (Instance app =
         start(kind, "paddock.defaults." + limit, "paddock.defaults.adaptive-waiting=false")) {
@@ -394,7 +394,7 @@ final class MessagesIT {
 
   @ParameterizedTest
   @CsvSource({"LETTUCE, 1, 0.2, auto", "CUSTOM_WRITER, 0, 0.2, auto", "COORDINATED, 0, 0, never"})
-  void endpoint_forPropertiesThatACacheIgnores_showsWhatItDoes(
+  void endpoint_forPropertiesThatACacheIgnores_showsTheEffectiveValues(
       CacheKind kind, double refresh, double jitter, String confirm) {
     try (Instance app =
         start(
@@ -414,7 +414,7 @@ final class MessagesIT {
   }
 
   @Test
-  void endpoint_forACoordinatedCacheThatAlwaysConfirms_showsTheSetting() {
+  void endpoint_showsTheConfirmLoadsPropertyConfiguredForACustomCache() {
     try (Instance app = start(CacheKind.COORDINATED, "paddock.caches.books.confirm-loads=always")) {
       app.library.find("1", () -> "Tides");
 

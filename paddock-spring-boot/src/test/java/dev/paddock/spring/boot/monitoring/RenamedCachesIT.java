@@ -123,7 +123,7 @@ final class RenamedCachesIT {
   }
 
   @Test
-  void unseenDelete_inOneTenant_namesThePropertyOfTheDeclaredName() {
+  void externalDeleteInTenantCache_endpointSuggestsConfirmLoadsSettingWithoutTheTenantSuffix() {
     start(Kind.ADOPTED);
     for (String each : List.of("east", "south", "north")) {
       tenant = each;
@@ -141,7 +141,7 @@ final class RenamedCachesIT {
 
   @ParameterizedTest
   @EnumSource
-  void switchOfTheDeclaredName_coversOldAndNewTenants(Kind kind) {
+  void switchingProtectionByAnnotationCacheName_coversExistingAndNewTenants(Kind kind) {
     start(kind, "paddock.caches[books-east].max-load-time=1m");
     assertThat(List.of("north", "east")).allMatch(this::isProtected);
 
@@ -153,7 +153,7 @@ final class RenamedCachesIT {
   }
 
   @Test
-  void switchOfTheDeclaredName_releasesWaiters() {
+  void switchingProtectionOffByAnnotationCacheName_releasesWaiters() {
     start(Kind.ADOPTED);
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls = Instance.herd(4, query, library -> library.find("1", query), app);
@@ -166,7 +166,7 @@ final class RenamedCachesIT {
   }
 
   @Test
-  void oneTenant_canBeSwitched_andTheLaterSwitchWins() {
+  void protectionSwitchedOnForOneTenant_staysOnUntilTheWholeCacheIsSwitchedOff() {
     start(Kind.ADOPTED);
     assertThat(List.of("north", "south")).allMatch(this::isProtected);
 
@@ -181,7 +181,7 @@ final class RenamedCachesIT {
   @ParameterizedTest
   @ValueSource(strings = {"lists", "books"})
   @Tag("ci")
-  void moreTenantsThanEngines_areAddedUp_andSwitched(String configured) {
+  void moreTenantsThanTheCacheLimit_areSummedInTheReportAndSwitchedTogether(String configured) {
     start(Kind.ADOPTED, "paddock.caches." + configured + ".max-load-time=1m");
     List<String> tenants = IntStream.range(0, 270).mapToObj(i -> "t" + i).toList();
 
@@ -198,7 +198,7 @@ final class RenamedCachesIT {
 
   @Test
   @Tag("ci")
-  void overloadOfOneTenant_leadsToALimitForAll() {
+  void overloadOfOneTenant_advisesALoadLimitForAllTenants() {
     start(Kind.ADOPTED);
 
     String warning = app.overload(new TimeoutException());
@@ -214,7 +214,7 @@ final class RenamedCachesIT {
   }
 
   @Test
-  void deleteOfAKey_explainsThatItCannotChooseATenant() {
+  void endpointKeyDelete_onAPerTenantCache_gets400WithTheReason() {
     start(Kind.ADOPTED);
     app.library.find("1", () -> "Tides");
 

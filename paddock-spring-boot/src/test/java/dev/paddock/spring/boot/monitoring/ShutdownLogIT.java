@@ -45,7 +45,8 @@ final class ShutdownLogIT {
     Instance.ADOPTED + ", closed with 1 evictions not replayed",
     "paddock.enabled=true, stopping with unconfirmed invalidations"
   })
-  void lostEviction_isLoggedOnce(String mode, String warning, CapturedOutput log) {
+  void evictionStillFailingAtShutdown_isLoggedOnce(
+      String mode, String warning, CapturedOutput log) {
     SpringApplication application =
         new SpringApplication(
             Stream.concat(

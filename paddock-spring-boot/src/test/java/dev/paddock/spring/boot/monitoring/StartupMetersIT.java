@@ -63,7 +63,7 @@ final class StartupMetersIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "COORDINATED", "OWN_MANAGER"})
-  void annotatedCaches_haveTheMetersThatTheirCallsWillCountIn(CacheKind kind) {
+  void annotatedCaches_haveTheirMetersRegisteredAtStartup(CacheKind kind) {
     try (Instance app = kind.start(REDIS.port(), this::addRegistry)) {
       assertThat(cachesWithMeters()).containsExactlyInAnyOrder("books", "lists", "shelf%3Atop");
       assertThat(meters.find("paddock.stale.age").timers())
@@ -83,7 +83,7 @@ final class StartupMetersIT {
   }
 
   @Test
-  void meters_createNoBeanAndNoCache_andLeaveOutCachesThatCountNothing() {
+  void meterRegistration_createsNoBeanOrCache_andSkipsUnprotectedCaches() {
     try (Instance app =
         new Instance(
             REDIS.port(),

@@ -70,7 +70,7 @@ final class SummaryIT {
   }
 
   @Test
-  void cacheBehindAResolver_thatCannotBeAdopted_getsOneWarning(CapturedOutput log) {
+  void unprotectableCacheBehindAResolver_getsOneWarning(CapturedOutput log) {
     Cache local = new ConcurrentMapCache("notes") {};
     Supplier<Cache> hidden = () -> local;
     Consumer<AnnotationConfigApplicationContext> beans =
@@ -95,7 +95,8 @@ final class SummaryIT {
   }
 
   @Test
-  void compositeManager_isJudgedCacheByCache(CapturedOutput log) {
+  void compositeCacheManager_listsItsRedisCacheAsProtectedAndItsLocalCacheAsNot(
+      CapturedOutput log) {
     var composite =
         manager(
             factory ->
@@ -114,7 +115,7 @@ final class SummaryIT {
   }
 
   @Test
-  void futures_onAClientThatCannotReadThem_areNotClaimed() {
+  void asyncMethodsOnJedis_areNotListedAsProtected() {
     try (Instance instance =
         new Instance(REDIS.port(), ADOPTED, "spring.data.redis.client-type=jedis")) {
       assertThat(summary(instance).get("protectedMethods"))
@@ -126,7 +127,7 @@ final class SummaryIT {
 
   @ParameterizedTest
   @CsvSource({"'', set paddock.report-interval", "1h, logged to dev.paddock.spring.boot.Report"})
-  void observing_saysWhatIsObserved_andWhereTheReportIs(
+  void observeMode_logsTheObservedMethodsAndWhereToFindTheReport(
       String interval, String where, CapturedOutput log) {
     new Instance(
             REDIS.port(),
@@ -143,7 +144,7 @@ final class SummaryIT {
   }
 
   @Test
-  void renamedCaches_getThePropertiesOfTheirDeclaredName() {
+  void perTenantCacheNames_inheritThePropertiesOfTheAnnotationsCacheName() {
     AtomicReference<String> tenant = new AtomicReference<>();
     var tenants =
         manager(
@@ -188,7 +189,7 @@ final class SummaryIT {
   }
 
   @Test
-  void properties_withoutEffectOrCache_areReportedInOneWarning(CapturedOutput log) {
+  void ineffectiveOrUnknownCacheProperties_areReportedInOneWarning(CapturedOutput log) {
     new Instance(
             REDIS.port(),
             ADOPTED,

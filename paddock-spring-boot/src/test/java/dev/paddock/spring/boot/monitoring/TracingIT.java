@@ -134,7 +134,7 @@ final class TracingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void miss_onEveryShapeOfMethod_isOneSpanBelowTheCaller_andAHitIsNone(String mode) {
+  void miss_onEveryKindOfMethod_createsOneChildSpan_andAHitCreatesNone(String mode) {
     Library library = instance(mode).library;
     for (Shape shape : Shape.values()) {
       SPANS.clear();
@@ -156,7 +156,7 @@ final class TracingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void herd_onEveryShapeOfMethod_hasEachWaitBelowItsOwnCaller(String mode) {
+  void concurrentCallers_eachWaitSpanIsAChildOfItsOwnCaller(String mode) {
     Instance instance = instance(mode);
     for (Shape shape : Shape.values()) {
       SPANS.clear();
@@ -180,7 +180,7 @@ final class TracingIT {
   }
 
   @Test
-  void wait_forAnotherInstance_isBelowASpanThatHasNoObservation() {
+  void waitForAnotherInstance_isAChildOfAManuallyCreatedSpan() {
     Instance loading = instance(Instance.ADOPTED);
     try (Instance waiting = start(Instance.ADOPTED, tracer)) {
       HeldQuery query = new HeldQuery(() -> "Tides");
@@ -211,7 +211,7 @@ final class TracingIT {
   }
 
   @Test
-  void cacheAside_hasTheSameSpans() {
+  void cacheAside_createsLoadAndWaitSpans() {
     Instance instance = instance(Instance.ADOPTED);
     CacheAside<String, String> tokens =
         instance
@@ -263,7 +263,7 @@ final class TracingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void failedLoad_hasTheMethodsOwnException(String mode) {
+  void failedLoad_spanRecordsTheMethodsException(String mode) {
     Library library = instance(mode).library;
     for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC, Shape.FUTURE, Shape.MONO)) {
       SPANS.clear();
@@ -284,7 +284,7 @@ final class TracingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void method_stillSeesTheCallersObservation(String mode) {
+  void cachedMethod_onAMiss_seesTheCallersObservationAsCurrent(String mode) {
     Library library = instance(mode).library;
     for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC)) {
       Library.Query current = () -> REGISTRY.getCurrentObservation().getContext().getName();

@@ -165,7 +165,7 @@ final class NearCacheIT {
   }
 
   @Test
-  void cacheWithoutTheProperty_alwaysReadsRedis() {
+  void cacheWithoutANearCacheConfigured_sendsAGetForEveryRead() {
     for (int i = 0; i < 20; i++) {
       assertThat(NearHits.sendsGet(redis, () -> services.load(id, () -> "page"))).isTrue();
       read();
@@ -210,7 +210,7 @@ final class NearCacheIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"DEL", "FLUSHALL"})
-  void writeByAnotherClient_endsTheCopy(String command) {
+  void delOrFlushallByAnotherClient_dropsTheNearCacheEntry(String command) {
     proxy.losesReports = false;
 
     redis.console().command(command, command.equals("DEL") ? "books::" + id : "SYNC");
@@ -261,7 +261,8 @@ final class NearCacheIT {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("ownWrites")
-  void ownWrite_showsInTheNextReadWithoutAReport(String route, Consumer<String> write) {
+  void writeByThisProcess_isVisibleToTheNextReadEvenIfRedisInvalidationsAreLost(
+      String route, Consumer<String> write) {
     write.accept(id);
 
     assertThat(read()).isEqualTo("new");
@@ -317,7 +318,7 @@ final class NearCacheIT {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("callersThatCouldStoreAValue")
-  void callerThatCouldStoreAValue_readsRedis(
+  void readInsideALoaderCachePutLockOrWriteTransaction_bypassesTheNearCache(
       String name, Function<Supplier<String>, String> caller) {
     deleteUnnoticed();
 
@@ -325,7 +326,7 @@ final class NearCacheIT {
   }
 
   @Test
-  void readOnlyTransaction_usesTheCopy() {
+  void readInAReadOnlyTransaction_isServedFromTheNearCache() {
     var readOnly = new TransactionTemplate(transaction.getTransactionManager());
     readOnly.setReadOnly(true);
 

@@ -82,7 +82,8 @@ final class NearCacheSetupIT {
 
   @ParameterizedTest
   @EnumSource(names = {"REDIS_8", "VALKEY_8"})
-  void newerServer_reportsChangesInAnyDatabase(ServerRelease release) {
+  void nearCache_onANewerServerInANonDefaultDatabase_isInvalidatedByFlushall(
+      ServerRelease release) {
     try (RedisServerProcess server = release.start();
         Instance app = start(server.port(), context -> {}, "spring.data.redis.database=3")) {
       assertCopiesFollowRedis(app, server);
@@ -90,7 +91,7 @@ final class NearCacheSetupIT {
   }
 
   @Test
-  void sentinel_reportsChanges() {
+  void nearCache_withSentinel_servesHitsAndIsInvalidatedByFlushall() {
     try (SentinelGroup sentinels = SentinelGroup.start();
         Instance app =
             start(
@@ -103,7 +104,8 @@ final class NearCacheSetupIT {
   }
 
   @Test
-  void tls_reportsChanges(@TempDir Path folder) throws IOException {
+  void nearCache_overTls_servesHitsAndIsInvalidatedByFlushall(@TempDir Path folder)
+      throws IOException {
     Path program;
     try {
       program = RedisServerProcess.installed();
@@ -206,12 +208,13 @@ final class NearCacheSetupIT {
     "paddock.caches.books.near-max-entries=0, a near cache needs paddock.caches.books.near-max-entries of 1",
     "paddock.caches.books.near-time-to-live=2d, near-time-to-live must be from 1 ms to 1 day",
   })
-  void unsuitableProperty_warnsAtStartup(String property, String reason, CapturedOutput log) {
+  void jedisOrAnOutOfRangeNearCacheProperty_warnsAtStartupAndDisablesTheNearCache(
+      String property, String reason, CapturedOutput log) {
     assertWarnsAndReadsRedis(start(redis.port(), context -> {}, property), log, reason);
   }
 
   @Test
-  void propertyUnderDefaults_warnsAtStartup(CapturedOutput log) {
+  void nearMaxEntriesUnderPaddockDefaults_warnsAtStartupThatItHasNoEffect(CapturedOutput log) {
     assertWarnsAndReadsRedis(
         new Instance(redis.port(), ADOPTED, "paddock.defaults.near-max-entries=10"),
         log,

@@ -131,7 +131,7 @@ final class AdoptedOutageIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void herdWithoutRedis_loadsOnce_andEachCallerSeesTheError(String client) {
+  void concurrentCallers_whileRedisIsDown_loadOnce_andEachReadErrorIsReported(String client) {
     redis.kill();
     Instance app = start(this::lenient, "spring.data.redis.client-type=" + client);
     for (Shape shape : Shape.values()) {
@@ -151,7 +151,7 @@ final class AdoptedOutageIT {
   }
 
   @Test
-  void localWriteOrAnotherPrefix_keepsCallersFromSharing() {
+  void redisDown_callAfterAWriteOrWithAnotherKeyPrefix_loadsItselfInsteadOfWaiting() {
     redis.kill();
     Instance app =
         start(
@@ -184,7 +184,7 @@ final class AdoptedOutageIT {
   }
 
   @Test
-  void keyWithAnUnconfirmedEviction_loadsOnce() {
+  void keyWhoseEvictionFailed_isReloadedOnceForConcurrentCallers() {
     Instance app = start(this::lenient, JEDIS);
     app.library.find("1", () -> "old");
     redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
@@ -197,7 +197,7 @@ final class AdoptedOutageIT {
   }
 
   @Test
-  void herdInTransactions_withTheOutbox_loadsOnce() throws SQLException {
+  void concurrentTransactions_withTheOutboxWhileRedisIsDown_loadOnce() throws SQLException {
     DataSource database =
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
@@ -234,7 +234,7 @@ final class AdoptedOutageIT {
   @Tag("ci")
   @ParameterizedTest
   @CsvSource({"lettuce, PLAIN", "jedis, SYNC", "lettuce, MONO"})
-  void hungRedis_sparesALenientApplicationTheWait_untilItIsBack(String client, Shape shape) {
+  void hungRedis_withALenientErrorHandler_readsFailFastUntilItIsBack(String client, Shape shape) {
     Instance app = start(this::lenient, IMPATIENT, "spring.data.redis.client-type=" + client);
     cache(app, shape, "1");
     readErrors.clear();
@@ -262,7 +262,7 @@ final class AdoptedOutageIT {
 
   @Tag("ci")
   @Test
-  void hungRedis_getsEveryReadOfAStrictApplication() {
+  void hungRedis_withTheDefaultErrorHandler_everyReadIsStillSent() {
     Instance app = start(context -> {}, IMPATIENT);
     cache(app, Shape.PLAIN, "1");
     redis.pause();
@@ -280,7 +280,7 @@ final class AdoptedOutageIT {
 
   @Tag("ci")
   @Test
-  void openBreaker_skipsFills_butSendsPutsAndEvictions() {
+  void openCircuitBreaker_skipsStoringLoadedValues_butSendsPutsAndEvictions() {
     Instance app = start(this::lenient, IMPATIENT, JEDIS);
     cache(app, Shape.PLAIN, "1");
     redis.pause();
@@ -311,7 +311,7 @@ final class AdoptedOutageIT {
 
   @Tag("ci")
   @Test
-  void pausedWrites_costAMissTheCommandTimeout_andItsValueIsStoredAfterwards() {
+  void redisPausesWrites_missStillReturns_andItsValueIsStoredAfterwards() {
     assumeBackgroundWrites();
     Instance app =
         start(context -> {}, "paddock.command-timeout=1s", "spring.data.redis.timeout=10m");
@@ -329,7 +329,7 @@ final class AdoptedOutageIT {
 
   @Tag("ci")
   @Test
-  void stallThatTheClientRidesOut_failsNoRead() {
+  void writePauseShorterThanTheClientTimeout_failsNoRead() {
     assumeBackgroundWrites();
     Instance app = start(context -> {}, "paddock.command-timeout=100ms");
     cache(app, Shape.PLAIN, "1");

@@ -201,7 +201,7 @@ final class DeadShardIT {
 
   @ParameterizedTest
   @MethodSource("frontsAndClients")
-  void healthyKey_isLoadedPutAndEvicted(Front front, String client) {
+  void keyOnAHealthyShard_isLoadedPutAndEvicted(Front front, String client) {
     List<Books> both =
         Stream.of(false, true).map(paddock -> books(front, start(front, client, paddock))).toList();
     both.forEach(DeadShardIT::assertEachOperationWorks);
@@ -235,7 +235,7 @@ final class DeadShardIT {
   }
 
   @Test
-  void replaysForTheDeadShard_holdUpNoCommit() {
+  void evictionRetriesForTheDeadShard_doNotBlockOtherShards() {
     Instance app = start(Front.CACHE_ASIDE, "jedis", true);
     Books books = books(Front.CACHE_ASIDE, app);
     dead.console().command("CONFIG", "SET", "min-replicas-to-write", "2");
@@ -259,7 +259,7 @@ final class DeadShardIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void failedClear_listsNoHealthyShardAgain_untilTheDeadOneIsBack(String client) {
+  void failedClear_doesNotRescanHealthyShardsUntilTheDeadOneIsBack(String client) {
     Cache cache =
         start(Front.ADOPTED, client, true, "spring.data.redis.timeout=500ms").cache("books");
     eventually(() -> catchThrowable(cache::invalidate) == null);

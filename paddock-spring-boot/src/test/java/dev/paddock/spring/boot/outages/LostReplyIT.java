@@ -93,7 +93,7 @@ final class LostReplyIT implements NettyCustomizer {
 
   @ParameterizedTest
   @ValueSource(strings = {"UNLINK", "SET"})
-  void writeWhoseReplyNeverComes_isReplayedAsAnEviction(String command) {
+  void writeWhoseReplyNeverComes_isRetriedAsAnEviction(String command) {
     run(
         (redis, app) -> {
           redis.console().command("SET", "books::1", "old");
@@ -108,7 +108,7 @@ final class LostReplyIT implements NettyCustomizer {
   }
 
   @Test
-  void putWhoseRevocationGetsNoReply_isSentAfterTheClientsTimeout() {
+  void putWhoseLeaseRevocationGetsNoReply_isSentAfterTheClientsTimeout() {
     run(
         (redis, app) -> {
           app.library.save("1", "first");

@@ -89,7 +89,7 @@ final class ReplayIT {
 
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
-  void failedWrite_isNotTrusted_andIsReplayedForOthers(String mode) {
+  void failedWrite_hidesTheOldValueLocally_andIsRetriedForOtherInstances(String mode) {
     Instance app = start(true, mode, "paddock.defaults.outage-time-to-live=0");
     Library here = app.library;
     Instance there = start(false, mode);
@@ -124,7 +124,7 @@ final class ReplayIT {
   @Tag("full")
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
-  void writesLostOnTheNetwork_areReplayed(String mode) {
+  void writesLostOnTheNetwork_areRetried(String mode) {
     Instance there = start(false, mode);
     there.library.find("1", () -> "old");
     there.library.list("1", () -> "old");
@@ -159,7 +159,7 @@ final class ReplayIT {
     Instance.ADOPTED + ", jedis"
   })
   @Tag("ci")
-  void shutdown_replaysWhatIsStillQueued(String mode, String client) {
+  void shutdown_retriesQueuedEvictions(String mode, String client) {
     Instance app = start(true, mode, "spring.data.redis.client-type=" + client);
     Instance there = start(false, mode);
     app.library.find("1", () -> "old");
@@ -177,7 +177,7 @@ final class ReplayIT {
   }
 
   @Test
-  void failedFills_areNotQueued() {
+  void failureToStoreALoadedValue_isNotQueuedForRetry() {
     Library library = start(true, Instance.ADOPTED, JEDIS).library;
     library.find("1", () -> "old");
     redis.kill();
@@ -189,7 +189,7 @@ final class ReplayIT {
 
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
-  void failedWrite_throwsUnlessItReturnsWhenQueued(String mode) {
+  void failedWrite_throwsUnlessReturnWhenQueuedIsSet(String mode) {
     Instance app = start(false, mode, JEDIS, "paddock.caches.lists.return-when-queued=true");
     app.library.find("1", () -> "old");
     app.library.list("1", () -> "old");
@@ -205,7 +205,7 @@ final class ReplayIT {
   @Tag("ci")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void overflow_clearsAnAdoptedCache_onlyIfItHasAPrefix(boolean prefix) {
+  void retryQueueOverflow_clearsTheCacheOnlyIfItHasAKeyPrefix(boolean prefix) {
     Library library =
         start(
                 true,
@@ -232,7 +232,7 @@ final class ReplayIT {
 
   @Test
   @Tag("ci")
-  void overflow_keepsOtherDataUnderACustomPrefix() {
+  void retryQueueOverflow_keepsOtherDataUnderACustomPrefix() {
     Instance app =
         new Instance(
             redis.port(),
@@ -270,7 +270,7 @@ final class ReplayIT {
 
   @Test
   @Tag("ci")
-  void overflowAfterAFailedClear_stillDistrustsEveryKey() {
+  void retryQueueOverflowAfterAFailedClear_stillTreatsEveryKeyAsAMiss() {
     Library library =
         start(
                 true,
@@ -341,7 +341,7 @@ final class ReplayIT {
 
   @Test
   @Tag("ci")
-  void evictedMarker_doesNotUndoAllEntries() {
+  void clearedValues_afterRedisLosesTheKeyThatRecordsTheClear_areStillMisses() {
     Library library = start(false, "paddock.defaults.tag-lag=0").library;
     library.find("1", () -> "old");
     start(false).library.evictAll();

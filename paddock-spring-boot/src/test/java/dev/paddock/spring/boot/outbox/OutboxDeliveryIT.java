@@ -160,7 +160,8 @@ final class OutboxDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"-info", "-@scripting"})
-  void deniedCommands_valuesAreKept_andRowsRepeatedOnlyAfterARestart(String rule) {
+  void aclDeniesInfoOrScripts_cachingContinues_andEvictionsAreResentOnlyAfterARedisRestart(
+      String rule) {
     RedisServerProcess redis = startWithRule(rule, "50ms");
     prices.find("evicted", "old");
     eventually(() -> "old".equals(cached("evicted")));
@@ -181,7 +182,7 @@ final class OutboxDeliveryIT {
   }
 
   @Test
-  void withoutInfo_snapshotFromBeforeALostChange_isNotStored() {
+  void aclDeniesInfo_redisRestartLosesAnEviction_olderTransactionDoesNotCacheItsStaleRead() {
     RedisServerProcess redis = startWithRule("-info", "1m");
     redis.console().command("SAVE");
 
@@ -198,7 +199,7 @@ final class OutboxDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"+info", "-info"})
-  void cluster_repeatsAClearOnlyAfterAShardHasRestarted(String rule) {
+  void cluster_redeliversAClearOnlyAfterAShardHasRestarted(String rule) {
     RedisClusterProcess cluster = startOnCluster("--cluster-node-timeout", "600000");
     cluster.nodes().forEach(node -> node.console().command("ACL", "SETUSER", "default", rule));
     prices.changeAll();
@@ -214,7 +215,7 @@ final class OutboxDeliveryIT {
   }
 
   @Test
-  void shardOfTheLogHangs_otherShardsAreCachedAndDelivered() {
+  void shardHoldingTheChangeLogHangs_otherShardsStillCacheAndEvict() {
     RedisClusterProcess cluster = startOnCluster("--cluster-node-timeout", "600000");
     RedisServerProcess hung = cluster.masterOf(ChangeLog.REDIS_KEY.getBytes(UTF_8));
     Predicate<String> healthy = key -> cluster.masterOf(key.getBytes(UTF_8)) != hung;
@@ -251,7 +252,7 @@ final class OutboxDeliveryIT {
   }
 
   @Test
-  void outage_onlyTheFirstWriterWaitsForItsDelivery() {
+  void redisOutage_onlyTheFirstWriterWaitsForItsEviction() {
     RedisServerProcess redis = redis();
     // On Spring Boot 3, the application's own evictions wait for its client's timeout.
     start(
@@ -274,7 +275,7 @@ final class OutboxDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void logDeletedAfterAChange_snapshotIsNotStored(boolean byClear) {
+  void redisClearedOrFlushedAfterAChange_olderTransactionDoesNotCacheItsStaleRead(boolean byClear) {
     RedisServerProcess redis = redis();
     start(redis.port(), "spring.cache.redis.use-key-prefix=false");
     eventually(() -> !redis.console().text("INFO", "server").contains("uptime_in_seconds:0"));
@@ -293,7 +294,8 @@ final class OutboxDeliveryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"?password=secret&instance=south", "?password=secret"})
-  void databasesWithSimilarOrEqualUrls_getARelayEach(String parameters, CapturedOutput output) {
+  void twoDatabasesWithSimilarOrEqualJdbcUrls_eachHaveTheirOutboxRowsDelivered(
+      String parameters, CapturedOutput output) {
     Map<String, DataSource> targets =
         Map.of(
             "north", withUrl(newDatabase(), "jdbc:cloud:///shop?password=secret"),
@@ -322,7 +324,7 @@ final class OutboxDeliveryIT {
   }
 
   @Test
-  void factoryBuiltAgainAtRuntime_takesOverTheOutbox() {
+  void connectionFactoryRecreatedAtRuntime_takesOverTheOutbox() {
     RedisServerProcess redis = redis();
     start(redis.port());
     ProtectionContext protection = app.context.getBean(ProtectionContext.class);

@@ -271,7 +271,8 @@ final class OutboxIT {
   @Tag("full")
   @ParameterizedTest
   @CsvSource({"native,false", "adopted,false", "aware,true"})
-  void otherAdvisorOrders(String mode, boolean cacheOutside) throws SQLException {
+  void cacheWrite_withOtherAdvisorOrdersAndCacheManagers_addsAnOutboxRowDeliveredAtCommit(
+      String mode, boolean cacheOutside) throws SQLException {
     everyWrite_isOneRowOfItsTransaction_deliveredAtTheCommit(mode, cacheOutside);
   }
 
@@ -329,7 +330,7 @@ final class OutboxIT {
   @ParameterizedTest
   @CsvSource({"native,true", "adopted,false"})
   @Tag("ci")
-  void frozenRedis_connectionIsReleased_andOnlyThenDoesTheCallerWait(
+  void frozenRedis_writerReleasesItsDatabaseConnectionBeforeWaiting(
       String mode, boolean cacheOutside) throws Exception {
     Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
     Ledger ledger = app.context.getBean(Ledger.class);
@@ -357,7 +358,8 @@ final class OutboxIT {
   @Tag("ci")
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "aware"})
-  void frozenRedis_backgroundPutsHoldNoConnection_andKeepTheirOrder(String mode) throws Exception {
+  void frozenRedis_asyncPutsHoldNoDatabaseConnection_andKeepTheirOrder(String mode)
+      throws Exception {
     Instance.assumeBackgroundPuts();
     Instance app =
         start(mode, true, "paddock.outbox.poll-interval=1m", "paddock.command-timeout=1m");
@@ -404,7 +406,8 @@ final class OutboxIT {
   }
 
   @Test
-  void transactionalMethodWithoutCacheAnnotations_returnsAfterTheDelivery() throws SQLException {
+  void transactionalMethodWithoutCacheAnnotations_returnsAfterItsEvictionsAreSent()
+      throws SQLException {
     Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
     beforeCommit = () -> cacheOld(app, "k");
     app.context.getBean(Editor.class).uncached(app.cache("k")::clear);
@@ -414,7 +417,7 @@ final class OutboxIT {
   @ParameterizedTest
   @ValueSource(strings = {"native", "aware"})
   @Tag("ci")
-  void putThatFollowsTheCommit_outlivesTheDelivery(String mode) throws SQLException {
+  void putAfterTheCommit_isNotEvictedByTheOutbox(String mode) throws SQLException {
     Instance app = start(mode, true, "paddock.outbox.poll-interval=1m");
     Editor editor = app.context.getBean(Editor.class);
     for (int i = 0; i < 20; i++) {
@@ -457,7 +460,8 @@ final class OutboxIT {
 
   @Test
   @Tag("ci")
-  void clearAroundManyCommits_hasARowInEach_butScansAFewTimes() throws SQLException {
+  void cacheClearAround200Commits_adds200OutboxRows_butScansRedisAtMost100Times()
+      throws SQLException {
     Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
     Editor editor = app.context.getBean(Editor.class);
     Runnable commits =
@@ -478,7 +482,8 @@ final class OutboxIT {
   @ParameterizedTest
   @CsvSource({"off,false", "no,false", "0,false", "on,true", "TRUE,true"})
   @Tag("ci")
-  void enabled_isReadAsABoolean(String value, boolean enabled) throws SQLException {
+  void outboxEnabledProperty_acceptsBooleanSpellingsSuchAsOnOffNoAndZero(
+      String value, boolean enabled) throws SQLException {
     Outbox.createTable(database);
     Contexts.runner(redis.port())
         .withBean(DataSource.class, () -> database)
@@ -488,7 +493,8 @@ final class OutboxIT {
 
   @Test
   @Tag("ci")
-  void transactionOnAnotherDatabase_addsNoRowToAnEnclosingOneThatCannotWrite() throws SQLException {
+  void evictionInAnotherDatabasesTransaction_withNoWritableOuterOne_evictsWithoutAnOutboxRow()
+      throws SQLException {
     Instance app = start("native", true, "paddock.outbox.poll-interval=1m");
     Runnable evict = () -> inOtherDatabase(() -> app.cache("k").evict("k"));
     TransactionTemplate readOnly = new TransactionTemplate(manager);
@@ -545,7 +551,7 @@ final class OutboxIT {
   }
 
   @Test
-  void startup_namesWhatIsMissing() throws SQLException {
+  void startup_withMissingOutboxPrerequisites_failsAndNamesThem() throws SQLException {
     var none = Contexts.runner(redis.port()).withPropertyValues(ENABLED);
     var one = none.withBean("orders", DataSource.class, () -> database);
     var two =
@@ -572,7 +578,7 @@ final class OutboxIT {
 
   @Test
   @Tag("ci")
-  void deliveryOfAnEviction_revokesTheLeaseOfTheSignalledRouteToo() throws SQLException {
+  void deliveredEviction_alsoRevokesTheLeaseOfALoadThroughACustomWriter() throws SQLException {
     Instance app = start(Instance.ADOPTED, false, "paddock.outbox.poll-interval=50ms");
     byte[] lease =
         AdoptedForm.leaseKey(new KeyRange("books::1", false).toggleSignalPrefix().bytes());

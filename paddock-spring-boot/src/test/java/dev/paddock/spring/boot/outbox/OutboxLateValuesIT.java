@@ -184,7 +184,7 @@ final class OutboxLateValuesIT {
   }
 
   @Test
-  void interruptedPut_whichCannotBeChecked_isEvicted() throws SQLException {
+  void interruptedPut_withAnUnknownOutcome_isEvicted() throws SQLException {
     Instance app = start("native");
     app.cache("prices").put("1", "first");
     assertThat(cached(app, "1")).isEqualTo("first");
@@ -204,14 +204,15 @@ final class OutboxLateValuesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"aware", "custom"})
-  void otherManagers(String mode) throws SQLException {
-    snapshot_fillsOnlyKeysThatNobodyHasChangedSinceItBegan(mode);
+  void transactionAwareOrCustomWriterManager_storesNoValueWhoseKeyALaterCommitChanged(String mode)
+      throws SQLException {
+    snapshotTransaction_cachesOnlyKeysUnchangedSinceItBegan(mode);
     put_isStoredUnlessALaterCommitHasChangedItsKey(mode);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"native", "adopted"})
-  void snapshot_fillsOnlyKeysThatNobodyHasChangedSinceItBegan(String mode) throws SQLException {
+  void snapshotTransaction_cachesOnlyKeysUnchangedSinceItBegan(String mode) throws SQLException {
     Instance app = start(mode);
     Prices prices = app.context.getBean(Prices.class);
     prices.change("earlier");
@@ -319,7 +320,8 @@ final class OutboxLateValuesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"native", "adopted"})
-  void snapshot_seesEvictionsWithoutARow_alsoInPutIfAbsent(String mode) throws SQLException {
+  void loadOrPutIfAbsentInASnapshotTransaction_doesNotStoreKeysEvictedSinceItBegan(String mode)
+      throws SQLException {
     Instance app = start(mode);
     Prices prices = app.context.getBean(Prices.class);
     var cache = app.cache("prices");
@@ -368,7 +370,7 @@ final class OutboxLateValuesIT {
   }
 
   @Test
-  void putThatIsDelayedPastADelivery_isUndone() throws Exception {
+  void delayedPut_reachingRedisAfterAnotherInstancesEviction_isEvictedAgain() throws Exception {
     try (CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       Instance slow = start(proxy.port(), "adopted", "paddock.outbox.poll-interval=1m");
       Instance other = start("adopted");
@@ -470,7 +472,7 @@ final class OutboxLateValuesIT {
   }
 
   @Test
-  void aclWithoutTheChangeLog_keepsDeliveringAndStoring() throws SQLException {
+  void aclDeniesTheChangeLogKey_evictionsAndCachingStillWork() throws SQLException {
     redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~prices*", "~pdk:adopted:*");
     Instance app = start("adopted");
     Prices prices = app.context.getBean(Prices.class);

@@ -162,7 +162,8 @@ final class OutboxTablesIT {
   }
 
   @Test
-  void targetThatTakesNoRows_getsNone_andOneWarning(CapturedOutput output) throws SQLException {
+  void readOnlyOrTablelessRoutingTarget_getsNoOutboxRows_andOneWarning(CapturedOutput output)
+      throws SQLException {
     DriverManagerDataSource primary = database();
     DriverManagerDataSource copy = database();
     new JdbcTemplate(copy)
@@ -196,8 +197,8 @@ final class OutboxTablesIT {
   }
 
   @Test
-  void tenantSchema_isRelayedOnceWrittenToOrListed_andOtherwiseReported(CapturedOutput output)
-      throws SQLException {
+  void tenantSchemasOutbox_isPolledIfWrittenToOrConfigured_otherwiseItsRowsAreLogged(
+      CapturedOutput output) throws SQLException {
     DataSource database = database();
     for (String schema : List.of("north", "south")) {
       new JdbcTemplate(database).execute("CREATE SCHEMA " + schema);
@@ -233,8 +234,8 @@ final class OutboxTablesIT {
   }
 
   @Test
-  void otherDataSource_getsRowsIfListed_andOtherwiseOneWarning(CapturedOutput output)
-      throws SQLException {
+  void secondDataSource_getsOutboxRowsIfListedInOtherDataSources_otherwiseOneWarning(
+      CapturedOutput output) throws SQLException {
     DataSource main = database();
     DataSource other = database();
     Instance unlisted = start(main, other);
@@ -250,7 +251,8 @@ final class OutboxTablesIT {
   }
 
   @Test
-  void commitOfAManagerThatIsNoBean_isReportedOnce(CapturedOutput output) throws SQLException {
+  void commitByATransactionManagerThatIsNotABean_warnsOnceOfTheMissingRow(CapturedOutput output)
+      throws SQLException {
     DataSource source = database();
     Instance app = start(source, source);
     Writer writer = app.context.getBean(Writer.class);

@@ -238,7 +238,8 @@ final class OutboxTransactionsIT {
 
   @Test
   @Tag("ci")
-  void relay_leavesALongDeliveryToItsWriter() throws SQLException {
+  void commitWithAClearOrThousandsOfEvictions_postponesBackgroundRedeliveryOfItsRows()
+      throws SQLException {
     start("adopted");
     Function<Runnable, Long> secondsLeftToWriter =
         work -> {
@@ -265,7 +266,7 @@ final class OutboxTransactionsIT {
 
   @Test
   @Tag("ci")
-  void delivery_sparesOnlyTheValuesThatItsTransactionPutLast() throws SQLException {
+  void outboxEviction_keepsOnlyTheValuesThatItsTransactionPutLast() throws SQLException {
     start("adopted");
     prices.reload(
         () ->
@@ -295,7 +296,7 @@ final class OutboxTransactionsIT {
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "native"})
   @Tag("ci")
-  void loadAtReadCommitted_isStoredAfterAChange_unlessASessionIsBound(String mode)
+  void readCommittedTransaction_cachesAKeyChangedSinceItBegan_unlessAnOrmSessionIsOpen(String mode)
       throws SQLException {
     start(mode);
     TransactionTemplate batch = new TransactionTemplate(manager);
@@ -316,7 +317,8 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "off"})
-  void loadThatACommitOvertakes_isNotStored(String mode) throws SQLException {
+  void load_whileAnotherTransactionCommitsAnEvictionOfItsKey_isNotStored(String mode)
+      throws SQLException {
     start(mode);
     for (Library.Shape shape : List.of(Library.Shape.PLAIN, Library.Shape.SYNC)) {
       String id = shape.name();
@@ -340,7 +342,7 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "off", "native, immediate"})
-  void valuesStoredAfterAChange_areEvictedUnlessTheTransactionCommits(String mode)
+  void valuesCachedAfterATransactionsFirstWrite_areEvictedOnRollbackAndKeptOnCommit(String mode)
       throws SQLException {
     start(mode);
     List<String> uncommitted = List.of("inside", "load", "sync", "put", "absent", "replaced");
@@ -377,7 +379,7 @@ final class OutboxTransactionsIT {
 
   @Test
   @Tag("ci")
-  void deferredPut_isNotMistakenForTheFillThatFollowsIt() throws SQLException {
+  void deferredPut_followedByALoadOfTheSameKey_leavesTheKeyCached() throws SQLException {
     start("aware");
     inTransaction(
         status -> {
@@ -389,7 +391,7 @@ final class OutboxTransactionsIT {
 
   @Test
   @Tag("ci")
-  void delivery_ofAnAdoptedKey_runsNoScriptButTheChangeLog() throws SQLException {
+  void outboxEviction_runsOnlyOneScript_toUpdateTheChangeLog() throws SQLException {
     start("adopted");
     redis.console().command("CONFIG", "RESETSTAT");
     for (int i = 0; i < 100; i++) {
@@ -407,7 +409,7 @@ final class OutboxTransactionsIT {
   /** Spring sorts all callbacks whenever it lists them, and each deferred eviction is one. */
   @Test
   @Tag("ci")
-  void deferredEvictions_doNotListTheTransactionsCallbacks() throws SQLException {
+  void deferredEvictions_doNotRepeatedlySortTheTransactionSynchronizations() throws SQLException {
     start("aware");
     AtomicInteger comparisons = new AtomicInteger();
     inTransaction(

@@ -31,7 +31,7 @@ final class AheadOfTimeIT {
 
   @Test
   @Timeout(900)
-  void shop_preparedAheadOfTime_loadsAKeyOnceAndTakesLeases(@TempDir Path folder) throws Exception {
+  void aotProcessedApplication_loadsAKeyOnceAndTakesLocks(@TempDir Path folder) throws Exception {
     Path sources = folder.resolve("sources");
     Path resources = folder.resolve("resources");
     Path classes = folder.resolve("classes");

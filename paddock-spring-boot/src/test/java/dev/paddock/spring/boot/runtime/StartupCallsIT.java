@@ -116,7 +116,7 @@ final class StartupCallsIT {
   }
 
   @Test
-  void cacheAside_isProtectedAndCustomized_andListenerBeansGetItsEvents() {
+  void cacheAside_calledDuringStartup_isProtectedAndNotifiesListenerBeans() {
     List<Object> direct = new CopyOnWriteArrayList<>();
     List<Object> heard = new CopyOnWriteArrayList<>();
     warmUpAside(
@@ -148,7 +148,7 @@ final class StartupCallsIT {
   }
 
   @Test
-  void cacheAside_whoseBeanACustomizerNeeds_stillStores() {
+  void cacheAside_usedByADependencyOfAPaddockCustomizerBean_storesItsValueInRedis() {
     warmUpAside(menus -> assertThat(menus.get("lunch", () -> "soup")).isEqualTo("soup"));
     context.registerBean(
         PaddockCustomizer.class, () -> builder -> {}, bean -> bean.setDependsOn("warmUp"));
@@ -160,7 +160,8 @@ final class StartupCallsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "custom writer", "coordinated", "own", "outbox"})
-  void cacheManager_answers(String front) throws SQLException {
+  void cacheManager_usedWhileBeansAreBeingCreated_loadsAndEvictsWithoutFailingStartup(String front)
+      throws SQLException {
     warmUp(
         beans -> {
           CacheManager manager = beans.getBean(CacheManager.class);
@@ -197,7 +198,7 @@ final class StartupCallsIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void leasedMethod_holdsALeaseOfTheLockBean(boolean ownLock) {
+  void leasedMethod_calledDuringStartup_usesTheLeaseLockBean(boolean ownLock) {
     List<Lease> held = new CopyOnWriteArrayList<>();
     List<Object> heard = new CopyOnWriteArrayList<>();
     warmUp(
@@ -243,7 +244,7 @@ final class StartupCallsIT {
 
   /** A customizer may wait for a bean, whose thread is making a call of its own. */
   @Test
-  void customizers_holdUpNoOtherCall() {
+  void runningCustomizer_doesNotBlockCallsOnOtherThreads() {
     Runnable own = () -> context.getBean(CacheManager.class).getCache("menus");
     Runnable aside =
         () ->

@@ -88,7 +88,7 @@ final class CloudRefreshIT {
         "paddock.protect-all=maybe"
       })
   @Tag("ci")
-  void typo_warns_andTheRestApplies(String typo, CapturedOutput log) {
+  void refreshWithAnInvalidProperty_warns_andAppliesTheOthers(String typo, CapturedOutput log) {
     try (Instance app =
         start(
             Instance.ADOPTED,
@@ -114,7 +114,8 @@ final class CloudRefreshIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
-  void valueOutOfRange_isIgnoredByACacheThatIsOpenedLater(String mode, CapturedOutput log) {
+  void invalidPropertiesFromARefresh_areIgnoredWithAWarningByACacheCreatedLater(
+      String mode, CapturedOutput log) {
     try (Instance app = start(mode)) {
       refresh(app, "paddock.defaults.max-wait=-1s", "paddock.caches.late.load-limit=undefined");
 

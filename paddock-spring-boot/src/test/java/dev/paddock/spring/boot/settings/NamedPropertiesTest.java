@@ -77,7 +77,7 @@ final class NamedPropertiesTest {
   }
 
   @Test
-  void properties_inTheTextsOfTheSpringModule_exist() throws IOException {
+  void propertyNamesInSpringModuleMessages_allExist() throws IOException {
     String code = code("paddock-spring-boot");
     List<String> named = find(PROPERTY, String.join("\n", find(LITERAL, code)));
     find("CacheOptions\\.(?:propertyName|sourcePropertyName)\\([^\";]*\"([a-z][a-z-]*)", code)
@@ -92,7 +92,7 @@ final class NamedPropertiesTest {
   }
 
   @Test
-  void options_inTheTextsOfTheEngine_becomePropertiesThatExist() throws IOException {
+  void optionNamesInCoreMessages_mapToExistingSpringProperties() throws IOException {
     PaddockProperties properties = new PaddockProperties();
     properties.getDefaults().setLoadLimit("<name>");
     List<String> texts =
@@ -121,7 +121,7 @@ final class NamedPropertiesTest {
   }
 
   @Test
-  void property_ofACacheWithAnUnusualName_canBePasted() {
+  void propertyNameInAMessage_forAnUnusualCacheName_isEscaped() {
     PaddockProperties properties = new PaddockProperties();
 
     assertThat(new PropertyWording(() -> "user:$roles", properties).reword("raise maxWait"))

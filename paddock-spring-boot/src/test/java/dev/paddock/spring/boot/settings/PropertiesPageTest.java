@@ -39,7 +39,7 @@ final class PropertiesPageTest {
   private record Row(String meaning, String values, String standard, String kinds) {}
 
   @Test
-  void page_ofProperties_namesEachWithItsDescription() throws IOException {
+  void propertyReference_listsEveryPropertyWithItsDescription() throws IOException {
     Map<String, Row> rows = rows();
     assertThat(rows).hasSameSizeAs(metadata()).hasSizeGreaterThan(40);
     for (Map<String, Object> property : metadata()) {
@@ -62,7 +62,7 @@ final class PropertiesPageTest {
   }
 
   @Test
-  void kinds_ofEachCacheProperty_areThoseThatReadIt() throws IOException {
+  void documentedCacheKinds_ofEachProperty_matchThoseThatReadIt() throws IOException {
     for (Map.Entry<String, Row> row : rows().entrySet()) {
       if (row.getKey().startsWith(DEFAULTS)) {
         String name = row.getKey().substring(DEFAULTS.length());
@@ -105,7 +105,7 @@ final class PropertiesPageTest {
   }
 
   @Test
-  void description_ofEachProperty_saysDefaultAndRange() throws IOException {
+  void description_ofEachProperty_statesItsDefault() throws IOException {
     for (Map<String, Object> property : metadata()) {
       String name = String.valueOf(property.get("name"));
       if (!name.equals("paddock.caches")) {

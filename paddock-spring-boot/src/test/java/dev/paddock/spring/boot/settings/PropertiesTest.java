@@ -48,7 +48,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void settings_ofOneCacheAndOfAll_reachTheCache() {
+  void perCacheAndDefaultProperties_areAppliedToTheCache() {
     runner
         .withPropertyValues(
             "paddock.defaults.time-to-live=2m",
@@ -128,7 +128,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void types_thatDoNotExist_stopTheStartAndNameTheProperty() {
+  void typesProperty_namingAMissingClass_failsStartupNamingThePropertyAndClass() {
     runner
         .withPropertyValues("paddock.caches.posts.types[0]=java.util.List<com.example.Nothing>")
         .run(
@@ -139,7 +139,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void wrongProperty_atTheStart_isExplainedWithoutStackTrace() {
+  void invalidProperty_failureAnalyzerNamesPropertyValueAndReason() {
     InvalidPropertyException failure =
         new InvalidPropertyException(
             "paddock.caches.posts.jitter", 0.9, new IllegalArgumentException("must be below 0.5"));
@@ -149,7 +149,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void returnTypeObject_isCached() {
+  void cacheableMethodDeclaredToReturnObject_hasItsResultCached() {
     runner
         .withBean(Untyped.class)
         .run(
@@ -161,7 +161,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void returnType_thatSaysNothing_isAcceptedWhereTypesAreNamed() {
+  void objectReturnType_withTheTypesProperty_isAccepted() {
     runner
         .withBean(Untyped.class)
         .withPropertyValues("paddock.caches.posts.types[0]=java.util.List<java.lang.String>")
@@ -169,12 +169,12 @@ final class PropertiesTest {
   }
 
   @Test
-  void twoListTypes_shareACache() {
+  void methodsReturningDifferentListTypesFromOneCache_doNotFailStartup() {
     runner.withBean(TwoLists.class).run(context -> assertThat(context).hasNotFailed());
   }
 
   @Test
-  void beans_ofTheApplication_replaceOurs() {
+  void applicationBeans_replaceTheAutoConfiguredOnes() {
     Contexts.runner()
         .withBean(CacheManager.class, ConcurrentMapCacheManager::new)
         .withBean("fleet", InMemoryPaddock.class, InMemoryPaddock::create)
@@ -195,7 +195,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void switchedOff_makesNoBean() {
+  void paddockDisabled_createsNoPaddockOrLockBean() {
     Contexts.runner()
         .withPropertyValues("paddock.enabled=false")
         .run(
@@ -207,7 +207,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void customizers_changePaddockAndCaches() {
+  void cacheCustomizerBean_changesTheCacheConfiguration() {
     runner
         .withBean(
             PaddockCacheCustomizer.class,
@@ -219,7 +219,7 @@ final class PropertiesTest {
   }
 
   @Test
-  void leasedMethod_thatCantSayThatItWasSkipped_stopsTheStart() {
+  void leasedMethod_whoseReturnTypeCannotRepresentASkip_failsStartup() {
     runner
         .withBean(BadLeased.class)
         .run(

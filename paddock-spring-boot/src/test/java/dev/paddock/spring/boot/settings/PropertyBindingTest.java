@@ -80,7 +80,7 @@ final class PropertyBindingTest {
   }
 
   @Test
-  void emptyValue_thatHasAMeaning_isKept() {
+  void emptyKeyPrefixLoadLimitOrOutboxName_bindsAsEmptyNotUnset() {
     PaddockProperties bound =
         bind(
             file(
@@ -98,7 +98,7 @@ final class PropertyBindingTest {
   }
 
   @Test
-  void cacheVariable_blank_isNotCalledMisspelled(CapturedOutput log) {
+  void blankEnvironmentVariable_isLoggedAsIneffectiveOnlyIfItsNameIsMisspelled(CapturedOutput log) {
     bind(
         new SystemEnvironmentPropertySource(
             "systemEnvironment",
@@ -108,7 +108,7 @@ final class PropertyBindingTest {
   }
 
   @Test
-  void systemProperties_thatSetNothing_areNamedWithoutTheirValues(CapturedOutput log) {
+  void unknownPaddockSystemProperties_areLoggedByNameWithoutTheirValues(CapturedOutput log) {
     bind(
         new MapPropertySource(
             "systemProperties",
@@ -132,7 +132,8 @@ final class PropertyBindingTest {
   }
 
   @Test
-  void fractions_writtenAsDays_keepTheirValueAndGetAWarning(CapturedOutput log) {
+  void numericPropertyWithADaySuffixSuchAs1d_bindsAsThePlainNumberAndLogsAWarning(
+      CapturedOutput log) {
     PaddockProperties bound =
         bind(
             file(

@@ -117,7 +117,7 @@ final class ProtectionSwitchIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void observe_withoutScripts_countsTheDuplicateLoadsOfEachShape(
+  void observeMode_withoutScriptPermission_countsDuplicateLoadsOfEachMethodKind(
       String client, CapturedOutput log) {
     redis.console().command("ACL", "SETUSER", "default", "-@scripting", "-@pubsub");
     Instance app =
@@ -156,7 +156,7 @@ final class ProtectionSwitchIT {
 
   @Test
   @Tag("ci")
-  void observe_seesAnotherProcessLoad_butNotAnotherTenants() {
+  void observeMode_countsALoadDuplicatedByAnotherProcess_butNotByAnotherTenant() {
     var tenants =
         Instance.manager(
             factory ->
@@ -188,7 +188,7 @@ final class ProtectionSwitchIT {
   /** That load's read may have timed out, and a check would then cost another timeout. */
   @Test
   @Tag("ci")
-  void observe_thatBeginsDuringALoad_doesNotCheckIt() {
+  void observeMode_switchedOnDuringALoad_sendsNoExtraReadForThatLoad() {
     Instance app = start(OBSERVING, "spring.data.redis.client-type=jedis");
     app.library.find("observed", () -> "Tides");
     switchOf(app).set("books", OFF);
@@ -206,7 +206,7 @@ final class ProtectionSwitchIT {
 
   @Test
   @Tag("ci")
-  void observe_withALockingWriter_countsWithoutWaitingForItsOwnLock() {
+  void observeMode_withALockingWriter_countsWithoutWaitingForItsOwnLock() {
     Instance app =
         start(
             Instance.manager(
@@ -226,7 +226,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void off_keepsTheTtl_andAppliesNoLoadLimit() {
+  void protectionOff_keepsTheTtl_andAppliesNoLoadLimit() {
     Instance app =
         start(
             // YAML reads an unquoted off as a boolean.
@@ -320,7 +320,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void writesAfterASwitch_stopTheLoadsOfOtherInstances() {
+  void evictionsAfterSwitchingToObserve_stillDiscardOtherInstancesLoads() {
     Instance app = start();
     Instance other = start();
     switchOf(app).set("books", OBSERVE);
@@ -341,7 +341,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void coordinatedCache_isObserved_andSwitchedOn() {
+  void customCache_canBeObserved_andThenSwitchedOn() {
     Map<Object, Object> values = new ConcurrentHashMap<>();
     Instance app =
         start(
@@ -369,7 +369,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void cacheAside_isObserved_keepsItsTtl_andRevokesAfterASwitch() {
+  void cacheAside_inObserveOrOffMode_keepsItsTtl_andDeletesStillRevokeLeases() {
     Instance app = start(OBSERVING, "paddock.caches.books.time-to-live=10m");
     CacheAside<String, String> books = aside(app);
 
@@ -409,7 +409,8 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void withPaddockDisabled_theSwitchExists_andSaysThatItDoesNothing(CapturedOutput log) {
+  void paddockDisabled_switchingProtectionOn_leavesItOffAndLogsThatItCannotBeSwitched(
+      CapturedOutput log) {
     Contexts.runner(redis.port())
         .withConfiguration(AutoConfigurations.of(PlainAsideAutoConfiguration.class))
         .withPropertyValues(Instance.WITHOUT_PADDOCK)
@@ -423,7 +424,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void configurationRefresh_switches_butNeverBackOn(CapturedOutput log) {
+  void configurationRefresh_changesModes_butNeverUndoesARuntimeSwitchOff(CapturedOutput log) {
     Instance app = start("paddock.caches.lists.protection=on");
     PaddockSwitch modes = switchOf(app);
     Supplier<List<ProtectionMode>> current =
@@ -449,7 +450,7 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void emptyValue_meansTheDefault() {
+  void emptyProtectionProperty_meansOn() {
     Instance app = start("paddock.defaults.protection=", "paddock.caches.books.max-wait=");
 
     assertThat(switchOf(app).get("books")).isEqualTo(ON);
@@ -457,7 +458,7 @@ final class ProtectionSwitchIT {
 
   @Test
   @Tag("ci")
-  void observedCacheBesideAProtectedOne_countsOnlyTheLoadsThatRun() {
+  void methodWithOneProtectedAndOneObservedCache_concurrentMissesCountAsOneLoad() {
     Instance app = start();
     switchOf(app).set("shelf:top", OBSERVE);
 

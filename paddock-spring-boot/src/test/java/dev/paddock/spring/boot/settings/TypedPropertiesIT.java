@@ -104,7 +104,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void variables_inAnySpelling_reachCachesWithAnySeparator(CapturedOutput log) {
+  void environmentVariables_inAnySpelling_matchCacheNamesWithAnySeparator(CapturedOutput log) {
     with(
             runner("paddock.caches.user-roles.cool-down=7s"),
             Map.of("paddock.caches.user-roles.max-wait", "9s"),
@@ -128,7 +128,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void variables_thatSetNothing_areNamedWithoutTheirValues(CapturedOutput log) {
+  void ineffectiveEnvironmentVariables_areLoggedWithoutTheirValues(CapturedOutput log) {
     with(
             runner("paddock.defaults.max-wait=1s"),
             Map.of(
@@ -161,7 +161,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void cacheName_withAnEscapedColonInYaml_isAnsweredWithAKeyThatWorks(CapturedOutput log) {
+  void cacheNameWithABackslashEscapedColonInYaml_logsTheCorrectYamlKey(CapturedOutput log) {
     ApplicationContextRunner orders = runner("spring.cache.cache-names=app:orders");
     with(orders, yaml("paddock.caches[app\\:orders].max-wait: 2s"))
         .run(context -> assertThat(context).hasNotFailed());
@@ -181,7 +181,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void earlyRefresh_asABoolean_isABetaOfOneOrZero() {
+  void earlyRefreshProperty_trueOrFalse_meansAFactorOfOneOrZero() {
     with(
             runner("paddock.caches.a.early-refresh=true", "paddock.caches.b.early-refresh=false"),
             Map.of("paddock.caches.c.early-refresh", true, "paddock.caches.d.early-refresh", 2))
@@ -194,7 +194,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void numbers_withoutAUnit_keepTheirMeaningAndGetAWarning(CapturedOutput log) {
+  void durationsAndSizesWithoutAUnit_bindAsMillisecondsAndBytesWithAWarning(CapturedOutput log) {
     with(
             runner(
                 "paddock.caches.first.max-wait=2",
@@ -218,7 +218,8 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void conflict_dropsOnlyTheSettingThatLoses(CapturedOutput log) {
+  void conflictingLeaseOrRefreshProperties_oneIsIgnoredWithAWarning_andTheRestApply(
+      CapturedOutput log) {
     runner(
             "paddock.defaults.lease-time=20s",
             "paddock.caches.a.time-to-live=5m",
@@ -258,7 +259,8 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void limitsOfTheProcess_onAdoptedCaches_pointToLoadLimits(CapturedOutput log) {
+  void globalMaxConcurrentLoads_withTheApplicationsOwnCaches_logsAdviceToUseLoadLimit(
+      CapturedOutput log) {
     runner("paddock.max-concurrent-loads=4", "paddock.max-queued-loads=4")
         .run(context -> assertThat(context).hasNotFailed());
 
@@ -268,7 +270,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void settings_onAMethodsSecondCache_pointToTheFirst(CapturedOutput log) {
+  void earlyRefreshOnAMethodsSecondCache_logsAdviceToSetItOnTheFirstCache(CapturedOutput log) {
     runner(
             "paddock.caches.second.early-refresh-at=0.8",
             "paddock.caches.second.time-to-live=1m",
@@ -282,7 +284,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void switchedOff_namesWhatIsLost(CapturedOutput log) {
+  void paddockDisabled_logsTheFeaturesThatNoLongerApply(CapturedOutput log) {
     runner("paddock.enabled=false").run(context -> assertThat(context).hasNotFailed());
     assertThat(log.getAll()).doesNotContain("paddock.enabled");
 
@@ -304,7 +306,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void cache_thatAVariableSetsToObserve_isNotCountedAsProtected(CapturedOutput log) {
+  void cacheSetToObserveByAnEnvironmentVariable_isNotCountedAsProtected(CapturedOutput log) {
     with(
             runner("paddock.caches.first.protection=off"),
             Map.of(),
@@ -331,7 +333,7 @@ final class TypedPropertiesIT {
   }
 
   @Test
-  void coordinatedCache_behindAResolver_countsAsProtected(CapturedOutput log) {
+  void customCacheBehindAResolver_withCoordinateTrue_countsAsProtected(CapturedOutput log) {
     Cache shared = new ConcurrentMapCache("notes") {};
     Supplier<Cache> hidden = () -> shared;
     runner("paddock.caches.notes.coordinate=true")

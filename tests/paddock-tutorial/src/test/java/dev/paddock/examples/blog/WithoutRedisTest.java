@@ -29,7 +29,7 @@ class WithoutRedisTest {
   }
 
   @Test
-  void report_withoutALock_runs() {
+  void reportJob_withNoLockConfigured_stillWritesTheReport() {
     job.report();
 
     verify(reports).write();

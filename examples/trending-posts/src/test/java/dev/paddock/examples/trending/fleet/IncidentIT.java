@@ -26,7 +26,7 @@ final class IncidentIT {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void theDatabase_leavesAllCoresButOneToTheApplication() throws Exception {
+  void incidentSetup_restrictsPostgresBackendsToOneCpuCore() throws Exception {
     try (Fleet fleet = new Fleet(1_000)) {
       new Incident(fleet, List.of("a"));
       try (Connection backend = fleet.connect();
@@ -40,7 +40,8 @@ final class IncidentIT {
 
   @Test
   @Timeout(600)
-  void statementTimeouts_leadToAdvice_underWhichEveryPageIsCached() throws Exception {
+  void loadsHitStatementTimeouts_logSuggestsALoadLimit_andApplyingItGetsAllPagesCached()
+      throws Exception {
     try (Fleet fleet = new Fleet(1_000)) {
       Incident incident = new Incident(fleet, List.of("a"));
       var stalled = incident.restart(Variant.DEPENDENCY, Duration.ofMillis(500), List.of());

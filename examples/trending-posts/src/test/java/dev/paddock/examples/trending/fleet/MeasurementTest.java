@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class MeasurementTest {
   @Test
-  void refreshing_isDecidedByTheQueryAndTheCache_notByLatency() {
+  void request_countsAsARefreshOnlyIfItQueriedTheDatabaseWhileTheValueWasCached() {
     Answer missedBeforeTheFill = new Answer(990, 300, 200, OptionalLong.of(1_010));
     Answer slowHit = new Answer(2_000, 5_000, 200, OptionalLong.empty());
     Answer quickRefresh = new Answer(9_000, 2, 200, OptionalLong.of(9_001));

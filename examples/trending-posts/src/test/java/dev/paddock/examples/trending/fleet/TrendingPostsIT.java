@@ -131,7 +131,7 @@ final class TrendingPostsIT {
 
   @Test
   @Timeout(600)
-  void twoInstances_askedForAColdBoardByMany_computeItOnce() throws Exception {
+  void concurrentRequestsToTwoInstances_uncachedBoard_queryItOnce() throws Exception {
     List<HttpResponse<String>> answers = herd();
 
     assertThat(fleet.aggregations()).isEqualTo(1 + hedges);
@@ -147,7 +147,7 @@ final class TrendingPostsIT {
 
   @Test
   @Timeout(600)
-  void rollout_predictsTheLoadsThatProtectionRuns() throws Exception {
+  void observeOnlyMode_predictsHowManyQueriesRemainOnceStampedeProtectionIsOn() throws Exception {
     Rollout.Result result =
         rollout.run(
             started -> {

@@ -22,14 +22,14 @@ final class HotKeyRankingTest {
   }
 
   @Test
-  void topKeys_ofOneCache_areItsOwnFirstTen() {
+  void topKeys_ofOneCache_areThatCachesTenHottestKeysInRankOrder() {
     assertThat(ranking.topKeysOf(Set.of("cache2")))
         .extracting(HotKey::key)
         .containsExactly("2", "5", "8", "11", "14", "17", "20", "23", "26", "29");
   }
 
   @Test
-  void topKeys_ofSeveralCaches_areMergedInOrder() {
+  void topKeys_ofSeveralCaches_areTheTenHottestAcrossThemInRankOrder() {
     assertThat(ranking.topKeysOf(Set.of("cache0", "cache2", "unused")))
         .extracting(HotKey::key)
         .containsExactly("0", "2", "3", "5", "6", "8", "9", "11", "12", "14");

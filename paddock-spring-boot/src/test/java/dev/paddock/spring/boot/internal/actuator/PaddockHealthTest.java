@@ -28,7 +28,7 @@ final class PaddockHealthTest {
   }
 
   @Test
-  void wellPaddock_isUp_howeverWrongTheClockIs() {
+  void healthyPaddock_isUp_despiteALargeClockOffset() {
     PaddockHealth health = health(true, true, 0, 0);
     assertThat(health.status()).isEqualTo("UP");
     assertThat(health.details())
@@ -39,7 +39,7 @@ final class PaddockHealthTest {
   }
 
   @Test
-  void troubleThatCallsSurvive_isDegraded() {
+  void unresponsiveRedisOrHungLoads_areDegraded() {
     assertThat(health(true, false, 0, 0).status()).isEqualTo("DEGRADED");
     assertThat(health(true, true, 1, 0).status()).isEqualTo("DEGRADED");
     assertThat(health(true, true, 0, 1).status()).isEqualTo("DEGRADED");

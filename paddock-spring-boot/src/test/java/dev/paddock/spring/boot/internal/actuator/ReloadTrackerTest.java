@@ -42,7 +42,7 @@ final class ReloadTrackerTest {
     "3600 1 1 1 3600 1 1 1 3600, true, false",
     "60 60 60 5 5 5, true, false"
   })
-  void herds_awaitExpiries_ifMostValuesLivedForTheirTtl(
+  void waitsAtExpiry_areReportedOnlyIfMostReloadsCameAfterTheFullTtl(
       String lifetimes, boolean loadsHere, boolean expected) {
     load(0, loadsHere, 10);
     for (String seconds : lifetimes.split(" ", -1)) {
@@ -54,7 +54,7 @@ final class ReloadTrackerTest {
   }
 
   @Test
-  void expiriesWithoutWaiters_andHerdsAfterEvictions_doNotAddUp() {
+  void expiriesWithoutWaitersAndWaitsAfterEvictions_doNotCountAsWaitsAtExpiry() {
     for (int i = 0; i < 10; i++) {
       load(30, true, 10);
       load(60, true, 0);

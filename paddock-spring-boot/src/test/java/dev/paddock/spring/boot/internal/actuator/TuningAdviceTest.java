@@ -48,7 +48,7 @@ final class TuningAdviceTest {
   }
 
   @Test
-  void observedCache_isToBeProtected_onceEnoughLoadsWereAvoidable() {
+  void observeMode_enoughAvoidableLoads_advisesTurningProtectionOn() {
     mode = ProtectionMode.OBSERVE;
     peak = 100;
     avoidable = 9;
@@ -62,13 +62,13 @@ final class TuningAdviceTest {
   }
 
   @Test
-  void waitsThatGainNothing_leadToNoAdvice() {
+  void manyWaitsEndingWithoutAnotherCallersValue_produceNoTuningAdvice() {
     vain = 5_000;
     assertThat(advice()).isEmpty();
   }
 
   @Test
-  void overload_leadsToAFleetWideLimit_andItsTimeoutsToNoLongerTtl() {
+  void overload_advisesASharedLoadLimit_butNotALongerTtl() {
     overloaded = true;
     loadTime = ofSeconds(30);
     peak = 200;
@@ -81,7 +81,7 @@ final class TuningAdviceTest {
   }
 
   @Test
-  void waiters_leadToEarlyRefresh_onlyAtExpiries() {
+  void manyWaiters_adviseEarlyRefresh_onlyIfTheyWaitAtExpiry() {
     avoided = 500;
     assertThat(advice()).isEmpty();
     hasWaitsAtExpiry = true;
@@ -91,7 +91,7 @@ final class TuningAdviceTest {
   }
 
   @Test
-  void loadThatTakesMuchOfTheTtl_leadsToALongerOne() {
+  void loadTakingMuchOfTheTtl_advisesALongerTtl() {
     ttl = ofSeconds(10);
     loadTime = ofSeconds(2);
     assertThat(advice()).isEmpty();
@@ -100,7 +100,7 @@ final class TuningAdviceTest {
   }
 
   @Test
-  void manyConcurrentLoads_aloneLeadToNoLimit() {
+  void manyConcurrentLoads_withoutOverload_leadToNoAdvice() {
     peak = 80;
     assertThat(advice()).isEmpty();
   }

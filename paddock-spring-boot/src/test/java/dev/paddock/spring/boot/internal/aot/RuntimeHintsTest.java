@@ -29,7 +29,7 @@ final class RuntimeHintsTest {
   }
 
   @Test
-  void scripts_areInTheImage() throws IOException {
+  void luaScripts_haveNativeImageResourceHints() throws IOException {
     Resource[] scripts =
         new PathMatchingResourcePatternResolver()
             .getResources("classpath*:dev/paddock/redis/**/*.lua");
@@ -44,7 +44,7 @@ final class RuntimeHintsTest {
   }
 
   @Test
-  void nativeImage_canReadTheTtlOfAnAdoptedCache() {
+  void redisCacheConfigurationGetTtlFunction_hasANativeImageReflectionHint() {
     assertThat(hints).matches(invocationOf(RedisCacheConfiguration.class, "getTtlFunction"));
   }
 
@@ -72,7 +72,7 @@ final class RuntimeHintsTest {
   }
 
   @Test
-  void classes_thatAreLookedForByName_areInTheImage() {
+  void classesLoadedByName_haveNativeImageReflectionHints() {
     for (String name :
         new String[] {
           "dev.paddock.redis.lettuce.LettuceStoreProvider",

@@ -39,7 +39,7 @@ final class FactoryRouteTest {
   }
 
   @Test
-  void offShardCommands_areBounded_andHoldUpNeitherTheirCallerNorThePool() {
+  void pendingCommandsForOtherShards_failBeyondTheLimit_andBlockNeitherCallerNorThreadPool() {
     try (FactoryRoute.CallerThreadScope caller = route.openCallerThreadScope()) {
       for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD_COMMANDS; i++) {
         assertThat(sendOffShard()).isNotDone();

@@ -39,7 +39,7 @@ final class SentinelConnectionsIT {
   private final Set<String> traced = ConcurrentHashMap.newKeySet();
 
   @Test
-  void plannedFailover_movesCachesAndLocks_andPollsLeaveNoTraces() {
+  void plannedFailover_movesCachesAndLocks_andSentinelPollsAreNotTraced() {
     ClientResources resources = tracingResources();
     try (SentinelGroup group = SentinelGroup.start(LIMIT)) {
       var factory =

@@ -173,7 +173,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void echoes_areSentFourTimesASecondAndOnlyWhileReadsCome() {
+  void echoes_areSentFourTimesASecond_onlyWhileTheCacheIsBeingRead() {
     environment.advance(ofMinutes(1));
     assertThat(connections).isEmpty();
 
@@ -190,7 +190,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void silentConnection_servesForOneSecondAndIsReplacedAfterFive() {
+  void silentTrackingConnection_stopsLocalHitsAfterOneSecond_andIsReplacedAfterFive() {
     warmUp(KEY);
     connection().silent = true;
     set(KEY, "new");
@@ -207,7 +207,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void refusedTracking_backsOffToThirtySecondsAndKeepsNoCopy() {
+  void clientTrackingRefused_allReadsGoToRedis_andRetriesBackOffTo30Seconds() {
     refusesTracking = true;
     set(KEY, "old");
 
@@ -221,7 +221,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void hungApplicationConnection_getsNoSecondEcho() {
+  void hungApplicationConnection_getsOnlyOneEcho_andLocalHitsStop() {
     warmUp(KEY);
     applicationConnectionHangs = true;
     echoWrites = 0;
@@ -233,7 +233,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void flushDuringAnEcho_keepsTheConnection() {
+  void redisFlush_whileAnEchoIsPending_keepsTheTrackingConnectionOpen() {
     warmUp(KEY);
     connection().delayNanos = ofMillis(100).toNanos();
     environment.advance(ofMillis(250));
@@ -249,7 +249,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void copy_endsWithItsKeyOrAfterTheNearTimeToLive() {
+  void localEntry_expiresWithItsRedisKey_orAfterTheNearCacheTtl() {
     KeyRange expiring = key("b");
     set(KEY, "old");
     set(expiring, "old");
@@ -268,7 +268,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void fullMap_takesNoNewKeyUntilCopiesExpire() {
+  void fullNearCache_admitsNoNewKeyUntilItsEntriesExpire() {
     KeyRange fourth = key("d");
     warmUp(KEY, key("b"), key("c"), fourth);
     assertThat(isCopied(KEY)).isTrue();
@@ -280,7 +280,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void heapBudget_refusesALargeValueAndIsReturnedAtClose() {
+  void valueExceedingTheHeapBudget_isNotCachedLocally_andCloseFreesTheBudget() {
     KeyRange large = key("b");
     set(KEY, "x".repeat(6_000));
     set(large, "x".repeat(6_000));
@@ -310,7 +310,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void writeWhoseEndIsUnseen_suspendsOnlyTheCacheOfItsKeyForAMinute() {
+  void writeWithAnUnknownCompletionTime_stopsLocalHitsForAMinute_onlyInItsKeysCache() {
     warmUp(KEY);
     caches.suspendForUnseenWrite("users", List.of(key("other")));
     assertThat(isCopied(KEY)).isTrue();
@@ -323,7 +323,7 @@ final class NearCachesTest {
   }
 
   @Test
-  void randomFaults_noReadIsOlderThanASecondOrThanAnOwnWrite() {
+  void randomFaults_readsAreAtMostOneSecondStale_andAlwaysSeeThisInstancesWrites() {
     long seed = Long.getLong("paddock.near.seed", 1);
     Random random = new Random(seed);
     Map<KeyRange, String> current = new HashMap<>();

@@ -15,7 +15,7 @@ import org.springframework.cache.support.NoOpCacheManager;
 final class L1CacheDetectorTest {
   @ParameterizedTest
   @ValueSource(strings = {"prices", "shop:prices"})
-  void localCacheOfAnotherClass_isAnL1_beforeAnyMethodHasRead(String name) {
+  void inMemoryCache_withTheNameOfAnotherManagersCache_isDetectedAsL1BeforeAnyRead(String name) {
     L1CacheDetector detector = new L1CacheDetector();
     NoOpCacheManager manager = new NoOpCacheManager();
     detector.recordManager(name, manager);

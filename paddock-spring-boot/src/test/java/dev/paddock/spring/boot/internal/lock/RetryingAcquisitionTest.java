@@ -54,7 +54,7 @@ final class RetryingAcquisitionTest {
 
   @ParameterizedTest
   @CsvSource({"0, 0, 10", "2, 0, 2", "60, 0, 60", "0, 60, 30", "0, 3600, 60", "2, 3600, 2"})
-  void retries_endAfterTheWaitTimeOrHalfTheMinimumHold(
+  void retriesDuringAnOutage_endAfterTheWaitTime_orByDefaultHalfTheMinimumLockHoldTime(
       int waitSeconds, int holdSeconds, int limitSeconds) {
     RetryingAcquisition async = acquisition(waitSeconds, holdSeconds);
     RetryingAcquisition blocking = acquisition(waitSeconds, holdSeconds);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class SkipWarningTest {
   @Test
-  void skips_areCountedAndLoggedOnceAMinute() {
+  void skippedRuns_areCountedAndLoggedOnceAMinute() {
     List<String> lines = new ArrayList<>();
     AtomicLong now = new AtomicLong(-5);
     SkipWarning warning = new SkipWarning(lines::add, now::get);

@@ -197,7 +197,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void hiddenFieldsAndSubclasses_survive() {
+  void jsonIgnoredAndTransientFieldsAndSubclasses_surviveARoundTrip() {
     for (User user : List.of(new User(), new Admin())) {
       user.disabled = true;
       user.attempts = 3;
@@ -211,7 +211,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void hiddenField_isNotLeftToItsInitializer() {
+  void jsonIgnoredField_isDecodedToItsStoredValue_notItsInitializersValue() {
     MultiTypeCodec types = instance(Stamped.class);
     byte[] stored = types.encode(new Stamped());
     int yesterday = Stamped.DAY.getAndIncrement();
@@ -219,7 +219,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void springTypes_survive() {
+  void springPageSliceAndResponseEntity_roundTrip() {
     List<Item> items = List.of(new Item(1, "a"));
     Pageable request = PageRequest.of(2, 1, Sort.by(Sort.Order.desc("name").nullsLast()));
     for (Page<Item> page : List.of(new PageImpl<>(items, request, 9), Page.<Item>empty())) {
@@ -239,7 +239,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void maps_keepTheirOrderAndLookupRules() {
+  void maps_keepTheirOrderAndCaseInsensitivity() {
     Map<Integer, String> sparse = new HashMap<>(1024);
     sparse.putAll(Map.of(2, "a", 17, "b"));
     assertThat(hit(sparse).keySet()).containsExactly(2, 17);
@@ -278,7 +278,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void typedForm_isReadAndWrittenUnchanged() {
+  void classNamePlusJsonFormat_isReadAndWrittenUnchanged() {
     String stored = Item.class.getName() + "\n{\"id\":1,\"name\":\"a\"}";
     assertThat(instance(Item.class).decode(stored.getBytes(UTF_8))).isEqualTo(new Item(1, "a"));
     assertThat(instance(Item.class).encode(new Item(1, "a"))).asString(UTF_8).isEqualTo(stored);
@@ -293,7 +293,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void fieldForm_ignoresRemovedFields_andMissesOnNewOrChangedOnes() {
+  void fieldByFieldFormat_ignoresRemovedFields_andRejectsNewOrChangedOnes() {
     MultiTypeCodec types = instance(Item.class);
     String id = "\"id\":[\"Long\",\"1\"]";
     assertThat(types.decode(stored(Item.class.getName(), id + ",\"old\":1,\"name\":\"a\"")))
@@ -305,7 +305,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void storedNames_cannotChooseOtherClasses() {
+  void storedClassName_cannotInstantiateAnUndeclaredClass() {
     for (String name :
         List.of(
             Trap.class.getName(),
@@ -322,7 +322,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void unsupportedValues_areNamedOnce_withoutTheirData(CapturedOutput log) {
+  void unsupportedValues_areLoggedOnce_withoutTheirData(CapturedOutput log) {
     Object deep = "hush";
     for (int i = 0; i < 10_000; i++) {
       deep = List.of(deep);
@@ -344,7 +344,7 @@ final class MultiTypeCodecTest {
   }
 
   @Test
-  void customCodecs_areNeverBypassed() {
+  void customCodec_thatCannotRoundTripASubclass_doesNotFallBackToTheBuiltInCodec() {
     MultiTypeCodec types = instance(type -> new Jackson2Codecs().codecOf(type), User.class);
     assertThat(types.snapshot(new User())).isInstanceOf(User.class);
     assertThat(types.snapshot(new Admin())).isNull();

@@ -34,7 +34,7 @@ final class SpringKeyFormatTest {
   }
 
   @Test
-  void single_keys_staySuchAsTheyAre() {
+  void singleValueKeys_useTheirPlainText() {
     assertThat(text(42L)).isEqualTo("42");
     assertThat(text("a,b")).isEqualTo("a,b");
     assertThat(text(LocalDate.of(2026, 1, 2))).isEqualTo("2026-01-02");
@@ -42,14 +42,14 @@ final class SpringKeyFormatTest {
   }
 
   @Test
-  void several_parameters_areReadable() {
+  void multiParameterKeys_haveReadableText() {
     assertThat(text(new SimpleKey("eu", 42L))).isEqualTo("(eu,42)");
     assertThat(text(SimpleKey.EMPTY)).isEqualTo("()");
     assertThat(text(List.of("eu", new Route("a", "b")))).isEqualTo("\\list(eu,\\Route(a,b))");
   }
 
   @Test
-  void setsAndMaps_inAnyOrder_haveOneText() {
+  void setsAndMaps_haveTheSameTextInAnyOrder() {
     assertThat(text(new LinkedHashSet<>(List.of(2, 1)))).isEqualTo("\\set(1,2)");
     assertThat(text(new TreeMap<>(Map.of("a", 1, "b", 2)).descendingMap()))
         .isEqualTo("\\map(a,1,b,2)");
@@ -107,7 +107,7 @@ final class SpringKeyFormatTest {
   }
 
   @Test
-  void key_withoutSafeText_isRefusedWithAdvice() {
+  void keyWithoutAStableToString_isRejectedWithAdvice() {
     assertThatThrownBy(() -> text(new Object()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("key = \"#p0.id\"");

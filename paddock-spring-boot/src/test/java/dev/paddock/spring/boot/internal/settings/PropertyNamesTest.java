@@ -33,7 +33,7 @@ final class PropertyNamesTest {
         "größe",
         "用户"
       })
-  void advice_pastedIntoAPropertiesFile_reachesItsCache(String cache) throws IOException {
+  void suggestedPropertyName_inAPropertiesFile_bindsToItsCache(String cache) throws IOException {
     byte[] file = (CacheOptions.propertyName(cache, "max-wait") + "=2s").getBytes(UTF_8);
     var source = new PropertiesPropertySourceLoader().load("file", new ByteArrayResource(file));
 

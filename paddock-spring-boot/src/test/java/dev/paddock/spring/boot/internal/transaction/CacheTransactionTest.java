@@ -42,7 +42,7 @@ class CacheTransactionTest {
   }
 
   @Test
-  void commit_revokesEachKeyOnce_beforeItsDeferredChanges() {
+  void commit_revokesEachKeysLeaseOnce_beforeApplyingDeferredPuts() {
     transactions.executeWithoutResult(
         status -> {
           put("a");
@@ -56,7 +56,7 @@ class CacheTransactionTest {
   }
 
   @Test
-  void innerTransaction_hasItsOwnChanges_andTheOuterOneResumes() {
+  void innerTransaction_appliesOnlyItsOwnEvictionsAtCommit_andTheOuterOnesWait() {
     transactions.executeWithoutResult(
         outer -> {
           evict("outer");
@@ -74,7 +74,7 @@ class CacheTransactionTest {
   }
 
   @Test
-  void changesAfterTheCommit_areApplied_butNotRevokedAgain() {
+  void changesAfterTheCommit_areApplied_withoutRevokingLeasesAgain() {
     transactions.executeWithoutResult(
         status -> {
           evict("early");
@@ -92,7 +92,7 @@ class CacheTransactionTest {
   }
 
   @Test
-  void transactionBegunByAnEarlyCallbackOfARollback_keepsItsChanges() {
+  void transactionBegunInAfterCompletionOfARollback_appliesItsOwnPutButNotTheRolledBackOne() {
     transactions.executeWithoutResult(
         status -> {
           put("rolled back");

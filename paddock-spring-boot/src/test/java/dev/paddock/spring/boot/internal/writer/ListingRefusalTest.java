@@ -28,7 +28,8 @@ final class ListingRefusalTest {
     "false, ERR max number of clients reached",
     "false, Currently not connected. Commands are rejected."
   })
-  void failure_isARefusal_onlyIfTheCommandIsNotAllowed(boolean refusal, String message) {
+  void keysOrScanError_countsAsRefusedIfDeniedOrUnsupported_butNotIfTransient(
+      boolean refusal, String message) {
     Exception failure =
         new InvalidDataAccessApiUsageException("failed", new JedisException(message));
 
@@ -36,7 +37,7 @@ final class ListingRefusalTest {
   }
 
   @Test
-  void exhaustedPool_asSpringDataRedis41ReportsIt_isAnOutage() {
+  void poolExhaustionWrappedInAnApiUsageException_countsAsAnOutage_notADeniedCommand() {
     Exception failure =
         new InvalidDataAccessApiUsageException(
             "Could not get a resource from the pool",
