@@ -79,6 +79,7 @@ final class PropertiesPageTest {
       case "enabled" -> "all";
       case "adopt" -> "adopted, coordinated";
       case "coordinate" -> "coordinated";
+      case "near-max-entries", "near-time-to-live" -> "adopted, own";
       case "protection" -> "adopted, cache-aside, coordinated";
       case "confirm-loads" -> "adopted, cache-aside, coordinated";
       default -> {
