@@ -45,20 +45,20 @@ public final class StoreCacheAside<V> implements Deleter {
   private final EngineContext engine;
   private final StoreGateway gateway;
   private final Codec<V> codec;
-  private final boolean hasMaxWait;
+  private final boolean failsAfterMaxWait;
 
-  private StoreCacheAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
+  private StoreCacheAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean failsAfterMaxWait) {
     this.cache = cache;
     this.engine = cache.context.engine();
     this.gateway = engine.gateway();
     this.codec = codec;
-    this.hasMaxWait = hasMaxWait;
+    this.failsAfterMaxWait = failsAfterMaxWait;
   }
 
   /** Wraps a cache that {@link Engine#openAdoptedCache} has built. */
   public static <V> CacheAside<String, V> of(
-      Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
-    StoreCacheAside<V> aside = new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
+      Cache<?, ?> cache, Codec<V> codec, boolean failsAfterMaxWait) {
+    StoreCacheAside<V> aside = new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, failsAfterMaxWait);
     return new DefaultCacheAside<>(aside::key);
   }
 
@@ -211,8 +211,8 @@ public final class StoreCacheAside<V> implements Deleter {
     }
 
     @Override
-    public boolean hasMaxWait() {
-      return hasMaxWait;
+    public boolean failsAfterMaxWait() {
+      return failsAfterMaxWait;
     }
 
     @Override

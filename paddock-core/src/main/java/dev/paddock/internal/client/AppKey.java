@@ -58,8 +58,8 @@ public interface AppKey<V> {
 
   byte[] engineKey();
 
-  /** Returns whether the application has set {@code maxWait}, so a long wait may fail the call. */
-  boolean hasMaxWait();
+  /** Returns whether the application has chosen to fail a call that waits for {@code maxWait}. */
+  boolean failsAfterMaxWait();
 
   /** Returns the callbacks for a {@link ValueAccess#SIGNALLED} key, or null for a direct key. */
   default @Nullable SignalledValue<V> signalledValue() {

@@ -235,7 +235,7 @@ public final class ClaimLoop<V> {
    */
   private boolean isConfiguredFailure(Throwable failure) {
     return (failure instanceof TooManyLoadsException && config.loadLimit() != null)
-        || (failure instanceof FillTimeoutException && (key.hasMaxWait() || permitOnly))
+        || (failure instanceof FillTimeoutException && (key.failsAfterMaxWait() || permitOnly))
         || (failure instanceof LoadFailedException && !config.coolDown().isZero());
   }
 

@@ -20,7 +20,7 @@ public record UnsharedKey<V>(Cache<?, ?> engine, Object id) implements AppKey<V>
   }
 
   @Override
-  public boolean hasMaxWait() {
+  public boolean failsAfterMaxWait() {
     return false;
   }
 

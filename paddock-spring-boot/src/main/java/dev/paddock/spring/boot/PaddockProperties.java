@@ -558,7 +558,7 @@ public final class PaddockProperties {
     /** Maximum number of entries in the near (L1) cache: 1 or more, none by default. */
     private @Nullable Long nearMaxEntries;
 
-    /** Near cache TTL: 1 ms to 1 day; by default 1m on an adopted cache, otherwise 5s. */
+    /** Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted cache). */
     private @Nullable Duration nearTimeToLive;
 
     /**
@@ -1013,8 +1013,7 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day; by default 1m on an adopted cache,
-     * otherwise 5s.
+     * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted cache).
      */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;

@@ -131,7 +131,7 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
-    public boolean hasMaxWait() {
+    public boolean failsAfterMaxWait() {
       return false;
     }
 

@@ -46,7 +46,7 @@ final class RefreshingCallerTest {
     }
 
     @Override
-    public boolean hasMaxWait() {
+    public boolean failsAfterMaxWait() {
       return false;
     }
 

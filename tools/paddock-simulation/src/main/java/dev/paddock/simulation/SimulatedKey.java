@@ -17,7 +17,7 @@ record SimulatedKey(
     Cache<?, ?> engine,
     String id,
     SharingScope sharingScope,
-    boolean hasMaxWait,
+    boolean failsAfterMaxWait,
     Function<byte[], @Nullable Found<String>> decoder,
     @Nullable SignalledValue<String> signalledValue,
     @Nullable Transaction transaction,

@@ -75,7 +75,7 @@ public final class AdoptedOptions {
 
   private final String name;
   private final PaddockProperties properties;
-  private final boolean hasMaxWait;
+  private final boolean failsAfterMaxWait;
   private final boolean runsMethodAfterWait;
   private final @Nullable Duration timeToLive;
 
@@ -83,10 +83,10 @@ public final class AdoptedOptions {
     this.name = name;
     this.properties = properties;
     Otherwise otherwise = perCacheOrDefault(CacheSettings::getOtherwise).orElse(Otherwise.FAIL);
-    this.hasMaxWait =
+    this.failsAfterMaxWait =
         perCacheOrDefault(CacheSettings::getMaxWait).isPresent()
             && otherwise != Otherwise.RUN_METHOD;
-    this.runsMethodAfterWait = !hasMaxWait && otherwise != Otherwise.LOAD_DEGRADED;
+    this.runsMethodAfterWait = !failsAfterMaxWait && otherwise != Otherwise.LOAD_DEGRADED;
     this.timeToLive = perCacheSetting(CacheSettings::getTimeToLive);
   }
 
@@ -104,8 +104,8 @@ public final class AdoptedOptions {
   }
 
   /** Returns whether a {@code max-wait} is set that may fail a call. */
-  public boolean hasMaxWait() {
-    return hasMaxWait;
+  public boolean failsAfterMaxWait() {
+    return failsAfterMaxWait;
   }
 
   /** Returns whether every caller whose wait runs out goes on to run its own method. */

@@ -56,7 +56,7 @@ final class ForeignEntry extends ClaimableEntry implements AppKey.SignalledValue
     super(
         foreignCache.adopted().engine(),
         idOf(foreignCache.store(), engineKey),
-        foreignCache.adopted().options().hasMaxWait(),
+        foreignCache.adopted().options().failsAfterMaxWait(),
         foreignCache.health().seemsUnshared() ? SharingScope.PROCESS : SharingScope.FLEET);
     this.foreignCache = foreignCache;
     this.key = key;

@@ -27,7 +27,7 @@ import org.springframework.cache.Cache;
 public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
   private final dev.paddock.Cache<?, ?> engine;
   private final Object keyId;
-  private final boolean hasMaxWait;
+  private final boolean failsAfterMaxWait;
   protected volatile SharingScope sharingScope;
 
   private boolean transactionHoldsLease;
@@ -38,10 +38,10 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
   private boolean changesAtCommit;
 
   protected ClaimableEntry(
-      dev.paddock.Cache<?, ?> engine, Object keyId, boolean hasMaxWait, SharingScope sharingScope) {
+      dev.paddock.Cache<?, ?> engine, Object keyId, boolean failsAfterMaxWait, SharingScope sharingScope) {
     this.engine = engine;
     this.keyId = keyId;
-    this.hasMaxWait = hasMaxWait;
+    this.failsAfterMaxWait = failsAfterMaxWait;
     this.sharingScope = sharingScope;
   }
 
@@ -150,7 +150,7 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
   }
 
   @Override
-  public final boolean hasMaxWait() {
-    return hasMaxWait;
+  public final boolean failsAfterMaxWait() {
+    return failsAfterMaxWait;
   }
 }

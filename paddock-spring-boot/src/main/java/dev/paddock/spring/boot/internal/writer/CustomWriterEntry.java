@@ -43,7 +43,7 @@ public final class CustomWriterEntry extends ClaimableEntry
     super(
         miss.writerKey().cache().engine(),
         miss.writerKey().id(),
-        miss.writerKey().cache().options().hasMaxWait(),
+        miss.writerKey().cache().options().failsAfterMaxWait(),
         SharingScope.FLEET);
     this.writerKey = miss.writerKey();
     this.unreadableBytes = miss.value();
