@@ -58,7 +58,8 @@ public final class StoreCacheAside<V> implements Deleter {
   /** Wraps a cache that {@link Engine#openAdoptedCache} has built. */
   public static <V> CacheAside<String, V> of(
       Cache<?, ?> cache, Codec<V> codec, boolean failsAfterMaxWait) {
-    StoreCacheAside<V> aside = new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, failsAfterMaxWait);
+    StoreCacheAside<V> aside =
+        new StoreCacheAside<>((CacheEngine<?, ?>) cache, codec, failsAfterMaxWait);
     return new DefaultCacheAside<>(aside::key);
   }
 

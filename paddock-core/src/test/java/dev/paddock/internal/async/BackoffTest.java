@@ -2,7 +2,6 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-
 package dev.paddock.internal.async;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1013,7 +1013,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted cache).
+     * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted
+     * cache).
      */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;

@@ -2,7 +2,6 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-
 package dev.paddock.spring.boot.internal.engine;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;

@@ -38,7 +38,10 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
   private boolean changesAtCommit;
 
   protected ClaimableEntry(
-      dev.paddock.Cache<?, ?> engine, Object keyId, boolean failsAfterMaxWait, SharingScope sharingScope) {
+      dev.paddock.Cache<?, ?> engine,
+      Object keyId,
+      boolean failsAfterMaxWait,
+      SharingScope sharingScope) {
     this.engine = engine;
     this.keyId = keyId;
     this.failsAfterMaxWait = failsAfterMaxWait;
