@@ -16,6 +16,7 @@ other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
 # Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
+late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application
 late_modules+=,tests/paddock-tutorial,examples/trending-posts
 full_only_module=tools/paddock-benchmarks
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
@@ -200,7 +201,8 @@ run_named() {
 }
 
 run_quick() {
-  local options=("${unchecked[@]}")
+  # Only the slower tiers run the command's jar.
+  local options=("${unchecked[@]}" -Dshade.skip -Dassembly.skipAssembly)
   record_tier ci
   record_tier full
   if [ -z "$module" ]; then

@@ -181,7 +181,7 @@ final class TestCommandTest {
         .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
     String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
     assertThat(leftOut.replace("!", "").split(",", -1))
-        .hasSize(6)
+        .hasSize(8)
         .filteredOn(module -> !module.equals("tools/paddock-benchmarks"))
         .allSatisfy(
             module ->

@@ -1,0 +1,286 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.incidents;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockAutoConfiguration;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.data.redis.cache.BatchStrategies;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/**
+ * A Spring application whose server has a fault for four seconds. It runs in real time, because the
+ * timeouts and reconnects of real clients are part of what it counts.
+ *
+ * <p>All operations start together, and each uses its own name in its keys. If a slow machine
+ * stretches the incident, the counts are scaled back to its nominal length.
+ */
+final class RealIncident {
+  enum Setup {
+    /** Spring's defaults: Lettuce, and clears that use KEYS. */
+    LETTUCE,
+    /** Jedis, and clears that are set to use SCAN. */
+    JEDIS,
+    /** Spring's defaults, with writes in transactions that have an outbox. */
+    OUTBOX,
+    ETCD,
+    ZOOKEEPER
+  }
+
+  private static final Duration FAULT_TIME = Duration.ofSeconds(4);
+
+  /** Longer than any pause between two attempts of an operation that has begun to fail. */
+  private static final Duration QUIET_TIME = Duration.ofSeconds(3);
+
+  private static final Duration NOMINAL_TIME = Duration.ofSeconds(12);
+  private static final String CONNECTIONS = "connections";
+  private static final String KEYS = "KEYS";
+  private static final String SCANS = "SCAN";
+
+  private final AnnotationConfigApplicationContext context =
+      new AnnotationConfigApplicationContext();
+  private final Setup setup;
+  private final List<String> rows;
+  private final List<String> operations;
+  private final Server server;
+  private final CountingProxy proxy;
+
+  private RealIncident(Setup setup, List<String> rows, Server server, CountingProxy proxy) {
+    this.setup = setup;
+    this.rows = rows;
+    this.operations =
+        rows.stream().filter(row -> !List.of(CONNECTIONS, KEYS, SCANS).contains(row)).toList();
+    this.server = server;
+    this.proxy = proxy;
+  }
+
+  static Map<String, Traffic> run(Setup setup, Fault fault, List<String> rows) throws Exception {
+    Server server =
+        switch (setup) {
+          case ETCD -> new Server.Etcd();
+          case ZOOKEEPER -> new Server.ZooKeeper();
+          default -> new Server.Redis(RedisServerProcess.start());
+        };
+    try (CountingProxy proxy = new CountingProxy(server.protocol(), server.port())) {
+      RealIncident incident = new RealIncident(setup, rows, server, proxy);
+      try (var context = incident.context) {
+        incident.configure();
+        context.refresh();
+        return incident.measure(fault);
+      }
+    } finally {
+      server.stop();
+    }
+  }
+
+  private void configure() throws Exception {
+    Map<String, Object> properties = new HashMap<>();
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", properties));
+    context.register(Shop.class);
+    List<Class<?>> configurations =
+        new ArrayList<>(
+            List.of(
+                AopAutoConfiguration.class,
+                CacheAutoConfiguration.class,
+                PaddockAutoConfiguration.class));
+    if (server instanceof Server.Redis redis) {
+      redis
+          .process()
+          .console()
+          .command("ACL", "SETUSER", "shop", "on", ">secret", "allkeys", "allchannels", "+@all");
+      configurations.add(DataRedisAutoConfiguration.class);
+      properties.put("spring.data.redis.url", "redis://shop:secret@127.0.0.1:" + proxy.port());
+      properties.put("spring.cache.type", "redis");
+      // Lettuce's default of a minute would outlast every fault.
+      properties.put("spring.data.redis.timeout", "1s");
+    } else {
+      properties.put("spring.cache.type", "none");
+      String scheme = setup == Setup.ETCD ? "etcd" : "zookeeper";
+      properties.put("paddock.leases.uri", scheme + "://127.0.0.1:" + proxy.port());
+    }
+    if (setup == Setup.JEDIS) {
+      properties.put("spring.data.redis.client-type", "jedis");
+      context.registerBean(CacheManager.class, this::scanningManager);
+    } else if (setup == Setup.OUTBOX) {
+      properties.put("paddock.outbox.enabled", "true");
+      // While it retains a row, the relay keeps checking that row's server for a restart.
+      properties.put("paddock.outbox.retention", "1s");
+      DataSource database =
+          new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+      Outbox.createTable(database);
+      context.registerBean(DataSource.class, () -> database);
+      context.registerBean(
+          DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(database));
+    }
+    context.register(
+        AutoConfigurations.getClasses(
+            AutoConfigurations.of(configurations.toArray(Class<?>[]::new))));
+  }
+
+  private CacheManager scanningManager() {
+    RedisConnectionFactory factory = context.getBean(RedisConnectionFactory.class);
+    return RedisCacheManager.builder(
+            RedisCacheWriter.nonLockingRedisCacheWriter(factory, BatchStrategies.scan(1_000)))
+        .build();
+  }
+
+  private Map<String, Traffic> measure(Fault fault) throws Exception {
+    for (String operation : operations) {
+      eventually(
+          "the warm-up succeeds",
+          () -> {
+            call(operation, "warm");
+            return true;
+          });
+    }
+    if (server instanceof Server.Redis redis) {
+      operations.forEach(
+          each -> redis.process().console().command("SET", nameOf(each) + "::1", "old"));
+    }
+
+    server.set(fault, true);
+    proxy.inject(fault);
+    long start = System.nanoTime();
+    List<CompletableFuture<?>> calls =
+        operations.stream().<CompletableFuture<?>>map(this::start).toList();
+    eventually("the fault has lasted", () -> stretch(start, FAULT_TIME) > 1);
+    Map<String, Long> during = count(stretch(start, FAULT_TIME));
+
+    server.set(fault, false);
+    proxy.heal();
+    eventually("the calls return", () -> calls.stream().allMatch(CompletableFuture::isDone));
+    if (server instanceof Server.Redis redis) {
+      eventually(
+          "the eviction and the clear are replayed",
+          () ->
+              Stream.of("eviction", "clear")
+                  .map(each -> nameOf(each) + "::1")
+                  .allMatch(key -> redis.process().console().command("EXISTS", key).equals(0L)));
+    }
+    awaitQuiet();
+    Map<String, Traffic> traffic = new HashMap<>();
+    count(stretch(start, NOMINAL_TIME))
+        .forEach((row, total) -> traffic.put(row, new Traffic(during.get(row), total)));
+    return traffic;
+  }
+
+  private static String nameOf(String operation) {
+    return "counted-" + operation;
+  }
+
+  private CompletableFuture<?> start(String operation) {
+    return CompletableFuture.runAsync(
+        () -> call(operation, nameOf(operation)), task -> new Thread(task).start());
+  }
+
+  private void call(String operation, String name) {
+    if (setup == Setup.OUTBOX) {
+      new TransactionTemplate(context.getBean(DataSourceTransactionManager.class))
+          .executeWithoutResult(transaction -> send(operation, name));
+    } else {
+      send(operation, name);
+    }
+  }
+
+  private void send(String operation, String name) {
+    switch (operation) {
+      case "miss" -> context.getBean(Shop.class).find(name);
+      case "put" -> cache(name).put("1", "new");
+      case "eviction" -> cache(name).evict("1");
+      case "clear" -> cache(name).clear();
+      case "pattern" ->
+          context
+              .getBean(CacheAsideFactory.class)
+              .create(name + "-aside", context.getBean(StringRedisTemplate.class))
+              .deleteMatching(name + "::*");
+      case "lock" -> context.getBean(Shop.class).lock(name);
+      default -> throw new IllegalArgumentException(operation);
+    }
+  }
+
+  private Cache cache(String name) {
+    return context.getBean(CacheManager.class).getCache(name);
+  }
+
+  private Map<String, Long> count(double stretch) {
+    Map<String, Long> counts = new HashMap<>();
+    for (String row : rows) {
+      // Never scale KEYS, because its budget does not depend on time.
+      counts.put(row, row.equals(KEYS) ? count(row) : (long) Math.ceil(count(row) / stretch));
+    }
+    return counts;
+  }
+
+  private long count(String row) {
+    return switch (row) {
+      case CONNECTIONS -> proxy.connections();
+      case KEYS, SCANS ->
+          proxy.commands(each -> Protocol.isRedis(row, each) && each.contains(nameOf("")));
+      // The calls of etcd carry no name in their headers, but only one operation runs there.
+      default ->
+          proxy.commands(each -> server.protocol() == Protocol.GRPC || each.contains(nameOf(row)));
+    };
+  }
+
+  private void awaitQuiet() {
+    AtomicLong last = new AtomicLong(-1);
+    AtomicLong changedNanos = new AtomicLong();
+    eventually(
+        "the traffic ends",
+        () -> {
+          long sum = rows.stream().mapToLong(this::count).sum();
+          if (last.getAndSet(sum) != sum) {
+            changedNanos.set(System.nanoTime());
+          }
+          return stretch(changedNanos.get(), QUIET_TIME) > 1;
+        });
+  }
+
+  /** Returns how many times {@code nominal} has passed since {@code startNanos}, but at least 1. */
+  private static double stretch(long startNanos, Duration nominal) {
+    return Math.max(1, (System.nanoTime() - startNanos) / (double) nominal.toNanos());
+  }
+
+  static void eventually(String what, Callable<Boolean> condition) {
+    await(what)
+        .pollInSameThread()
+        .dontCatchUncaughtExceptions()
+        .ignoreExceptions()
+        .pollInterval(Duration.ofMillis(50))
+        .atMost(Duration.ofMinutes(2))
+        .until(condition);
+  }
+}

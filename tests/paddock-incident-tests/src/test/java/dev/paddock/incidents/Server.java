@@ -1,0 +1,209 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.incidents;
+
+import dev.paddock.testkit.RedisServerProcess;
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryForever;
+import org.apache.curator.test.InstanceSpec;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
+import org.springframework.util.FileSystemUtils;
+
+/** A real server, with the faults in which it answers and refuses. */
+interface Server {
+  int port();
+
+  Protocol protocol();
+
+  /** Starts or ends a fault. Ignores the network's faults, which belong to the proxy. */
+  void set(Fault fault, boolean on) throws Exception;
+
+  void stop() throws Exception;
+
+  record Redis(RedisServerProcess process) implements Server {
+    @Override
+    public int port() {
+      return process.port();
+    }
+
+    @Override
+    public Protocol protocol() {
+      return Protocol.REDIS;
+    }
+
+    @Override
+    public void set(Fault fault, boolean on) {
+      String command =
+          switch (fault) {
+            case READ_ONLY -> "CONFIG SET min-replicas-to-write " + (on ? 1 : 0);
+            case FULL -> "CONFIG SET maxmemory " + (on ? 1 : 0);
+            case DENIED -> "ACL SETUSER shop " + (on ? "resetkeys" : "allkeys");
+            case PASSWORD -> "ACL SETUSER shop resetpass >" + (on ? "rotated" : "secret");
+            default -> "PING";
+          };
+      process.console().command((Object[]) command.split(" ", -1));
+    }
+
+    @Override
+    public void stop() {
+      process.close();
+    }
+  }
+
+  final class Etcd implements Server {
+    private static final String PROGRAM = System.getenv().getOrDefault("PADDOCK_ETCD", "etcd");
+
+    private final HttpClient http =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final Path folder = Files.createTempDirectory("paddock-etcd-");
+    private Process process;
+    private int port;
+
+    Etcd() throws IOException {
+      RealIncident.eventually(
+          "etcd starts",
+          () -> {
+            // etcd exits if another process has taken its port in the meantime.
+            if (process == null || !process.isAlive()) {
+              launch();
+            }
+            return post("kv/range", "{'key':'AA=='}", "").contains("revision");
+          });
+    }
+
+    static boolean isInstalled() {
+      return System.getenv("PADDOCK_ETCD") != null
+          || Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
+              .anyMatch(each -> Files.isExecutable(Path.of(each, PROGRAM)));
+    }
+
+    private void launch() throws IOException {
+      port = freePort();
+      String clients = "http://127.0.0.1:" + port;
+      String peers = "http://127.0.0.1:" + freePort();
+      process =
+          new ProcessBuilder(
+                  PROGRAM,
+                  "--data-dir=" + folder.resolve("data-" + port),
+                  "--listen-client-urls=" + clients,
+                  "--advertise-client-urls=" + clients,
+                  "--listen-peer-urls=" + peers,
+                  "--initial-advertise-peer-urls=" + peers,
+                  "--initial-cluster=default=" + peers)
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start();
+    }
+
+    private static int freePort() throws IOException {
+      try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        return socket.getLocalPort();
+      }
+    }
+
+    private String post(String path, String json, String token) throws Exception {
+      HttpRequest.Builder request =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v3/" + path))
+              .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
+      if (!token.isEmpty()) {
+        request.header("Authorization", token);
+      }
+      HttpResponse<String> reply = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      if (reply.statusCode() != 200) {
+        throw new IOException(path + " failed: " + reply.body());
+      }
+      return reply.body();
+    }
+
+    @Override
+    public int port() {
+      return port;
+    }
+
+    @Override
+    public Protocol protocol() {
+      return Protocol.GRPC;
+    }
+
+    @Override
+    public void set(Fault fault, boolean on) throws Exception {
+      String root = "{'name':'root','password':'root'}";
+      if (fault == Fault.FULL) {
+        String action = on ? "ACTIVATE" : "DEACTIVATE";
+        post("maintenance/alarm", "{'action':'" + action + "','alarm':'NOSPACE'}", "");
+      } else if (fault == Fault.PASSWORD && on) {
+        post("auth/user/add", root, "");
+        post("auth/role/add", "{'name':'root'}", "");
+        post("auth/user/grant", "{'user':'root','role':'root'}", "");
+        post("auth/enable", "{}", "");
+      } else if (fault == Fault.PASSWORD) {
+        String token =
+            post("auth/authenticate", root, "").replaceAll("(?s).*token\":\"([^\"]+).*", "$1");
+        post("auth/disable", "{}", token);
+      }
+    }
+
+    @Override
+    public void stop() throws Exception {
+      process.destroyForcibly().waitFor();
+      FileSystemUtils.deleteRecursively(folder);
+    }
+  }
+
+  final class ZooKeeper implements Server {
+    private final TestingServer server =
+        new TestingServer(
+            new InstanceSpec(null, -1, -1, -1, true, 1, 2_000, -1, null, "127.0.0.1"), true);
+
+    ZooKeeper() throws Exception {}
+
+    @Override
+    public int port() {
+      return server.getPort();
+    }
+
+    @Override
+    public Protocol protocol() {
+      return Protocol.ZOOKEEPER;
+    }
+
+    @Override
+    public void set(Fault fault, boolean on) throws Exception {
+      if (fault == Fault.DENIED) {
+        int permissions = on ? ZooDefs.Perms.READ | ZooDefs.Perms.ADMIN : ZooDefs.Perms.ALL;
+        try (CuratorFramework admin =
+            CuratorFrameworkFactory.newClient(server.getConnectString(), new RetryForever(100))) {
+          admin.start();
+          admin
+              .setACL()
+              .withACL(new ArrayList<>(List.of(new ACL(permissions, new Id("world", "anyone")))))
+              .forPath("/paddock/leases");
+        }
+      }
+    }
+
+    @Override
+    public void stop() throws IOException {
+      server.close();
+    }
+  }
+}

@@ -1,0 +1,21 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.incidents;
+
+import dev.paddock.spring.boot.Leased;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+
+/** The annotated part of the application. */
+@EnableCaching
+class Shop {
+  @Leased(value = "order", key = "#p0", whenHeld = Leased.WhenHeld.FAIL)
+  public void lock(String name) {}
+
+  @Cacheable(cacheNames = "books", key = "#p0")
+  public String find(String name) {
+    return "new";
+  }
+}

@@ -1,0 +1,4 @@
+<configuration>
+  <!-- The faults are deliberate, and would fill the log with warnings. -->
+  <root level="OFF"/>
+</configuration>
