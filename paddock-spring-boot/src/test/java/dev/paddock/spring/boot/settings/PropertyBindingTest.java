@@ -50,6 +50,28 @@ final class PropertyBindingTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {"defaults", "caches", "caches.posts", "leases", "outbox", "load-limits.database"})
+  void yamlSectionWithoutSettings_isIgnored(String section) {
+    PaddockProperties bound =
+        bind(file(Map.of("paddock." + section, "", "paddock.max-queued-loads", "7")));
+
+    assertThat(bound.getMaxQueuedLoads()).isEqualTo(7);
+    assertThat(bound.getCaches()).isEmpty();
+    assertThat(bound.getLoadLimits()).isEmpty();
+  }
+
+  @Test
+  void yamlSectionWithoutSettings_keepsThoseOfAnotherSource() {
+    PaddockProperties bound =
+        bind(
+            file(Map.of("paddock.caches.posts", "")),
+            new MapPropertySource("other", Map.of("paddock.caches.posts.jitter", "0.2")));
+
+    assertThat(bound.getCaches().get("posts").getJitter()).isEqualTo(0.2);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", " ", "${UNSET_VARIABLE:}"})
   void everyProperty_blank_hasItsDefault(String blank) {
     Map<String, Object> values = new HashMap<>();

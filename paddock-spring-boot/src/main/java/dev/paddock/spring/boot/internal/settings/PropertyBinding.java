@@ -39,6 +39,7 @@ import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.Environment;
@@ -167,7 +168,31 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.UNIFORM));
         variablesQueriedBySpring.add(toEnvironmentVariableName(name, Form.ORIGINAL));
       }
+      if (properties != null && context.getDepth() > 0 && isBlankSection(name, target, context)) {
+        suppressUnboundError(name, target, context);
+        return null;
+      }
       return super.onStart(name, target, context);
+    }
+
+    /** Recognizes a YAML section whose last setting was removed, which becomes a blank value. */
+    private static boolean isBlankSection(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
+      Class<?> type = target.getType().toClass();
+      if (type != Map.class
+          && (type.isEnum()
+              || !type.getPackageName().equals(PaddockProperties.class.getPackageName()))) {
+        return false;
+      }
+      boolean blank = false;
+      for (ConfigurationPropertySource source : context.getSources()) {
+        if (source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
+          return false;
+        }
+        ConfigurationProperty property = source.getConfigurationProperty(name);
+        blank |= property != null && property.getValue().toString().isBlank();
+      }
+      return blank;
     }
 
     private static String toEnvironmentVariableName(ConfigurationPropertyName name, Form form) {
