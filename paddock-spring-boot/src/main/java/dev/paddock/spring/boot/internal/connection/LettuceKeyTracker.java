@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStringCommands.SetOption;
@@ -119,6 +120,9 @@ final class LettuceKeyTracker implements KeyTracker {
             shared
                 .stringCommands()
                 .set(key.bytes(), new byte[0], ECHO_EXPIRATION, SetOption.upsert());
+          } catch (DataAccessException e) {
+            throw new IllegalStateException(
+                "could not write pdk:near:* (" + e.getMostSpecificCause().getMessage() + ")");
           }
         });
   }

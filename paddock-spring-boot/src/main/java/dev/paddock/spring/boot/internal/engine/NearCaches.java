@@ -164,8 +164,7 @@ public final class NearCaches {
       failing = true;
       log.warn(
           "Near caches are paused, and all reads go to Redis: "
-              + Logs.escape(NestedExceptionUtils.getMostSpecificCause(failure).getMessage())
-              + ". They need CLIENT TRACKING, and permission to write pdk:near:*.");
+              + Logs.escape(NestedExceptionUtils.getMostSpecificCause(failure).getMessage()));
     }
     return environment.nanoTime() + backoff.nextJitteredNanos(environment.randomLong());
   }

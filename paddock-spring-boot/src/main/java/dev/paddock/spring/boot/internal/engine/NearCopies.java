@@ -69,6 +69,7 @@ public final class NearCopies {
   private final AtomicLong freeBytes;
   private final Map<KeyRange, Entry> entries = new ConcurrentHashMap<>();
   private final AtomicBoolean warnedOfSuspension = new AtomicBoolean();
+  private final AtomicBoolean warnedOfFullHeap = new AtomicBoolean();
   private volatile long suspendedUntilNanos;
 
   NearCopies(
@@ -115,6 +116,10 @@ public final class NearCopies {
       watch(key);
     } else if (value.length <= freeBytes.get()) {
       replace(key, found, new Entry(found.session, found.expiresAtNanos, true, value.clone()));
+    } else if (!warnedOfFullHeap.getAndSet(true)) {
+      warn(
+          "has no room for a value, because all near caches together may use only 5% of the heap."
+              + " Reads of such values go to Redis.");
     }
   }
 
@@ -204,13 +209,14 @@ public final class NearCopies {
       drop(KeyRange.ALL);
     }
     if (!warnedOfSuspension.getAndSet(true)) {
-      Logs.of(NearCaches.class)
-          .warn(
-              "The near cache of \""
-                  + Logs.escape(cacheName)
-                  + "\" pauses for a minute whenever a cache-aside writes its keys in a pipeline, in"
-                  + " MULTI or through a custom template, because Paddock cannot see such a write"
-                  + " end.");
+      warn(
+          "pauses for a minute whenever a cache-aside writes its keys in a pipeline, in MULTI or"
+              + " through a custom template, because Paddock cannot see such a write end.");
     }
+  }
+
+  private void warn(String problem) {
+    Logs.of(NearCaches.class)
+        .warn("The near cache of \"" + Logs.escape(cacheName) + "\" " + problem);
   }
 }

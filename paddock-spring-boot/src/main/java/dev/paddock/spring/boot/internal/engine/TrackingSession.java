@@ -73,7 +73,10 @@ final class TrackingSession {
     long startNanos = environment.nanoTime();
     Environment.Timer timeout =
         environment.schedule(
-            () -> end("Redis reported no change within 5 seconds, and may not support RESP3"),
+            () ->
+                end(
+                    "Redis did not report a test write within 5 seconds."
+                        + " It may be stalled or failing over, or lack RESP3"),
             ECHO_TIMEOUT_NANOS);
     return failAtEnd(watch(echoKey).copy())
         .thenCompose(

@@ -25,8 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** The near cache's timing and limits, in virtual time against a model of client tracking. */
+@ExtendWith(OutputCaptureExtension.class)
 final class NearCachesTest {
   private static final long BUDGET_BYTES = 10_000;
   private static final KeyRange KEY = key("a");
@@ -279,13 +283,14 @@ final class NearCachesTest {
   }
 
   @Test
-  void valueExceedingTheHeapBudget_isNotCachedLocally_andCloseFreesTheBudget() {
+  void valueExceedingTheHeapBudget_isNotCachedLocally_andCloseFreesTheBudget(CapturedOutput log) {
     KeyRange large = key("b");
     set(KEY, "x".repeat(6_000));
     set(large, "x".repeat(6_000));
     keepReading(ofMillis(50), KEY, large);
     assertThat(isCopied(KEY)).isTrue();
     assertThat(isCopied(large)).isFalse();
+    assertThat(log).containsOnlyOnce("only 5% of the heap");
 
     caches.close();
     keepReading(ofSeconds(1), KEY);
