@@ -201,6 +201,24 @@ final class NearCacheSetupIT {
     }
   }
 
+  @Test
+  void earlyRefresh_replacesTheCopyWithoutAReport() throws IOException {
+    try (ReportProxy proxy = new ReportProxy(redis.port());
+        Instance app =
+            start(
+                proxy.port(),
+                context -> {},
+                "paddock.caches.books.time-to-live=4s",
+                "paddock.caches.books.early-refresh-at=0.5")) {
+      proxy.losesReports = true;
+      NearHits.await(redis, () -> app.library.sync("1", () -> "old"));
+
+      eventually(() -> app.library.sync("1", () -> "new").equals("new"));
+
+      assertThat(app.library.sync("1", () -> "new")).isEqualTo("new");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "spring.data.redis.client-type=jedis, a near cache needs Lettuce",
