@@ -82,7 +82,7 @@ final class DoctorTrialIT {
     String restricted =
         user(
             SERVER,
-            features + ",tools",
+            features + ",leases,tools",
             acl -> acl.replaceAll(" (~pdk:near:\\*|\\+client\\|tracking)", ""));
     assertThat(doctor(restricted).out()).contains("All is well.");
     assertThat(doctor(restricted, "--for=" + features).out())
