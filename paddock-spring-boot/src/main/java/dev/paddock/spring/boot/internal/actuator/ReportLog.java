@@ -33,7 +33,6 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
           "protection",
           "calls",
           "hitRatio",
-          "nearHits",
           "loads",
           "loadsAvoided",
           "loadsAvoidable",
@@ -44,7 +43,8 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
           "confirmingLoads",
           "peakLoads",
           "meanLoadTime",
-          "time-to-live");
+          "time-to-live",
+          "nearHits");
 
   private final Supplier<Map<String, CacheReport>> reports;
   private final @Nullable Duration interval;
