@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 final class UsualCaseTest {
   private static final int STATES = 6_000;
-  private static final String USUAL = "if votes_for == fingerprint and";
+  private static final String USUAL = "if voting_group == fingerprint and";
   private static final String RUN = "0123456789abcdef0123456789abcdef01234567";
   private static final String OWNER = "a".repeat(32);
   private static final String GROUP = "f".repeat(32);
