@@ -14,7 +14,6 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.data.redis.cache.RedisCacheWriter;
-import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -25,6 +24,8 @@ public final class SpringFeatures {
   public static final String RECENT_LETTUCE_CLASS =
       "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
   public static final String LETTUCE_TLS_MODE_CLASS = "io.lettuce.core.SslVerifyMode";
+  private static final String LETTUCE_SETTINGS_CLASS =
+      "org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration";
 
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
   public static final boolean CACHES_ASYNC_RESULTS = declaresMethod(Cache.class, "retrieve");
@@ -48,7 +49,10 @@ public final class SpringFeatures {
   /** Whether a Lettuce factory reveals all settings of its connections (Spring Boot 3.4+). */
   public static final boolean EXPOSES_LETTUCE_SETTINGS =
       isClassPresent(LETTUCE_TLS_MODE_CLASS)
-          && declaresMethod(LettuceClientConfiguration.class, "getVerifyMode");
+          && declaresMethod(
+              ClassUtils.resolveClassName(
+                  LETTUCE_SETTINGS_CLASS, SpringFeatures.class.getClassLoader()),
+              "getVerifyMode");
 
   /** Whether Paddock can open its own connections with the settings of a Lettuce factory. */
   public static final boolean SUPPORTS_OWN_LETTUCE_CONNECTIONS =
