@@ -67,8 +67,9 @@ final class RuntimeHintsTest {
                 .withMemberCategory(MemberCategory.INVOKE_PUBLIC_METHODS));
   }
 
+  @SuppressWarnings({"deprecation", "removal"}) // Only onMethod exists in both Spring 6 and 7.
   private static Predicate<RuntimeHints> invocationOf(Class<?> type, String method) {
-    return RuntimeHintsPredicates.reflection().onMethodInvocation(type, method);
+    return RuntimeHintsPredicates.reflection().onMethod(type, method).invoke();
   }
 
   @Test
