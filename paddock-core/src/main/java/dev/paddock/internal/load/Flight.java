@@ -371,9 +371,16 @@ public final class Flight<K, V> {
     }
   }
 
+  /**
+   * Keeps a flight without callers in the table for a while, so that hits start no new refresh. A
+   * flight that is no refresh ends instead.
+   */
   void backOff(long millis) {
     if (backgroundLoad != null) {
       backgroundLoad.withdrawFromBatch();
+    } else if (lastReadMissed() || !cache.config().refreshOnCaller()) {
+      finish();
+      return;
     }
     releaseAdmission();
     state = FlightState.BACKING_OFF;

@@ -58,6 +58,9 @@ final class LeaseRequests<K, V> {
   private int releasesSeen;
   private boolean contentionReported;
 
+  /** Whether the last request may have overtaken a release that reports this process's outcome. */
+  private boolean sentWhileReporting;
+
   /** The {@link UnstoredOutcome} counter from the last reply, or -1 if it is not being tracked. */
   private long lastUnstoredCounter = -1;
 
@@ -98,6 +101,7 @@ final class LeaseRequests<K, V> {
     }
     String owner = ownerId == null ? engine.newOwnerId() : ownerId;
     ownerId = owner;
+    sentWhileReporting = table.fillWriter.isReportingOutcome(key);
     leaseMillis = table.leaseSizing.leaseMillis();
     sentNanos = engine.env().nanoTime();
     AcquireRequest request =
@@ -193,7 +197,8 @@ final class LeaseRequests<K, V> {
     // If this process is still adding the outcome of its own load to the counter, postpone the
     // first reading. That outcome is already recorded locally. If it reached the counter after the
     // first reading, it would be counted twice.
-    boolean reporting = before < 0 && table.fillWriter.isReportingOutcome(key);
+    boolean reporting =
+        before < 0 && (sentWhileReporting || table.fillWriter.isReportingOutcome(key));
     lastUnstoredCounter = isHeldByAnother(reply) && !reporting ? reply.tally() : -1;
     // Clamp at 0, because older Paddock versions reset the counter when they take the lease.
     long grown =

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class StaleTest {
   private final Fleet fleet = new Fleet();
@@ -60,10 +62,11 @@ final class StaleTest {
     assertThat(fleet.commands()).isEqualTo(3);
   }
 
-  @Test
-  void staleHits_whileAnotherProcessRefreshes_doNotAskForTheLeaseEachTime() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void staleHits_whileAnotherProcessRefreshes_doNotAskForTheLeaseEachTime(boolean onCaller) {
     Node a = fleet.node("a", StaleTest::stale);
-    Node b = fleet.node("b", StaleTest::stale);
+    Node b = fleet.node("b", builder -> stale(builder).refreshOnCaller(onCaller));
     a.put("k", "old");
     fleet.advance(Duration.ofSeconds(11));
     fleet.source.takes = Duration.ofMillis(900);

@@ -54,6 +54,38 @@ final class WaitingRuleTest extends ClaimLoopFixture {
     assertThat(herd.subList(1, 40)).extracting(call -> call.answer).containsOnly("value");
   }
 
+  @Test
+  void oneFailure_whoseReleaseIsOvertakenByTheRetry_countsOnce() {
+    start(1);
+    source = load -> load == 1 ? new IllegalStateException() : "value";
+    List<Request> herd = herd(10);
+    // The retry's lease request runs before the release, but is answered after it.
+    fleet.redis.setInterceptor(
+        request ->
+            request.runs("-- GET_OR_ACQUIRE:")
+                ? RequestFate.DELIVERED.delayed(Duration.ZERO, ofMillis(20))
+                : RequestFate.DELIVERED.delayed(ofMillis(5), Duration.ZERO));
+
+    fleet.advance(ofSeconds(5));
+
+    assertThat(loads).isEqualTo(2);
+    assertThat(herd.subList(1, 10)).extracting(call -> call.answer).containsOnly("value");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitersThatLeaveToRunTheirOwnLoads_leaveNoFlightBehind(boolean failures) {
+    limit = builder -> builder.leaseTime(ofSeconds(30));
+    start(8);
+    source = load -> failures ? new IllegalStateException() : null;
+
+    List<Request> herd = herd(8);
+    fleet.advance(ofSeconds(1));
+
+    assertOwnOutcomes(herd, LOAD.multipliedBy(3));
+    assertThat(nodes).extracting(each -> each.node.paddock.state().flights()).containsOnly(0);
+  }
+
   @ParameterizedTest
   @CsvSource({"1, false", "8, false", "1, true"})
   void twoFailedLoads_makeEveryWaiterRunItsOwnLoad_andASuccessfulResultIsCached(

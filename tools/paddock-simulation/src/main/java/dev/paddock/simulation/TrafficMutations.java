@@ -65,6 +65,12 @@ final class TrafficMutations {
             "call.claimant().hasDeferredPuts()",
             "false"),
         of(
+            "idle-flight-stays",
+            "a flight whose callers have left stays until the lease expires",
+            ENGINE + "load/Flight.java",
+            "lastReadMissed() || !cache.config().refreshOnCaller()",
+            "false"),
+        of(
             "no-bypass",
             "new callers wait although the key's loads are vetoed",
             RECENT_UNSTORED_FILE,

@@ -44,6 +44,10 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class TrafficWorld extends FleetWorld {
   static final Duration MAX_WAIT = Duration.ofSeconds(30);
+
+  /** How long the last release or poll may take after every call has been answered. */
+  private static final Duration SETTLING_TIME = Duration.ofMillis(500);
+
   private static final Set<String> REMOVAL_SCRIPTS = Set.of("APP_DEL", "ADOPTED_REVOKE");
 
   final TrafficShape shape;
@@ -436,10 +440,20 @@ final class TrafficWorld extends FleetWorld {
   @Override
   void onDataLost(int server, boolean rolledBack) {}
 
+  private void checkNoFlightIsLeft() {
+    for (Pod pod : pods) {
+      if (history.isFaultFree(scheduler.now()) && pod.paddock().state().flights() > 0) {
+        reportViolation(Invariant.I12, pod.name + " has a flight that no call needs");
+      }
+    }
+  }
+
   /** Waits for recovery, sends a last herd to the hot key, and checks the whole history. */
   @Override
   void checkRecovery(long healedNanos) {
-    pause(Duration.ofMinutes(3));
+    pause(SETTLING_TIME);
+    checkNoFlightIsLeft();
+    pause(Duration.ofMinutes(3).minus(SETTLING_TIME));
     plannedCalls = List.copyOf(history.calls);
     if (isControl) {
       return;
