@@ -79,8 +79,12 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Ends the load of an interrupted or cancelled caller, so that a waiter takes over. */
   CompletableFuture<?> giveUp();
 
-  /** Completes once no other caller in this process waits for this load. */
-  CompletableFuture<?> whenNoWaiters();
+  /**
+   * Completes once a caller that has left may stop this load: when no other caller in this process
+   * waits for it. Under a load limit, the load is needed until {@code maxLoadTime}, because
+   * stopping it would free its permit while the source may still be working.
+   */
+  CompletableFuture<?> whenUnneeded();
 
   /**
    * Releases the lease while the load continues, so that no other caller waits for it. The value of

@@ -247,6 +247,11 @@ public final class ActiveLoad {
     return requireNonNull(grant);
   }
 
+  /** Completes once a caller that has left may stop this load; see {@link Grant#whenUnneeded}. */
+  public CompletableFuture<?> whenUnneeded() {
+    return grant == null ? completedFuture(true) : grant.whenUnneeded();
+  }
+
   public boolean changedItsKey() {
     return changedItsKey;
   }

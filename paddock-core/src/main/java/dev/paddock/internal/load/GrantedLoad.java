@@ -191,10 +191,10 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
-  public CompletableFuture<?> whenNoWaiters() {
-    CompletableFuture<Boolean> noWaiters = new CompletableFuture<>();
-    attempt.supervisor.completeWhenNoWaiters(attempt, noWaiters);
-    return noWaiters;
+  public CompletableFuture<?> whenUnneeded() {
+    CompletableFuture<Boolean> unneeded = new CompletableFuture<>();
+    attempt.supervisor.completeWhenUnneeded(attempt, unneeded);
+    return unneeded;
   }
 
   @Override

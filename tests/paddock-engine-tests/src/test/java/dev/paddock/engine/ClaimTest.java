@@ -127,11 +127,25 @@ final class ClaimTest {
   }
 
   @Test
-  void whenNoWaiters_completesWhenTheLastWaiterHasLeft() {
+  void whenUnneeded_underALoadLimit_completesOnlyAtMaxLoadTime() {
+    AdoptedNode limited =
+        new AdoptedNode(
+            fleet, "a", cache -> cache.loadLimit("db", 1).maxLoadTime(Duration.ofSeconds(10)));
+    var unneeded = limited.grant("k").whenUnneeded();
+
+    fleet.advance(Duration.ofSeconds(9));
+    assertThat(unneeded).isNotDone();
+
+    fleet.advance(Duration.ofSeconds(2));
+    assertThat(unneeded).isDone();
+  }
+
+  @Test
+  void whenUnneeded_completesWhenTheLastWaiterHasLeft() {
     AdoptedNode a = node("a");
     Grant grant = a.grant("k");
     Claim waiter = a.claim("k");
-    var unawaited = grant.whenNoWaiters();
+    var unawaited = grant.whenUnneeded();
     fleet.advance(SECOND);
     assertThat(unawaited).isNotDone();
 

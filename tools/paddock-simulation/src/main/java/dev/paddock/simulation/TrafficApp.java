@@ -298,7 +298,7 @@ final class TrafficApp {
       boolean goesOn = arrival.fate() == PlannedOutcome.LEAVES && load != null && load.isGranted();
       cancelled
           .thenCompose(
-              gone -> goesOn ? ignoreFailure(requireNonNull(load).grant().whenNoWaiters()) : DONE)
+              gone -> goesOn ? ignoreFailure(requireNonNull(load).grant().whenUnneeded()) : DONE)
           .thenRun(() -> query.cancel(false));
       return query
           .<@Nullable String>handleAsync(

@@ -168,6 +168,27 @@ final class LoadLimitIT {
   }
 
   @Test
+  @Tag("ci")
+  void cancelledMono_runsOnIfItHasAPermit_andOtherwiseLeavesTheQueue() {
+    Instance app = start(Instance.ADOPTED);
+    Mono<String> query = Mono.fromFuture(() -> later(held));
+    var running = app.library.mono("1", () -> query).subscribe();
+    held.awaitRuns(1);
+    var queued = app.library.mono("2", () -> query).subscribe();
+    eventually(() -> loads("queued") == 1);
+
+    running.dispose();
+    queued.dispose();
+    eventually(() -> loads("queued") == 0);
+
+    assertThat(loads("running")).isOne();
+    held.release();
+    app.awaitIdle();
+    assertThat(held.runs()).isOne();
+    assertThat(app.library.find("1", () -> "missed")).isEqualTo("Tides");
+  }
+
+  @Test
   void loadLimit_whileRedisIsDown_isStillEnforcedInTheProcess() {
     Library library = start(Instance.ADOPTED, "spring.data.redis.client-type=jedis").library;
     library.find("warm", () -> "Tides");

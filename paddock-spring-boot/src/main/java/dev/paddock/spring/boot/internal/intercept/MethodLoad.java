@@ -68,9 +68,10 @@ final class MethodLoad {
     this.context = context;
   }
 
-  /** Returns a future that completes when {@link #cancel} has decided to stop the load. */
-  CompletableFuture<Boolean> whenCancelled() {
-    return cancelled;
+  /** Completes when the running method of a cancelled caller should stop. */
+  CompletableFuture<?> whenCancelled() {
+    // Ask again, because the load may have been granted just as its caller cancelled.
+    return cancelled.thenCompose(left -> whenUnneeded());
   }
 
   Executor executor() {
@@ -79,24 +80,21 @@ final class MethodLoad {
         : Coordinator.of(targets.get(0).entry.engine()).executor();
   }
 
-  /**
-   * Handles the caller's cancellation. If the load runs in the caller's transaction, the load stops
-   * now. Any other load continues as long as it has waiters.
-   */
-  @SuppressWarnings("FutureReturnValueIgnored") // The futures from whenNoWaiters never fail.
+  /** Handles the caller's cancellation. Its waits end once its loads are no longer needed. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
   void cancel() {
-    List<CompletableFuture<?>> unawaited = new ArrayList<>();
-    Executor executor = Runnable::run;
-    for (SharedLoad load : sharedLoads) {
-      ActiveLoad own = load.grantedLoad();
-      // A load in the caller's reactive transaction must stop now: cancelling ends the transaction.
-      if (own != null && !caller.toClaimant().holdsDbConnection()) {
-        unawaited.add(own.grant().whenNoWaiters());
-        executor = Coordinator.of(own.engine()).executor();
-      }
+    whenUnneeded().thenRun(() -> cancelled.complete(true));
+  }
+
+  private CompletableFuture<?> whenUnneeded() {
+    // A load in the caller's reactive transaction must stop now: cancelling ends the transaction.
+    if (caller.toClaimant().holdsDbConnection()) {
+      return completedFuture(true);
     }
-    CompletableFuture<?> all = CompletableFuture.allOf(unawaited.toArray(CompletableFuture[]::new));
-    all.thenRunAsync(() -> cancelled.complete(true), all.isDone() ? Runnable::run : executor);
+    CompletableFuture<?> all =
+        CompletableFuture.allOf(
+            sharedLoads.stream().map(SharedLoad::whenUnneeded).toArray(CompletableFuture[]::new));
+    return all.isDone() ? all : all.thenRunAsync(() -> {}, executor());
   }
 
   @Nullable Object getOrLoad(Supplier<@Nullable Object> method) {

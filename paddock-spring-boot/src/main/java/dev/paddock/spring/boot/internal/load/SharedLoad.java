@@ -50,6 +50,12 @@ public final class SharedLoad {
     return load != null && load.isGranted() ? load : null;
   }
 
+  /** See {@link ActiveLoad#whenUnneeded}. A load that has not started is not needed. */
+  public CompletableFuture<?> whenUnneeded() {
+    ActiveLoad load = activeLoad;
+    return load == null ? completedFuture(true) : load.whenUnneeded();
+  }
+
   /** Returns the value. Another caller's failure is thrown as a SharedFailureException. */
   public @Nullable Object getOrLoad(MethodInvoker<@Nullable Object> method) {
     ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
