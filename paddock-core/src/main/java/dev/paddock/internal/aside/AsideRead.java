@@ -201,10 +201,13 @@ final class AsideRead<V, E extends Exception> {
       return;
     }
     Fill outcome = fill.get();
-    if (firstReadMissed && key.earlierRedisFailure() == null && outcome == Fill.UNPROTECTED) {
+    if (!firstReadMissed || key.earlierRedisFailure() != null) {
+      return;
+    }
+    if (outcome == Fill.UNPROTECTED) {
       // The load got no lease, perhaps because of an ACL, so write with the application's client.
       result.writeIfAbsent();
-    } else if (firstReadMissed && key.earlierRedisFailure() == null && outcome == Fill.REFUSED) {
+    } else if (outcome == Fill.REFUSED && !Thread.currentThread().isInterrupted()) {
       key.runIgnoringOutage(key::throwIfWrongType);
     }
   }

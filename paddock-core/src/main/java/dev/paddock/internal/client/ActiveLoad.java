@@ -284,7 +284,7 @@ public final class ActiveLoad {
         () ->
             isCurrent.thenCompose(
                 storable -> storable ? grant().fill(bytes, timeToLive) : discardValue());
-    CompletableFuture<Fill> outcome = recordFill(key.send(fill, sent -> !sends || sent.isDone()));
+    CompletableFuture<Fill> outcome = sendFill(fill, sends);
     if (uncommittedLoad == null) {
       return outcome;
     }
@@ -316,7 +316,28 @@ public final class ActiveLoad {
       boolean overtaken =
           uncommittedLoad != null
               && uncommittedLoad.wasRefilledSinceEviction(requireNonNull(key.signalledValue()));
-      notifyAfterWrite(!overtaken && grant().isStorable() && write.getAsBoolean());
+      boolean written;
+      try {
+        written = !overtaken && grant().isStorable() && write.getAsBoolean();
+      } catch (RuntimeException e) {
+        undoWriteIfInterrupted();
+        throw e;
+      }
+      notifyAfterWrite(written);
+    }
+  }
+
+  /**
+   * Evicts the key if the application's write has failed on an interrupted thread. Lettuce sends
+   * such a write before it throws, so the value may have overwritten an eviction.
+   */
+  public void undoWriteIfInterrupted() {
+    if (Thread.currentThread().isInterrupted()) {
+      try {
+        key.evictionTask().run();
+      } catch (RuntimeException e) {
+        // The eviction is sent and fails like the write, whose exception the caller gets.
+      }
     }
   }
 
@@ -331,10 +352,14 @@ public final class ActiveLoad {
   }
 
   CompletableFuture<Fill> notifyWaiters() {
-    return recordFill(
-        key.send(
-            () -> requireNonNull(key.signalledValue()).notifyWaiters(grant()),
-            CompletableFuture::isDone));
+    return sendFill(() -> requireNonNull(key.signalledValue()).notifyWaiters(grant()), true);
+  }
+
+  /** An interrupted thread leaves its fill to another, because it could not wait for the reply. */
+  private CompletableFuture<Fill> sendFill(
+      Supplier<CompletableFuture<Fill>> fill, boolean mayBlock) {
+    boolean sendsHere = mayBlock && !Thread.currentThread().isInterrupted();
+    return recordFill(key.send(fill, sent -> !sendsHere || sent.isDone()));
   }
 
   /** Discards a value that may be outdated, so it is neither stored nor shared with waiters. */

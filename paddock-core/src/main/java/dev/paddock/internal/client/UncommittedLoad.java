@@ -136,6 +136,8 @@ public final class UncommittedLoad {
    */
   CompletableFuture<Fill> afterFill(CompletableFuture<Fill> filled, byte[] bytes) {
     boolean mayHaveDeleted = grant.isInDoubt() && grant.followsUnseenDelete();
+    // An interrupted fill may be sent twice, and then reports a refusal although it was stored.
+    boolean interrupted = Thread.currentThread().isInterrupted();
     CompletableFuture<Boolean> overtaken =
         filled.thenCompose(
             fill -> {
@@ -149,7 +151,7 @@ public final class UncommittedLoad {
             filled,
             (evicts, fill) -> {
               // Treat a failed write as possibly stored, because it may have reached Redis.
-              onFillEnded(evicts, fill == Fill.FAILED);
+              onFillEnded(evicts, fill == Fill.FAILED || interrupted);
               return fill;
             });
     pendingEviction = acted.thenCompose(fill -> overtaken);

@@ -335,10 +335,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       return cacheGet.get();
     }
     reportMiss(null);
+    SharedLoad shared = new SharedLoad(entry, caller(), enclosingLoad, value -> true, value -> {});
     try {
-      return (T)
-          new SharedLoad(entry, caller(), enclosingLoad, value -> true, value -> {})
-              .getOrLoad(load -> cacheGet.get());
+      return (T) shared.getOrLoadAndStore(cacheGet::get);
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }

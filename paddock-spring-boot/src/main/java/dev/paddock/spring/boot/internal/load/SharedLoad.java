@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache.ValueRetrievalException;
 import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
@@ -78,6 +79,22 @@ public final class SharedLoad {
         },
         this::newClaimant,
         enclosingLoad);
+  }
+
+  /** Like {@link #getOrLoad}, for a cache's own {@code get(key, Callable)}, which also writes. */
+  public @Nullable Object getOrLoadAndStore(Supplier<@Nullable Object> cacheGet) {
+    return getOrLoad(
+        parent -> {
+          try {
+            return cacheGet.get();
+          } catch (RuntimeException e) {
+            ActiveLoad own = grantedLoad();
+            if (own != null) {
+              own.undoWriteIfInterrupted();
+            }
+            throw e;
+          }
+        });
   }
 
   /** Stores the result of a call that was nested too deeply to be protected. */
