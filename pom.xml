@@ -99,6 +99,7 @@
     <micrometer.version>1.15.5</micrometer.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
+    <resilience4j.version>2.2.0</resilience4j.version>
     <postgresql.version>42.7.13</postgresql.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <spring-boot.version>4.0.7</spring-boot.version>

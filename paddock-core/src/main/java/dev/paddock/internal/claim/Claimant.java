@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param mayWrite whether the caller's transaction may have changed the key's database row; see
  *     {@link Grant#isInDoubt}
  * @param hasDeferredPuts whether the caller has loaded values that will be stored at its commit
+ * @param isTimed whether a time limit or circuit breaker around the call also measures its wait
  * @param observer is notified of the call's waits, unless its loader is an observer itself
  */
 public record Claimant(
@@ -33,6 +34,7 @@ public record Claimant(
     BooleanSupplier holdsLock,
     boolean mayWrite,
     boolean hasDeferredPuts,
+    boolean isTimed,
     @Nullable WaitObserver observer) {
   public static final Claimant UNKNOWN = new Claimant(null, false, 0, false);
 
@@ -48,6 +50,7 @@ public record Claimant(
         waitedNanos,
         loadsWithoutWaiting,
         () -> false,
+        false,
         false,
         false,
         null);
@@ -72,6 +75,7 @@ public record Claimant(
         holdsLock,
         mayWrite,
         hasDeferredPuts,
+        isTimed,
         observer);
   }
 
@@ -85,6 +89,7 @@ public record Claimant(
         holdsLock,
         mayWrite,
         hasDeferredPuts,
+        isTimed,
         observer);
   }
 
@@ -98,6 +103,7 @@ public record Claimant(
         holdsLock,
         writes,
         defersPuts,
+        isTimed,
         observer);
   }
 
@@ -111,6 +117,7 @@ public record Claimant(
         holdsLock,
         mayWrite,
         hasDeferredPuts,
+        isTimed,
         observer);
   }
 }

@@ -253,7 +253,8 @@ final class Hedging<K, V> {
     LeaseHolder other = holder;
     return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER_NANOS
-        : WaitPolicy.hedgeDelayNanos(other.status, call.claimant().holdsDbConnection())
+        : WaitPolicy.hedgeDelayNanos(
+                other.status, call.claimant().holdsDbConnection(), call.claimant().isTimed())
             - (engine.env().nanoTime() - other.loadStartNanos);
   }
 
@@ -334,7 +335,7 @@ final class Hedging<K, V> {
     long hedgeDelay =
         mayBeNestedCall(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
-            : WaitPolicy.hedgeDelayNanos(running, early);
+            : WaitPolicy.hedgeDelayNanos(running, early, waiter.claimant().isTimed());
     return hedgeDelay - (engine.env().nanoTime() - runningSinceNanos);
   }
 

@@ -31,6 +31,8 @@ final class AdaptiveWaitingTest {
   private static final Duration HUNG = Duration.ofMinutes(5);
   private static final Duration ANSWERED_BY_HEDGE = ofMillis(1_350);
   private static final Claimant PLAIN = new Claimant("find", false, 0, false);
+  private static final Claimant TIMED =
+      new Claimant("find", null, false, 0, false, () -> false, false, false, true, null);
   private static final Claimant CONNECTED = new Claimant("find", true, 0, false);
 
   private final Fleet fleet = new Fleet();
@@ -160,6 +162,36 @@ final class AdaptiveWaitingTest {
     fleet.advance(ofSeconds(1));
 
     assertAnswered(waiters, "v1", ofMillis(5_350));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void hungLoad_withTimedWaiters_isHedgedJustAfterTheUsualLoadTime(int processes) {
+    for (int i = 0; i < processes; i++) {
+      node();
+    }
+    start(nodes.get(0), HUNG, TIMED);
+
+    List<Answer> waiters = herd(TIMED);
+    fleet.advance(ofMillis(250));
+    assertThat(loaders).hasSize(1);
+    fleet.advance(ofSeconds(1));
+
+    assertAnswered(waiters, "v1", ofMillis(500));
+    assertThat(loaders).hasSize(2);
+  }
+
+  @Test
+  void slowSource_withTimedWaiters_getsOnlyItsFirstHedgeEarly() {
+    start(node(), HUNG, TIMED);
+    fleet.source.takes = HUNG;
+
+    herd(TIMED);
+    fleet.advance(ofMillis(300));
+    assertThat(loaders).hasSize(2);
+    fleet.advance(ofSeconds(2));
+
+    assertThat(loaders).hasSize(2);
   }
 
   @Test
@@ -304,7 +336,16 @@ final class AdaptiveWaitingTest {
           "k",
           name,
           new Claimant(
-              "find", null, false, 0, false, () -> name.equals("locking"), false, false, null));
+              "find",
+              null,
+              false,
+              0,
+              false,
+              () -> name.equals("locking"),
+              false,
+              false,
+              false,
+              null));
       fleet.advance(ofMillis(10));
     }
 

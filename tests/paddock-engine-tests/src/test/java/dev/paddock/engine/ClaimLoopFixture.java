@@ -72,7 +72,16 @@ abstract class ClaimLoopFixture {
     Request send() {
       Claimant caller =
           new Claimant(
-              "find", arguments, transaction, 0, false, () -> holdsLock, false, holdsPuts, null);
+              "find",
+              arguments,
+              transaction,
+              0,
+              false,
+              () -> holdsLock,
+              false,
+              holdsPuts,
+              false,
+              null);
       new ClaimLoop<>(this, () -> caller, null, null)
           .getAsync(this::load, new CompletableFuture<>())
           .whenComplete(

@@ -229,6 +229,7 @@ final class TrafficApp {
               call::mayWrite,
               call.mayWrite(),
               call.hasDeferredPuts,
+              false,
               null);
       // If the transaction has evicted this key, revoke the key's leases before asking to load it.
       // The Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.

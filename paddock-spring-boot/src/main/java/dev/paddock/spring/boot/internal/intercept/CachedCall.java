@@ -60,6 +60,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
 
   private final ProtectingCacheInterceptor interceptor;
   private final CacheOperationInvoker invoker;
+  private final Object bean;
   private final Method method;
   private final @Nullable Object[] args;
   private final @Nullable ActiveLoad enclosingLoad = ActiveLoad.current();
@@ -81,10 +82,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   CachedCall(
       ProtectingCacheInterceptor interceptor,
       CacheOperationInvoker invoker,
+      Object bean,
       Method method,
       @Nullable Object[] args) {
     this.interceptor = interceptor;
     this.invoker = invoker;
+    this.bean = bean;
     this.method = method;
     this.args = args;
   }
@@ -153,7 +156,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   @Override
   public Caller caller() {
     if (caller == null) {
-      caller = new Caller(method, args, interceptor.protection().captureTrace());
+      caller = new Caller(bean, method, args, interceptor.protection().captureTrace());
     }
     return caller;
   }

@@ -69,7 +69,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @Override
   protected @Nullable Object execute(
       CacheOperationInvoker invoker, Object target, Method method, @Nullable Object[] args) {
-    CachedCall call = new CachedCall(this, invoker, method, args);
+    CachedCall call = new CachedCall(this, invoker, target, method, args);
     CachedCallHooks hooks = callHooks;
     return hooks == null
         ? executeAsCurrentCall(call, target, args)

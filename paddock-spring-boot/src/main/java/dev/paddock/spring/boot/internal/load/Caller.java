@@ -31,6 +31,7 @@ public final class Caller {
 
   private final Object method;
   private final @Nullable Object[] args;
+  private final boolean isTimed;
   private final long startNanos = System.nanoTime();
 
   @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
@@ -41,10 +42,20 @@ public final class Caller {
   private final boolean hasDeferredPuts = ExpectedPut.threadHasDeferredPuts();
   private final CallTrace trace;
 
-  public Caller(Object method, @Nullable Object[] args, CallTrace trace) {
+  /** Describes a call that does not come from an annotated method. */
+  public Caller(Class<?> source, @Nullable Object[] args) {
+    this(source, args, false, CallTrace.NONE);
+  }
+
+  public Caller(Object target, Method method, @Nullable Object[] args, CallTrace trace) {
+    this(method, args, TimedMethods.isTimed(method, target), trace);
+  }
+
+  private Caller(Object method, @Nullable Object[] args, boolean isTimed, CallTrace trace) {
     this(
         method,
         args,
+        isTimed,
         // Ignore this thread's connection for an async method, which resumes on another thread.
         !(method instanceof Method cached && ReturnKind.of(cached) != ReturnKind.BLOCKING)
             && HeldDbConnections.anyOnThisThread(),
@@ -56,11 +67,13 @@ public final class Caller {
   private Caller(
       Object method,
       @Nullable Object[] args,
+      boolean isTimed,
       boolean holdsDbConnection,
       boolean inReadWriteTransaction,
       CallTrace trace) {
     this.method = method;
     this.args = args;
+    this.isTimed = isTimed;
     this.holdsDbConnection = holdsDbConnection;
     this.inReadWriteTransaction = inReadWriteTransaction;
     this.trace = trace;
@@ -69,9 +82,7 @@ public final class Caller {
   /** Describes the current {@code sync} call, or else a direct {@code get(key, Callable)}. */
   public static Caller current(Object loader) {
     InterceptedCall call = InterceptedCall.CURRENT.get();
-    return call != null
-        ? call.caller()
-        : new Caller(Cache.class, new Object[] {loader}, CallTrace.NONE);
+    return call != null ? call.caller() : new Caller(Cache.class, new Object[] {loader});
   }
 
   public Caller forSubscriber(ContextView context) {
@@ -79,6 +90,7 @@ public final class Caller {
     return new Caller(
         method,
         args,
+        isTimed,
         transaction != null,
         inReadWriteTransaction
             || (transaction != null
@@ -109,6 +121,7 @@ public final class Caller {
         () -> inReadWriteTransaction || ContendedLocks.areHeldBy(threadId),
         inReadWriteTransaction,
         hasDeferredPuts,
+        isTimed,
         null);
   }
 
