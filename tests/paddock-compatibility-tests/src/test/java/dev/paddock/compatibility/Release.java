@@ -35,7 +35,10 @@ enum Release {
   SIXTH("8c521eba181433a19d737c4b85934147e9077946"),
 
   /** Added no stored format. */
-  SEVENTH("da5fd19b536c6018cd519955106204b55fea3cdb");
+  SEVENTH("da5fd19b536c6018cd519955106204b55fea3cdb"),
+
+  /** Added no stored format. */
+  EIGHTH("3304f5a5453273c6669f0aedc7c4ac3ce3c048a8");
 
   final String commit;
 

@@ -45,7 +45,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "SIXTH, true",
   "SIXTH, false",
   "SEVENTH, true",
-  "SEVENTH, false"
+  "SEVENTH, false",
+  "EIGHTH, true",
+  "EIGHTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
