@@ -19,11 +19,12 @@ late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddoc
 late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application
 late_modules+=,tests/paddock-tutorial,examples/trending-posts
 full_only_module=tools/paddock-benchmarks
+full_steps=(lint tests lab boot jitpack lettuce jdk25)
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 
 refuse() {
   echo "paddock test: $*" >&2
-  echo "Usage: ./paddock test [--module NAME] [--lint | --ci | --full] [--no-lint]" >&2
+  echo "Usage: ./paddock test [--module NAME] [--lint | --ci | --full [--only STEP]] [--no-lint]" >&2
   echo "       ./paddock test CLASS[#METHOD] [--module NAME] [--repeat N]" >&2
   exit 2
 }
@@ -43,6 +44,13 @@ choose_module() { # NAME, with or without its folder and "paddock-"
   [ -n "$module" ] || refuse "--module takes one of: $(all_modules | sed 's:.*/::; s/^paddock-//' | xargs)"
   # Most tests of the engine need the test kit, which depends on the core.
   [ "$module" != paddock-core ] || module+=,tests/paddock-engine-tests
+}
+
+choose_step() { # STEP
+  [ -z "$only" ] || refuse "--only can be given only once"
+  [[ $1 != *" "* && " ${full_steps[*]} " == *" $1 "* ]] || refuse "--only takes one of: ${full_steps[*]}"
+  only=$1
+  [ "$only" = lint ] || lint=false
 }
 
 find_named_test() { # selects the modules that have the class
@@ -175,6 +183,20 @@ check_jitpack() {
   step "The JitPack build" in_copy logged .ci/jitpack
 }
 
+check_other_lettuces() {
+  local lettuce
+  [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ] || return 0
+  for lettuce in "${other_lettuces[@]}"; do
+    module=paddock-redis-lettuce step "Lettuce $lettuce" in_copy verify \
+      -Dlettuce.version="$lettuce" -Dchecks=off -DexcludedGroups=full
+  done
+}
+
+check_jdk25() {
+  find_jdk25 || return 0
+  JAVA_HOME=$jdk25 step "Build, Javadoc and tests on JDK 25" in_copy verify -Papi-docs -DexcludedGroups=any-jdk
+}
+
 verify_named_test() {
   local before tests=$name selection
   before=$(count_results test)
@@ -226,20 +248,19 @@ run_ci() {
 }
 
 run_full() {
-  local lettuce
-  step "Every test" verify "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions
-  check_lab_page
-  check_boot_versions
-  check_jitpack
-  if [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ]; then
-    for lettuce in "${other_lettuces[@]}"; do
-      module=paddock-redis-lettuce step "Lettuce $lettuce" in_copy verify \
-        -Dlettuce.version="$lettuce" -Dchecks=off -DexcludedGroups=full
-    done
-  fi
-  if find_jdk25; then
-    JAVA_HOME=$jdk25 step "Build, Javadoc and tests on JDK 25" in_copy verify -Papi-docs -DexcludedGroups=any-jdk
-  fi
+  local each
+  for each in ${only:-${full_steps[*]}}; do
+    case $each in
+      lint) ;; # It has run already, as before the other tiers.
+      tests) step "Every test" verify "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions ;;
+      lab) check_lab_page ;;
+      boot) check_boot_versions ;;
+      jitpack) check_jitpack ;;
+      lettuce) check_other_lettuces ;;
+      jdk25) check_jdk25 ;;
+    esac
+  done
+  [ -f "$step_log" ] || refuse "the step $only did not run: a program is missing, or another option excludes it"
 }
 
 finish() {
@@ -249,7 +270,7 @@ finish() {
   exit "$status"
 }
 
-tier=quick module='' name='' repeat='' lint=true
+tier=quick module='' name='' repeat='' only='' lint=true
 while [ $# -gt 0 ]; do
   case $1 in
     --no-lint) lint=false ;;
@@ -262,6 +283,11 @@ while [ $# -gt 0 ]; do
       shift
       ;;
     --module=*) choose_module "${1#*=}" ;;
+    --only)
+      choose_step "${2:-}"
+      shift
+      ;;
+    --only=*) choose_step "${1#*=}" ;;
     --repeat)
       repeat=${2:-none}
       [ $# = 1 ] || shift
@@ -278,6 +304,7 @@ while [ $# -gt 0 ]; do
 done
 [[ ${repeat:-1} =~ ^[1-9][0-9]{0,5}$ ]] || refuse "--repeat takes a positive number"
 [ -z "$repeat" ] || [ -n "$name" ] || refuse "--repeat needs the name of a test"
+[ -z "$only" ] || [ "$tier" = full ] || refuse "--only needs --full"
 if [ -n "$name" ]; then
   [ "$tier" = quick ] || refuse "a named test runs whatever its tier: leave out --$tier"
   find_named_test

@@ -58,6 +58,11 @@ final class GateTest {
   }
 
   @Test
+  void fullOption_passesTheStepOn() throws Exception {
+    assertThat(run(0, "--full", "--only", "boot")).endsWith("/paddock test --full --only boot\n");
+  }
+
+  @Test
   void failedLint_endsTheRun() throws Exception {
     program("paddock", "exit 1");
     assertThat(run(1)).containsOnlyOnce("ran ").endsWith("--only lint\n");

@@ -80,6 +80,9 @@ final class TestCommandTest {
     "--module nothing, --module takes one of: bom core",
     "--module core --module redis, only once",
     "--ci --full, choose one",
+    "--only tests, --only needs --full",
+    "--full --only, --only takes one of: lint tests",
+    "--full --only=test, --only takes one of: lint tests",
     "--lint --no-lint, choose one",
     "MissingIT, there is no test class MissingIT",
     "GoodIT --module redis, there is no test class GoodIT in paddock-redis",
@@ -215,6 +218,22 @@ final class TestCommandTest {
         .contains("-pl !tests/paddock-kotlin -")
         .doesNotContain("enforcer.skip");
     assertThat(List.of(core, late)).noneMatch(Files::exists);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "lint, 2, -DskipITs",
+    "tests, 1, -Dpaddock.clientVersions",
+    "lettuce, 2, -Dlettuce.version"
+  })
+  void onlyOption_runsOneStepOfTheFullTier(String step, int calls, String option) throws Exception {
+    run(0, "--full", "--only", step);
+    assertThat(mavenCalls("full")).hasSize(calls).last().asString().contains(option);
+  }
+
+  @Test
+  void onlyOption_whoseStepRunsNothing_fails() throws Exception {
+    assertThat(run(1, "--full", "--only", "boot", "--module", "core")).contains("boot did not run");
   }
 
   @Test
