@@ -156,6 +156,9 @@ final class OwnedClient implements NettyCustomizer {
       Duration dead = KEEP_ALIVE_IDLE.plus(KEEP_ALIVE_INTERVAL.multipliedBy(KEEP_ALIVE_PROBES));
       socket.tcpUserTimeout(
           TcpUserTimeoutOptions.builder().enable(true).tcpUserTimeout(dead).build());
+    } else if (ModuleLayer.boot().findModule("jdk.net").isEmpty()) {
+      // Lettuce needs that module to set the keep-alive times, so use those of the system.
+      socket.keepAlive(true);
     }
     return socket.build();
   }
