@@ -4,7 +4,8 @@
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern>
+      <!-- A message can quote a server, so control characters are replaced. -->
+      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %replace(%msg%n%ex){'(?!\r?\n|\t)\p{Cc}', '?'}%nopex</pattern>
     </encoder>
   </appender>
   <!-- That a server that has been stopped can't be reached is said elsewhere, and once. -->

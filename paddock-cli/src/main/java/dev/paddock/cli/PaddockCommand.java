@@ -15,8 +15,12 @@ import dev.paddock.cli.soak.SoakCommand;
 import dev.paddock.cli.soak.SoakWorkerCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
+import dev.paddock.cli.tool.Quoting;
 import java.io.PrintWriter;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,11 +66,24 @@ public final class PaddockCommand implements Runnable {
       System.exit(ExitCodes.USAGE);
     }
     // Hide the messages that the library logs through its ProblemTracker class. The commands report
-    // store
-    // failures themselves, and the demo and the soak test cause such failures on purpose.
+    // store failures themselves, and the demo and the soak test cause such failures on purpose.
     ENGINE_LOG.setFilter(
         line -> !String.valueOf(line.getSourceClassName()).endsWith(".ProblemTracker"));
+    escapeLogLines();
     System.exit(commandLine().execute(args));
+  }
+
+  /** Escapes the library's log, which can quote a server. {@code logback.xml} covers Lettuce's. */
+  private static void escapeLogLines() {
+    for (Handler handler : Logger.getLogger("").getHandlers()) {
+      handler.setFormatter(
+          new SimpleFormatter() {
+            @Override
+            public String format(LogRecord line) {
+              return Quoting.printableLines(super.format(line));
+            }
+          });
+    }
   }
 
   static CommandLine commandLine() {
@@ -108,7 +125,7 @@ public final class PaddockCommand implements Runnable {
   private static int handleUsageError(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println(UsageErrors.message(e, args));
+    err.println(Quoting.printableLines(UsageErrors.message(e, args)));
     err.println("See ./" + command.getCommandSpec().qualifiedName() + " --help");
     return command.getCommandSpec().exitCodeOnInvalidInput();
   }

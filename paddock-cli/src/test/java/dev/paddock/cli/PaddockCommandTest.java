@@ -220,6 +220,17 @@ final class PaddockCommandTest {
   }
 
   @Test
+  void usageError_quotingAFile_escapesItsControlCharacters(@TempDir Path folder)
+      throws IOException {
+    Path scrape =
+        Files.writeString(folder.resolve("scrape"), "paddock_read_total{cache=\"a\033[2J\"} 1\n");
+
+    execute("advise", "--metrics", scrape.toString(), "--cache", "b", "--ttl", "1m");
+
+    assertThat(err.toString()).contains("a\\u001b[2J").doesNotContain("\033");
+  }
+
+  @Test
   void crashingCommand_exitsWith70_andHidesTheExceptionMessage() {
     Runnable broken =
         () -> {

@@ -262,7 +262,7 @@ record ValueView(
           case MISSING -> "bold";
           case UNREADABLE -> "fg(red),bold";
         };
-    terminal.println(key + ": " + terminal.styled(style, summary()));
+    terminal.printStyled(key + ": ", style, summary(), "");
     StoredEntry entry = entry();
     if (entry != null) {
       printField(

@@ -5,6 +5,7 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.cli.process.Shutdown;
+import dev.paddock.cli.tool.Quoting;
 import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.ScanArgs;
@@ -117,7 +118,7 @@ final class Demo implements AutoCloseable {
     try {
       return closeLater(CommandCounter.open(redis, servers != null, prefix));
     } catch (DemoException | RedisException e) {
-      progress.println("Redis commands are not counted: " + e.getMessage());
+      progress.println(Quoting.printableLines("Redis commands are not counted: " + e.getMessage()));
       return null;
     }
   }
@@ -350,7 +351,7 @@ final class Demo implements AutoCloseable {
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
         } catch (Exception e) {
-          progress.println("Cleaning up: " + e.getMessage());
+          progress.println(Quoting.printableLines("Cleaning up: " + e.getMessage()));
         }
       }
     } finally {

@@ -9,6 +9,7 @@ import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.process.Shutdown;
 import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.tool.Quoting;
 import io.lettuce.core.RedisException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -202,9 +203,10 @@ public final class DemoCommand implements Callable<Integer> {
       String version = demo.redisVersion();
       report = JsonReport.of(demo.run(experiments));
       out.print(
-          json
-              ? Json.write(report) + "\n"
-              : Table.render(settings, version, experiments, report.experiments(), verbose));
+          Quoting.printableLines(
+              json
+                  ? Json.write(report) + "\n"
+                  : Table.render(settings, version, experiments, report.experiments(), verbose)));
       out.flush();
     } catch (StoreException | RedisException e) {
       return reportFailure(progress, "Redis can't be used: " + e.getMessage());
@@ -220,7 +222,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   private static int reportFailure(PrintStream progress, String why) {
     if (!Shutdown.isImminent()) {
-      progress.println(why);
+      progress.println(Quoting.printableLines(why));
     }
     return 1;
   }

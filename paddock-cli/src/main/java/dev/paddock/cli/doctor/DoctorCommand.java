@@ -235,7 +235,7 @@ public final class DoctorCommand implements Callable<Integer> {
     sections.forEach(
         (nodes, inside) -> {
           terminal.println("");
-          terminal.println(terminal.styled("bold", nodes.isEmpty() ? "deployment" : nodes));
+          terminal.printStyled("", "bold", nodes.isEmpty() ? "deployment" : nodes, "");
           inside.forEach(finding -> print(terminal, finding));
         });
     if (result.reachable()) {
@@ -247,31 +247,26 @@ public final class DoctorCommand implements Callable<Integer> {
     long faults = count(printed, Finding.Level.FAULT);
     long warnings = count(printed, Finding.Level.WARNING);
     terminal.println("");
-    terminal.println(
-        faults == 0 && warnings == 0
-            ? terminal.styled(
-                "fg(green)",
-                settings.readOnly()
-                    ? "No problems found. Writes were not tried (--read-only)."
-                    : "All is well.")
-            : (faults == 1 ? "1 fault, " : faults + " faults, ")
-                + (warnings == 1 ? "1 warning." : warnings + " warnings."));
+    if (faults == 0 && warnings == 0) {
+      String verdict =
+          settings.readOnly()
+              ? "No problems found. Writes were not tried (--read-only)."
+              : "All is well.";
+      terminal.printStyled("", "fg(green)", verdict, "");
+    } else {
+      terminal.println(
+          (faults == 1 ? "1 fault, " : faults + " faults, ")
+              + (warnings == 1 ? "1 warning." : warnings + " warnings."));
+    }
   }
 
   private static void print(Terminal terminal, Finding finding) {
-    String level =
-        switch (finding.level()) {
-          case OK -> terminal.styled("fg(green)", "OK     ");
-          case WARNING -> terminal.styled("fg(yellow)", "warning");
-          case FAULT -> terminal.styled("fg(red),bold", "FAULT  ");
-        };
-    terminal.println(
-        "  "
-            + level
-            + "  "
-            + String.format(Locale.ROOT, "%-12s", finding.check())
-            + "  "
-            + finding.text());
+    String rest = String.format(Locale.ROOT, "  %-12s  %s", finding.check(), finding.text());
+    switch (finding.level()) {
+      case OK -> terminal.printStyled("  ", "fg(green)", "OK     ", rest);
+      case WARNING -> terminal.printStyled("  ", "fg(yellow)", "warning", rest);
+      case FAULT -> terminal.printStyled("  ", "fg(red),bold", "FAULT  ", rest);
+    }
     if (!finding.advice().isEmpty()) {
       String start = " ".repeat(25) + "-> ";
       for (String line : wrap(finding.advice())) {

@@ -143,6 +143,10 @@ final class LeaseReleaseCommand implements Callable<Integer> {
   }
 
   private void report(Terminal terminal, String lease, List<String> released, String text) {
-    terminal.println(json ? Json.write(new Report(lease, released, text)) : text);
+    if (json) {
+      terminal.println(Json.write(new Report(lease, released, text)));
+    } else {
+      text.lines().forEach(terminal::println);
+    }
   }
 }

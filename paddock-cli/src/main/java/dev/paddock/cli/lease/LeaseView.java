@@ -191,7 +191,7 @@ record LeaseView(
           case SPLIT, UNKNOWN -> "fg(yellow),bold";
           case TWO_HOLDERS -> "fg(red),bold";
         };
-    terminal.println(inspection.name() + ": " + terminal.styled(style, summary()));
+    terminal.printStyled(inspection.name() + ": ", style, summary(), "");
     holders().forEach(terminal::println);
     terminal.println(waitingText());
     terminal.println("Redis key: " + redisKey());
@@ -206,7 +206,7 @@ record LeaseView(
               held ? Long.toString(node.token()) : "",
               held ? formatRemaining(remainingTimeOn(node)) : ""));
       if (node.error() != null) {
-        terminal.println("  " + terminal.styled("fg(yellow)", node.error()));
+        terminal.printStyled("  ", "fg(yellow)", node.error(), "");
       }
     }
   }

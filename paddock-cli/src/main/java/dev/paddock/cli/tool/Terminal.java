@@ -13,7 +13,7 @@ import picocli.CommandLine.Help.Ansi;
 /**
  * Writes a command's results to standard output, and everything else to standard error. Colors and
  * progress appear only on a terminal. NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them
- * on. Not thread-safe.
+ * on. Control characters are escaped, because the text may come from a server. Not thread-safe.
  */
 public final class Terminal {
   private static final int PROGRESS_WIDTH = 78;
@@ -58,6 +58,19 @@ public final class Terminal {
   }
 
   public void println(String line) {
+    write(Quoting.printable(line));
+  }
+
+  /** Prints a line with one part in a picocli style, such as {@code fg(green)} or {@code bold}. */
+  public void printStyled(String before, String style, String text, String after) {
+    // Picocli's markup would also interpret any markup in the text.
+    String on = colors ? Ansi.Style.on(Ansi.Style.parse(style)) : "";
+    String off = colors ? Ansi.Style.reset.on() : "";
+    write(
+        Quoting.printable(before) + on + Quoting.printable(text) + off + Quoting.printable(after));
+  }
+
+  private void write(String line) {
     eraseProgress();
     out.println(line);
     out.flush();
@@ -65,14 +78,15 @@ public final class Terminal {
 
   public void printError(String line) {
     eraseProgress();
-    err.println(line);
+    err.println(Quoting.printableLines(line));
     err.flush();
   }
 
   /** Shows a progress line, which the next output overwrites. Does nothing without a terminal. */
   public void showProgress(String text) {
     if (interactive) {
-      String cut = text.length() > PROGRESS_WIDTH ? text.substring(0, PROGRESS_WIDTH) : text;
+      String shown = Quoting.printable(text);
+      String cut = shown.length() > PROGRESS_WIDTH ? shown.substring(0, PROGRESS_WIDTH) : shown;
       err.print("\r" + cut + " ".repeat(PROGRESS_WIDTH - cut.length()) + "\r");
       err.flush();
       progressVisible = true;
@@ -87,11 +101,6 @@ public final class Terminal {
     }
   }
 
-  /** Applies a picocli style such as {@code fg(green)} or {@code bold}, if colors are enabled. */
-  public String styled(String style, String text) {
-    return colors ? Ansi.ON.string("@|" + style + " " + text + "|@") : text;
-  }
-
   /** Asks a yes-or-no question. Returns null if there is no terminal. */
   @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   public @Nullable Boolean confirm(String question) {
@@ -100,7 +109,7 @@ public final class Terminal {
       return null;
     }
     eraseProgress();
-    String answer = console.readLine("%s [y/N] ", question);
+    String answer = console.readLine("%s [y/N] ", Quoting.printable(question));
     return answer != null && (answer.strip().equals("y") || answer.strip().equals("yes"));
   }
 }

@@ -40,6 +40,18 @@ final class QuotingTest {
   }
 
   @Test
+  void shellWord_withControlCharacters_isPrintableAndCanBePasted() throws IOException {
+    String name = "it's \033[31m\\n\n1\233$HOME";
+    String word = Quoting.shellWord(name);
+    assertThat(word).doesNotContainPattern("\\p{Cc}");
+
+    Process shell = new ProcessBuilder("bash", "-c", "printf '<%s>' " + word).start();
+
+    assertThat(new String(shell.getInputStream().readAllBytes(), UTF_8))
+        .isEqualTo("<" + name + ">");
+  }
+
+  @Test
   void nameWithOnlyLettersColonAndHyphen_isNeitherShellQuotedNorUrlEncoded() {
     assertThat(Quoting.shellWord("shop:user-roles")).isEqualTo("shop:user-roles");
     assertThat(Quoting.pathSegment("shop:user-roles")).isEqualTo("shop:user-roles");

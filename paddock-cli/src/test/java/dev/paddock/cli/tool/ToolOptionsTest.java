@@ -11,11 +11,15 @@ import dev.paddock.cli.PaddockCommand;
 import dev.paddock.cli.cache.CacheCommand;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lease.LeaseCommand;
+import dev.paddock.cli.process.Json;
 import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +31,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -267,7 +272,7 @@ final class ToolOptionsTest {
     StringWriter err = new StringWriter();
     Terminal plain = new Terminal(new PrintWriter(out), new PrintWriter(err), false, false);
     plain.showProgress("half");
-    plain.println(plain.styled("fg(red)", "text"));
+    plain.printStyled("", "fg(red)", "text", "");
     assertThat(plain.confirm("really?")).isNull();
     assertThat(out.toString()).isEqualTo("text" + System.lineSeparator());
     assertThat(err.toString()).isEmpty();
@@ -275,6 +280,42 @@ final class ToolOptionsTest {
     Terminal terminal = new Terminal(new PrintWriter(out), new PrintWriter(err), true, true);
     terminal.showProgress("half");
     assertThat(err.toString()).startsWith("\rhalf");
-    assertThat(terminal.styled("fg(red)", "text")).contains("\u001B[31m", "text");
+    terminal.printStyled("", "fg(red)", "text", "");
+    assertThat(out.toString()).contains("\u001B[31mtext");
+  }
+
+  @Test
+  void output_withControlCharactersOrMarkup_hasOnlyItsOwnColors() {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    Terminal terminal = new Terminal(new PrintWriter(out), new PrintWriter(err), true, true);
+    String key = "a\033[31m\233\177\r\n|@@|red b|@";
+
+    terminal.println(Json.write(key));
+    assertThat(Json.read(out.toString(), String.class)).isEqualTo(key);
+    terminal.println(key);
+    terminal.printStyled(key, "bold", key, key);
+    terminal.showProgress(key);
+    terminal.printError(key);
+
+    assertThat(out.toString().replace("\033[1m", "").replace("\033[0m", "").lines())
+        .hasSize(3)
+        .allSatisfy(line -> assertThat(line).doesNotContainPattern("\\p{Cc}"));
+    assertThat(err.toString()).contains("a\\u001b[31m").doesNotContain("\033", "\233", "\177");
+  }
+
+  @Test
+  void clientLog_withControlCharacters_replacesThem() {
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try {
+      LoggerFactory.getLogger("io.lettuce").warn("a\033[2J", new IOException("b\033[2J"));
+    } finally {
+      System.setErr(original);
+    }
+    assertThat(log.toString(StandardCharsets.UTF_8))
+        .contains("a?[2J", "b?[2J", "\n\tat ")
+        .doesNotContain("\033");
   }
 }
