@@ -7,9 +7,6 @@ package dev.paddock.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.spi.StoreKey;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 
 /**
  * Replaces long keys with short ones that are just as distinct. An application's key can have any
@@ -34,23 +31,15 @@ public final class LongKeys {
       return key;
     }
     String beginning = key.substring(0, key.offsetByCodePoints(0, SHOWN_CODE_POINTS));
-    return beginning + "...#" + digest(key.getBytes(UTF_8));
+    return beginning + "...#" + Sha256.hex(key.getBytes(UTF_8));
   }
 
   /** Returns an object that is equal for equal keys: the key itself or its digest. */
   public static Object identify(String key) {
-    return isLong(key.length()) ? new Digest(digest(key.getBytes(UTF_8))) : key;
+    return isLong(key.length()) ? new Digest(Sha256.hex(key.getBytes(UTF_8))) : key;
   }
 
   static Object identify(StoreKey key) {
-    return isLong(key.bytes().length) ? new Digest(digest(key.bytes())) : key;
-  }
-
-  private static String digest(byte[] key) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(key));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    return isLong(key.bytes().length) ? new Digest(Sha256.hex(key.bytes())) : key;
   }
 }

@@ -7,9 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import dev.paddock.internal.Sha256;
 import java.util.List;
 
 /**
@@ -49,11 +47,6 @@ final class RedlockKeys {
   /** Hashes the settings on which all clients must agree. The order of addresses is irrelevant. */
   static byte[] configFingerprint(List<String> addresses, long leaseMillisMax) {
     String text = String.join("\n", addresses.stream().sorted().toList()) + "\n" + leaseMillisMax;
-    try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
-      return HexFormat.of().formatHex(digest, 0, 16).getBytes(US_ASCII);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    return Sha256.hex(text.getBytes(UTF_8)).substring(0, 32).getBytes(US_ASCII);
   }
 }

@@ -4,10 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.lock;
 
+import dev.paddock.internal.Sha256;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 
 /** Turns any lock name into a valid lease name. The mapping must be the same in every version. */
 public final class LockNames {
@@ -37,10 +35,6 @@ public final class LockNames {
     // Hash the raw chars, since a charset would replace unpaired surrogates and so merge names.
     ByteBuffer chars = ByteBuffer.allocate(2 * name.length());
     chars.asCharBuffer().put(name);
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(chars.array()));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    return Sha256.hex(chars.array());
   }
 }

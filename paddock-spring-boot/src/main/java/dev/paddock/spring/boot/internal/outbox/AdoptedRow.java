@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.internal.Sha256;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.WriteSequencer;
@@ -19,8 +20,6 @@ import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
 import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -58,7 +57,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
       throws SQLException {
     AdoptedRow row =
         new AdoptedRow(
-            cache.name(), range, value == null ? Map.of() : Map.of(range, digest(value)));
+            cache.name(), range, value == null ? Map.of() : Map.of(range, Sha256.digest(value)));
     rows.custom(cache.engine(), AdoptedForm.leaseKey(range.bytes()), row.payload());
   }
 
@@ -184,7 +183,7 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
   }
 
   private boolean isKeptValue(KeyRange key, byte @Nullable [] storedValue) {
-    return storedValue != null && Arrays.equals(digest(storedValue), keptDigests.get(key));
+    return storedValue != null && Arrays.equals(Sha256.digest(storedValue), keptDigests.get(key));
   }
 
   private static byte[] encodeInt(int value) {
@@ -195,13 +194,5 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
     ByteBuffer part = payload.slice(payload.position(), length);
     payload.position(payload.position() + length);
     return ByteUtils.getBytes(part);
-  }
-
-  static byte[] digest(byte[] value) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(value);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
   }
 }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import dev.paddock.internal.Sha256;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -47,7 +48,7 @@ final class PutTracker {
       Map<KeyRange, byte[]> own = puts.digestsOf(cache);
       own.remove(KeyRange.key(key));
       if (own.size() < MAX_PUTS_PER_CACHE) {
-        own.put(KeyRange.key(key), AdoptedRow.digest(value));
+        own.put(KeyRange.key(key), Sha256.digest(value));
       }
     }
   }
