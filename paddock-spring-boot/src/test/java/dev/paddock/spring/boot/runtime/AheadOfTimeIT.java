@@ -31,7 +31,8 @@ final class AheadOfTimeIT {
 
   @Test
   @Timeout(900)
-  void aotProcessedApplication_loadsAKeyOnceAndTakesLocks(@TempDir Path folder) throws Exception {
+  void aotProcessedApplication_disabledAtRunTime_warnsAndStillProtectsAndLocks(@TempDir Path folder)
+      throws Exception {
     Path sources = folder.resolve("sources");
     Path resources = folder.resolve("resources");
     Path classes = folder.resolve("classes");
@@ -62,8 +63,10 @@ final class AheadOfTimeIT {
           Shop.start(
               redis.port(),
               String.join(File.pathSeparator, classes.toString(), resources.toString(), CLASS_PATH),
-              "-Dspring.aot.enabled=true");
+              "-Dspring.aot.enabled=true",
+              "-Dpaddock.enabled=false");
       try {
+        assertThat(shop.await("  paddock.enabled")).contains("was true at build time");
         assertThat(shop.await("ready")).isEqualTo("ready");
         shop.go();
         assertThat(shop.await("answers")).isEqualTo("answers 40");

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Runtime hints for native images. */
+/** Ahead-of-time processing: runtime hints, and a record of the settings at build time. */
 @NullMarked
 package dev.paddock.spring.boot.internal.aot;
 

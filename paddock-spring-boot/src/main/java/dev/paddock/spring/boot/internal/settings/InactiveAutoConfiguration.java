@@ -29,6 +29,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Logs which features are lost if Paddock is switched off or Spring Data Redis is missing. In the
  * second case, a {@link Leased} method fails the startup, because nobody chose to run it unlocked.
+ * Also warns about changes to the {@link BuildTimeSettings}.
  */
 @AutoConfiguration
 public final class InactiveAutoConfiguration implements SmartInitializingSingleton {
@@ -52,7 +53,16 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
 
   @Override
   public void afterSingletonsInstantiated() {
-    if (!Binder.get(environment).bind("paddock.enabled", Boolean.class).orElseGet(() -> true)) {
+    boolean enabled;
+    if (hasSpringDataRedis
+        && beans.getSingleton(BuildTimeSettings.BEAN_NAME) instanceof BuildTimeSettings built) {
+      warnOfIgnoredChanges(built);
+      enabled = built.isPaddockEnabled();
+    } else {
+      enabled =
+          Binder.get(environment).bind("paddock.enabled", Boolean.class).orElseGet(() -> true);
+    }
+    if (!enabled) {
       List<String> losses = lostFeatures();
       if (!losses.isEmpty()) {
         log.warn(
@@ -66,6 +76,16 @@ public final class InactiveAutoConfiguration implements SmartInitializingSinglet
           "Paddock is inactive, because Spring Data Redis is not on the class path."
               + " No cache is protected. "
               + ADD_REDIS_ADVICE);
+    }
+  }
+
+  private void warnOfIgnoredChanges(BuildTimeSettings built) {
+    List<String> changes = built.ignoredChanges(environment, beans);
+    if (!changes.isEmpty()) {
+      log.warn(
+          "The application was processed ahead of time, so these changes have no effect:\n  "
+              + String.join("\n  ", changes)
+              + "\nBuild it with the values that it runs with.");
     }
   }
 

@@ -28,6 +28,6 @@ public final class InactiveSwitch implements PaddockSwitch {
   @Override
   public void reset() {
     Logs.of(PaddockSwitch.class)
-        .warn("Protection cannot be switched, because paddock.enabled is false.");
+        .warn("Protection cannot be switched, because Paddock is inactive. See paddock.enabled.");
   }
 }
