@@ -52,12 +52,17 @@ final class MarkdownTables {
 
   private static String summary(Results results) {
     List<ResultLine> lines = results.run().lines();
-    StringBuilder text =
-        new StringBuilder(describeRun(Results.Update.of(results.run(), List.of())));
+    Results.Update first = Results.Update.of(results.run(), List.of());
+    String lastMachine = describeMachine(first);
+    StringBuilder text = new StringBuilder(describeRun(first) + lastMachine);
     text.append(". ");
     for (Results.Update update : results.updates()) {
       text.append("For ").append(names(update.benchmarks())).append(", ");
-      text.append(describeRun(update)).append(". ");
+      String machine = describeMachine(update);
+      text.append(describeRun(update))
+          .append(machine.equals(lastMachine) ? "" : machine)
+          .append(". ");
+      lastMachine = machine;
     }
     text.append(
         String.format(
@@ -79,11 +84,13 @@ final class MarkdownTables {
   }
 
   private static String describeRun(Results.Update run) {
+    return "`" + run.command() + "` ran at " + run.began();
+  }
+
+  private static String describeMachine(Results.Update run) {
     return String.format(
         Locale.ROOT,
-        "`%s` ran at %s on %d cores (%s) with Java %s and Redis %s",
-        run.command(),
-        run.began(),
+        " on %d cores (%s) with Java %s and Redis %s",
         run.processors(),
         run.machine(),
         run.java(),
