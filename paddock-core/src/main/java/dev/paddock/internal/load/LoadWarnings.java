@@ -66,13 +66,12 @@ public final class LoadWarnings {
         Kind.HEDGED,
         () ->
             "a load took longer than usual, so a waiter runs %s beside it (a hedged load). Look for"
-                + " a slow source, an exhausted connection pool, a lock that waiters hold, or a long"
-                + " transaction that defers the put. Waiters keep their threads."
+                + " a slow source, an exhausted pool, a held lock or a long transaction."
                 + wording.rewordOrOmit(
-                    " If the method has its own bulkhead, circuit breaker or fallback, let them"
-                        + " reach it: keep maxWait short, with "
+                    " Exclude any fallback with unless before you set "
                         + OptionWording.RUN_METHOD_TERM
-                        + "."));
+                        + ".")
+                + " See docs/guides/waiting.md#a-slow-load");
   }
 
   void reportBypass(Call<?, ?> call) {

@@ -59,8 +59,8 @@ final class ProductionChecklistIT {
           .withUserConfiguration(Caching.class, Posts.class)
           .withBean(PaddockListener.class, () -> this::onEvent)
           .withPropertyValues(Instance.ADOPTED, "spring.cache.redis.time-to-live=1s")
-          .withPropertyValues(propertiesUnder("## Production checklist"))
-          .withPropertyValues(propertiesUnder("### Choose `max-wait`"))
+          .withPropertyValues(propertiesUnder("operations/rollout.md", "## Production checklist"))
+          .withPropertyValues(propertiesUnder("guides/waiting.md", "## Limit the wait"))
           .run(
               context -> {
                 assertThat(context.getBean(JdbcTemplate.class).getQueryTimeout()).isEqualTo(3);
@@ -131,10 +131,10 @@ final class ProductionChecklistIT {
   /**
    * Returns the first block of properties after a heading. This test runs in modules at two depths.
    */
-  private static String[] propertiesUnder(String heading) throws IOException {
+  private static String[] propertiesUnder(String name, String heading) throws IOException {
     Path page =
         Stream.of("..", "../..")
-            .map(root -> Path.of(root, "docs/operations/rollout.md"))
+            .map(root -> Path.of(root, "docs", name))
             .filter(Files::exists)
             .findFirst()
             .orElseThrow();
