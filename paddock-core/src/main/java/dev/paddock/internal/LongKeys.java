@@ -16,7 +16,7 @@ public final class LongKeys {
   private static final int MAX_LENGTH = 512;
   private static final int SHOWN_CODE_POINTS = 128;
 
-  /** Has its own type, so that it can never equal a short key. */
+  /** A long key's digest. It is not a string, so that it can never equal a short key. */
   private record Digest(String hex) {}
 
   private LongKeys() {}

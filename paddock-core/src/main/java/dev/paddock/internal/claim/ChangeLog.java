@@ -54,7 +54,8 @@ public interface ChangeLog {
    * @param subject names a key or a cache, in the same way in all processes
    * @param writer unique in this process, or {@link #ANONYMOUS_WRITER}
    * @param target selects the shard that the change is for; null if nobody waits for the reply. If
-   *     such a change cannot be recorded, all keys count as changed once the log answers again
+   *     a change without a target cannot be recorded, all keys count as changed once the log
+   *     answers again
    */
   CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target);
 

@@ -205,7 +205,7 @@ public final class FailOpenChangeLog implements ChangeLog {
     LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + REDIS_KEY + " again.");
   }
 
-  /** Tells the log of lost changes, even if this process has nothing else to send to it. */
+  /** Reports to the log that changes went unrecorded, without waiting for another request. */
   private void reportLostChanges() {
     if (log.hasUnreportedLoss() && reportingLoss.compareAndSet(false, true)) {
       retryUntilAnswered(

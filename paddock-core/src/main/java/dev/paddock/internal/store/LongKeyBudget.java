@@ -20,10 +20,12 @@ public final class LongKeyBudget<T> {
   private final Predicate<T> isQueued;
   private final ShortLock lock = new ShortLock();
 
-  /** Weak, because the queue does not report when it lets go of a key. */
+  /** The queued long keys. They are held weakly, because the queue does not report removals. */
   private final Map<T, Integer> lengthByKey = new WeakHashMap<>();
 
-  /** May include keys that have left the queue. They are subtracted when room runs out. */
+  /**
+   * The total length of those keys. Removed keys count until the budget is full and is recomputed.
+   */
   private long reservedBytes;
 
   public LongKeyBudget(Predicate<T> isQueued) {

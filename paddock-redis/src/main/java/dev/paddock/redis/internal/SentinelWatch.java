@@ -80,7 +80,8 @@ public final class SentinelWatch {
   private boolean switchingPrimary;
 
   /**
-   * A switch is retried at the next poll after its pause, so the two add up to the longest delay.
+   * The pause after a failed switch to a new primary. The retry also waits for the next poll, so
+   * the limit is one poll interval below the longest retry delay.
    */
   private final Backoff switchBackoff =
       new Backoff(POLL_INTERVAL_NANOS, MAX_RETRY_DELAY_NANOS - POLL_INTERVAL_NANOS);

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Coalesces requests to read the topology. One read runs at a time, followed by a short pause.
- * Requests that arrive during a read or its pause share one further read, and the pauses grow until
- * one passes without a request. A read may connect to every node, and a dead primary causes
+ * Requests that arrive during a read or its pause share one further read, and the pauses grow for
+ * as long as requests keep arriving. A read may connect to every node, and a dead primary causes
  * requests for as long as it is down. Thread-safe.
  */
 public final class TopologyRefresh {

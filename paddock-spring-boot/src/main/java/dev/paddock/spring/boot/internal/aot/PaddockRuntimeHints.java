@@ -73,7 +73,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
       hints.proxies().registerJdkProxy(store);
       hints.reflection().registerType(store, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
-    // The own manager's caches are proxies if they have a computed prefix.
+    // The caches of Paddock's own manager are proxies if they have a computed prefix.
     Class<?>[] ownCache = {dev.paddock.Cache.class, Coordinator.Provider.class};
     hints.proxies().registerJdkProxy(ownCache);
     for (Class<?> type : ownCache) {

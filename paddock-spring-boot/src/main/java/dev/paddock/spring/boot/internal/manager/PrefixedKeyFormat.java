@@ -85,7 +85,9 @@ final class PrefixedKeyFormat implements KeyFormat<Object> {
     return ByteBuffer.allocate(head.length + text.length).put(head).put(text).array();
   }
 
-  /** Makes a call miss instead of failing it, because RedisCacheManager would accept its key. */
+  /**
+   * Returns a key that always misses. Throwing would fail a call that RedisCacheManager accepts.
+   */
   private byte[] randomKey(Object warningSubject, String reason) {
     warnings.warnOnce(warningSubject, "every call is a miss, because " + reason);
     return SpringKeyFormat.INSTANCE.format(UUID.randomUUID());

@@ -25,7 +25,9 @@ final class MainDeliveryRoute implements DeliveryRoute {
   private final @Nullable ScriptlessDelivery scriptlessDelivery;
   private final DeliveryGate gate;
 
-  /** The same route for the relay, or null if this is that route. */
+  /**
+   * A copy of this route for the relay, which treats each delivery as a retry. Null in the copy.
+   */
   private final @Nullable MainDeliveryRoute relayRoute;
 
   MainDeliveryRoute(

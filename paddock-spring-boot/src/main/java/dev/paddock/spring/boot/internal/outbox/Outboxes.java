@@ -93,7 +93,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     this.protection = protection;
     this.settings = settings;
     this.baseName = Objects.requireNonNullElse(settings.getName(), applicationName);
-    // Replace a blank name only here. For adopted caches it is valid, and stored rows may have it.
+    // Only Paddock's own caches replace a blank name. Stored rows of adopted caches may have one.
     this.nameForNativeCaches = baseName.isBlank() ? applicationName : baseName;
     Map<String, DataSource> sources = new LinkedHashMap<>();
     sources.put(

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
-
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

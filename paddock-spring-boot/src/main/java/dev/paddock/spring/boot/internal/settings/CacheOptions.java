@@ -286,7 +286,9 @@ public final class CacheOptions {
     return get(cache, properties, CacheSettings::getOverloadExceptions).orElse(List.of());
   }
 
-  /** Skips {@code run-method}, which is no option of the builder. {@code AdoptedOptions} has it. */
+  /**
+   * Applies {@code otherwise}, except for {@code run-method}, which {@code AdoptedOptions} handles.
+   */
   private static void applyOtherwise(
       CacheBuilder<Object, Object> builder, PaddockProperties.Otherwise choice) {
     if (choice == PaddockProperties.Otherwise.FAIL) {

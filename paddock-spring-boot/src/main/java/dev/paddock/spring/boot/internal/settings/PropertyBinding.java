@@ -71,8 +71,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           "paddock\\.(version|tier|selectedOnly|clientVersions|schedule\\..*|(.*\\.)?seed)");
 
   /**
-   * The last name elements of the texts that may be empty: {@code key-prefix} and {@code
-   * load-limit}, where that overrides a default, and the names that are part of stored data.
+   * The string properties that keep a blank value, by the last part of their names. A blank {@code
+   * key-prefix} or {@code load-limit} overrides a default, and the others are part of stored data.
    */
   private static final Set<String> TEXTS_THAT_MAY_BE_BLANK =
       Set.of("keyprefix", "loadlimit", "nameprefix", "name");
