@@ -25,9 +25,13 @@ import org.jspecify.annotations.Nullable;
  * <p>No member gets a second copy before it has answered the first, because a stalled member would
  * execute them all when it resumes. If one client balances over several members, the receiver of a
  * copy is unknown, so as many copies may be unanswered as there are members.
+ *
+ * <p>The last attempt is an exception, if the timeout outlasts an election. A follower never
+ * answers a command that it has passed to a dead leader, so only a new copy can succeed.
  */
 final class CommandSender {
   private static final int MAX_HEDGED_ATTEMPTS = 5;
+  private static final Duration USUAL_ELECTION_TIME = Duration.ofSeconds(2);
 
   private final EtcdClients clients;
   private final Environment environment;
@@ -98,6 +102,9 @@ final class CommandSender {
       } catch (RejectedExecutionException e) {
         result.completeExceptionally(EtcdErrors.closed(operation, lockName));
         return;
+      }
+      if (count == MAX_HEDGED_ATTEMPTS - 1 && timeout.compareTo(USUAL_ELECTION_TIME) > 0) {
+        membersYetToAnswer.clear();
       }
       sendToNextMember(clients.size() - 1);
     }

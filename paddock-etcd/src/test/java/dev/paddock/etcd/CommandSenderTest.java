@@ -45,8 +45,13 @@ final class CommandSenderTest {
   }
 
   private CompletableFuture<String> send(IntFunction<CompletableFuture<String>> answerOfClient) {
+    return send(TIMEOUT, answerOfClient);
+  }
+
+  private CompletableFuture<String> send(
+      Duration timeout, IntFunction<CompletableFuture<String>> answerOfClient) {
     CompletableFuture<String> result =
-        new CommandSender(new EtcdClients(clients, time), time, TIMEOUT)
+        new CommandSender(new EtcdClients(clients, time), time, timeout)
             .send(
                 "ACQUIRE",
                 "job",
@@ -54,7 +59,7 @@ final class CommandSenderTest {
                   receivers.add(clients.indexOf(client));
                   return answerOfClient.apply(clients.indexOf(client));
                 });
-    time.advance(TIMEOUT);
+    time.advance(timeout);
     return result;
   }
 
@@ -76,6 +81,19 @@ final class CommandSenderTest {
     addClients(members, 1);
     assertThat(send(client -> silence())).isCompletedExceptionally();
     assertThat(receivers).hasSize(members).doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void timeoutOutlastsAnElection_oneLateCopyReachesTheNewLeader(int members) {
+    addClients(members, 1);
+    long elected = time.nanoTime() + Duration.ofMillis(2500).toNanos();
+    assertThat(
+            send(
+                Duration.ofSeconds(5),
+                client -> time.nanoTime() - elected < 0 ? silence() : answer()))
+        .isCompletedWithValue("done");
+    assertThat(receivers).hasSize(members + 1);
   }
 
   @Test
