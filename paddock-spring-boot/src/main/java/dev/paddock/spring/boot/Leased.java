@@ -49,6 +49,11 @@ import org.springframework.aot.hint.annotation.Reflective;
  * see its changes. Paddock warns of that once per method. Move this annotation to the method that
  * begins the transaction, or use {@code Propagation.REQUIRES_NEW}.
  *
+ * <p>Cancelling a publisher or a coroutine releases the lock. If the method returns a {@code Mono}
+ * or {@code Flux} and its own {@code @Transactional} commit has begun, the release waits for that
+ * commit, for at most {@link #leaseTime}. It does not wait for any other work that continues, so
+ * return a {@code CompletableFuture} if the work must finish under the lock.
+ *
  * <p>A lease can be lost while the method is still running, which is logged as a warning. If a
  * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so
  * that it can reject the former holder.

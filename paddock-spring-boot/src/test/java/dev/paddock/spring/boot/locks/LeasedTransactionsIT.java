@@ -17,13 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.reactive.AbstractReactiveTransactionManager;
-import org.springframework.transaction.reactive.GenericReactiveTransaction;
-import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
@@ -71,32 +67,6 @@ final class LeasedTransactionsIT {
       accounts.nested();
       accounts.separate();
       accounts.suspending();
-    }
-  }
-
-  @SuppressWarnings("serial") // Never serialized.
-  private static final class ReactiveTransactions extends AbstractReactiveTransactionManager {
-    @Override
-    protected Object doGetTransaction(TransactionSynchronizationManager state) {
-      return new Object();
-    }
-
-    @Override
-    protected Mono<Void> doBegin(
-        TransactionSynchronizationManager state, Object transaction, TransactionDefinition terms) {
-      return Mono.empty();
-    }
-
-    @Override
-    protected Mono<Void> doCommit(
-        TransactionSynchronizationManager state, GenericReactiveTransaction status) {
-      return Mono.empty();
-    }
-
-    @Override
-    protected Mono<Void> doRollback(
-        TransactionSynchronizationManager state, GenericReactiveTransaction status) {
-      return Mono.empty();
     }
   }
 

@@ -63,6 +63,10 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
     return find(method, targetClass).isPresent();
   }
 
+  boolean matchesReactive(Method method, Class<?> targetClass) {
+    return find(method, targetClass).filter(LeasedMethod::isReactive).isPresent();
+  }
+
   /** Switches calls over to the lock bean, and creates it now if any bean has a leased method. */
   public void finishStartup() {
     if (parsedMethods.values().stream().anyMatch(Optional::isPresent)) {
@@ -127,7 +131,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
     Function<List<SharedLease>, LeasedCallStarter> starterFactory =
         enclosing ->
             new LeasedCallStarter(method, name, invocation, leaseLock(), enclosing, runningCalls);
-    if (method.isSuspendFunction || method.reactiveAdapter != null) {
+    if (method.isReactive()) {
       return LeasedPublishers.newLeasedPublisher(method, starterFactory);
     }
     LeasedCallStarter starter = starterFactory.apply(LeaseStack.heldLeases());

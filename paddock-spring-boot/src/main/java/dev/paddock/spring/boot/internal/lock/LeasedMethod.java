@@ -27,12 +27,12 @@ public final class LeasedMethod {
   private static final Log log = Logs.of(Leased.class);
 
   final Class<?> returnType;
-  final boolean isSuspendFunction;
   final boolean emitsMultipleValues;
   final @Nullable ReactiveAdapter reactiveAdapter;
   final LeaseOptions options;
   final JoinedTransactionWarning transactionWarning;
   private final Method method;
+  private final boolean isSuspendFunction;
   private final String baseLockName;
   private final @Nullable LockKeyExpression key;
   private final boolean failWhenHeld;
@@ -139,6 +139,10 @@ public final class LeasedMethod {
     return value;
   }
 
+  boolean isReactive() {
+    return isSuspendFunction || reactiveAdapter != null;
+  }
+
   boolean returnsCompletionStage() {
     return CompletionStage.class.isAssignableFrom(returnType);
   }
@@ -163,6 +167,13 @@ public final class LeasedMethod {
       skipWarning.onSkip();
     }
     log.debug("skipped: another owner holds the lease \"" + name + "\"");
+  }
+
+  void warnOfUnfinishedTransaction() {
+    log.warn(
+        messagePrefix(method)
+            + "a cancelled call's transaction has not ended within leaseTime. Its lock is released,"
+            + " so the next holder may not see its changes.");
   }
 
   LeaseTimeoutException newTimeoutException(String name) {

@@ -36,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Rejects beans with a {@link Leased} method that would run without its lease. For valid beans, it
- * looks up the {@code LeaseLock} early.
+ * looks up the {@code LeaseLock} early, and adds the {@link CommitWatchAdvisor}.
  *
  * <p>This class is an {@link AopInfrastructureBean}, so Spring does not try to proxy it. Trying
  * would create the application's advisors and their dependencies before all post-processors exist.
@@ -155,9 +155,11 @@ public final class LeasedProxyCheck
             LeasedMethod.messagePrefix(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
-      // Call matches() to validate the method. Spring calls it only until one of the bean's methods
-      // matches, and so leaves the others unchecked.
-      var unused = interceptor.matches(method, type);
+      // Matching also validates the method. Spring stops at a bean's first match, and so leaves its
+      // other methods unchecked.
+      if (interceptor.matchesReactive(method, type)) {
+        CommitWatchAdvisor.addIfTransactional(bean, interceptor);
+      }
     }
   }
 

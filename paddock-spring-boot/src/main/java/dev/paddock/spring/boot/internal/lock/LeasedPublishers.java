@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import org.springframework.core.ReactiveAdapter;
-import org.springframework.transaction.reactive.TransactionContext;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.SignalType;
 import reactor.core.publisher.Sinks;
-import reactor.util.context.ContextView;
 
 /** Holds a lease for each subscription to a publisher, or each call of a suspending function. */
 final class LeasedPublishers {
@@ -50,7 +50,7 @@ final class LeasedPublishers {
   private static Flux<Object> runUnderLease(LeasedMethod method, LeasedCallStarter starter) {
     LeasedCall nested = starter.tryBeginNestedCall();
     if (nested != null) {
-      return runAndRelease(method, Mono.just(nested));
+      return runAndRelease(method, nested);
     }
     Optional<SharedLease> former = starter.releasedEnclosingLease();
     if (former.isEmpty()) {
@@ -77,10 +77,9 @@ final class LeasedPublishers {
                 onHeld.run();
                 return Flux.empty();
               }
-              return runAndRelease(
-                  method,
-                  Mono.fromSupplier(
-                      () -> claimed.getAndSet(true) ? null : starter.beginCall(lease.get())));
+              return claimed.getAndSet(true)
+                  ? Flux.empty()
+                  : runAndRelease(method, starter.beginCall(lease.get()));
             })
         .doFinally(
             signal -> {
@@ -93,11 +92,35 @@ final class LeasedPublishers {
             });
   }
 
-  private static Flux<Object> runAndRelease(LeasedMethod method, Mono<LeasedCall> leasedCall) {
-    return Flux.usingWhen(
-        leasedCall,
-        call -> invokeAsFlux(method, call),
-        call -> Mono.create(sink -> call.releaseThen(sink::success)));
+  /** Avoids {@code usingWhen}, which skips its cleanup if cancelled before it has its resource. */
+  private static Flux<Object> runAndRelease(LeasedMethod method, LeasedCall call) {
+    // cache() prevents a second release if the subscriber cancels during the first.
+    Mono<Object> release = Mono.create(sink -> call.releaseThen(sink::success)).cache();
+    CommitWatch commit = new CommitWatch();
+    return invokeAsFlux(method, call)
+        .contextWrite(commit::addTo)
+        .onErrorResume(error -> release.then(Mono.error(error)))
+        .concatWith(release)
+        .doFinally(
+            signal -> {
+              if (signal == SignalType.CANCEL) {
+                releaseAfterCommit(method, commit, release);
+              }
+            });
+  }
+
+  private static void releaseAfterCommit(LeasedMethod method, CommitWatch commit, Mono<?> release) {
+    var unused =
+        commit
+            .onCancel()
+            .completeOnTimeout(false, method.options.leaseTime().toNanos(), TimeUnit.NANOSECONDS)
+            .thenAccept(
+                settled -> {
+                  if (!settled) {
+                    method.warnOfUnfinishedTransaction();
+                  }
+                  release.subscribe();
+                });
   }
 
   private static Flux<Object> invokeAsFlux(LeasedMethod method, LeasedCall call) {
@@ -131,20 +154,12 @@ final class LeasedPublishers {
                         : Mono.empty()))
         .contextWrite(
             context -> {
-              if (inReadWriteTransaction(context)) {
+              if (CommitWatch.inReadWriteTransaction(context)) {
                 call.warnIfJoinsTransaction();
               }
               return context
                   .put(Lease.class, call.lease)
                   .put(HeldLeases.class, new HeldLeases(call.heldLeases));
             });
-  }
-
-  private static boolean inReadWriteTransaction(ContextView subscriber) {
-    return subscriber
-        .<TransactionContext>getOrEmpty(TransactionContext.class)
-        .filter(TransactionContext::isActualTransactionActive)
-        .filter(transaction -> !transaction.isCurrentTransactionReadOnly())
-        .isPresent();
   }
 }

@@ -1,0 +1,97 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.transaction.reactive.TransactionSynchronization;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Tracks whether the reactive transaction that a leased call began can still commit. Spring
+ * continues a commit after its subscriber has cancelled, so the lock must outlast the subscription.
+ *
+ * <p>The call puts its watch into the Reactor context, where {@link CommitWatchAdvisor} finds it
+ * from inside the transaction. The transaction is <i>settled</i> once it has completed, or a
+ * cancellation has reached the method's own publisher, which happens only if Spring rolls back.
+ * Waiting for that rollback would make an immediate retry find the lock taken.
+ */
+final class CommitWatch {
+  private volatile @Nullable Set<TransactionSynchronization> callersTransaction;
+  private volatile CompletableFuture<Boolean> settled = CompletableFuture.completedFuture(true);
+  private volatile boolean cancelled;
+
+  Context addTo(Context caller) {
+    callersTransaction = readWriteTransaction(caller);
+    return caller.put(CommitWatch.class, this);
+  }
+
+  /** Notes the call's cancellation. The result completes with true once nothing can commit. */
+  CompletableFuture<Boolean> onCancel() {
+    cancelled = true;
+    return settled;
+  }
+
+  /** Makes a Mono or Flux report to its subscriber's watch. Returns other results unchanged. */
+  static @Nullable Object watch(@Nullable Object work) {
+    if (work instanceof Mono<?> mono) {
+      return Mono.deferContextual(context -> mono.doOnCancel(register(context)));
+    }
+    if (work instanceof Flux<?> flux) {
+      return Flux.deferContextual(context -> flux.doOnCancel(register(context)));
+    }
+    return work;
+  }
+
+  /** Watches the transaction if the call began it, and returns the action that settles it. */
+  private static Runnable register(ContextView context) {
+    CommitWatch watch = context.getOrDefault(CommitWatch.class, null);
+    Set<TransactionSynchronization> transaction = readWriteTransaction(context);
+    return watch == null || transaction == null || transaction == watch.callersTransaction
+        ? () -> {}
+        : watch.registerWith(transaction);
+  }
+
+  private Runnable registerWith(Set<TransactionSynchronization> transaction) {
+    CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+    Runnable settle = () -> outcome.complete(true);
+    // Write before reading, as onCancel() does, so that at least one of the two sees the other.
+    settled = outcome;
+    if (cancelled) {
+      // The cancellation has not reached Spring, which could still commit without the lock.
+      settle.run();
+      throw new CancellationException("the @Leased call was cancelled as its transaction began");
+    }
+    transaction.add(
+        new TransactionSynchronization() {
+          @Override
+          public Mono<Void> afterCompletion(int status) {
+            return Mono.fromRunnable(settle);
+          }
+        });
+    return settle;
+  }
+
+  static boolean inReadWriteTransaction(ContextView context) {
+    return readWriteTransaction(context) != null;
+  }
+
+  /** Identifies a transaction by its synchronizations, because each has a set of its own. */
+  private static @Nullable Set<TransactionSynchronization> readWriteTransaction(
+      ContextView context) {
+    return context
+        .<TransactionContext>getOrEmpty(TransactionContext.class)
+        .filter(TransactionContext::isActualTransactionActive)
+        .filter(transaction -> !transaction.isCurrentTransactionReadOnly())
+        .map(TransactionContext::getSynchronizations)
+        .orElse(null);
+  }
+}
