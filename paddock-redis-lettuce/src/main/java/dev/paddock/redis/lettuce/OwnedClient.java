@@ -174,6 +174,7 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterChannelInitialized(Channel channel) {
     channelTracker.add(channel);
+    channel.pipeline().addFirst(new HandshakeCanceller());
     // An idle pub/sub connection cannot detect a dead server by itself. So if any connection gets
     // no replies, close all connections to the same server.
     channel

@@ -5,6 +5,7 @@
 package dev.paddock.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.redis.lettuce.LettuceClients;
@@ -16,6 +17,9 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.Timeout;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +90,38 @@ final class QuietClosingIT extends ClientSuite {
     lock.close();
     closed.complete(null);
     until(() -> !connecting.isAlive());
+    assertQuiet();
+  }
+
+  @Test
+  void refusedConnection_whoseHandshakeTimesOutAfterTheClientHasClosed_logsNoWarning()
+      throws Exception {
+    Assumptions.assumeTrue(client == Client.LETTUCE, "Jedis has no event loop that could end");
+    CompletableFuture<EventLoopGroup> eventLoops = new CompletableFuture<>();
+    ClientResources resources =
+        ClientResources.builder()
+            .nettyCustomizer(
+                new NettyCustomizer() {
+                  @Override
+                  public void afterBootstrapInitialized(Bootstrap bootstrap) {
+                    eventLoops.complete(bootstrap.config().group());
+                  }
+                })
+            .build();
+    closing(() -> assertThat(resources.shutdown(0, 2, TimeUnit.SECONDS).get()).isTrue());
+    var store =
+        LettuceClients.with(resources, ClientOptions.create())
+            .leases(RedisURI.create(server.uri()));
+    server.kill();
+    assertThatThrownBy(() -> lock(store, LIMIT)).hasMessageContaining("refused");
+    until(eventLoops.join()::isTerminated);
+
+    for (Timeout pending : resources.timer().stop()) {
+      pending.task().run(pending);
+    }
+    for (EventExecutor worker : resources.eventExecutorGroup()) {
+      worker.submit(() -> {}).get();
+    }
     assertQuiet();
   }
 
