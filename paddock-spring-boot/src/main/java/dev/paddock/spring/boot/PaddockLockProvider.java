@@ -87,7 +87,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
     LockPeriod first = LockPeriod.of(configuration);
     Instant start = ClockProvider.now();
-    StoreRetry retry = StoreRetry.forJob(configuration.getLockAtLeastFor(), nanoClock);
+    StoreRetry retry = StoreRetry.forJob(leases, configuration.getLockAtLeastFor(), nanoClock);
     LockPeriod period = first;
     while (true) {
       try {

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.config;
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.lock.ClosingLocks;
 import dev.paddock.spring.boot.internal.lock.LazyLeaseLock;
 import dev.paddock.spring.boot.internal.lock.LeasedInterceptor;
 import dev.paddock.spring.boot.internal.lock.LeasedProxyCheck;
@@ -30,6 +31,7 @@ import org.springframework.core.type.AnnotationMetadata;
 /** Registers the advice for {@link Leased} methods. */
 @Import({
   LeasedConfiguration.AutoProxyRegistrar.class,
+  ClosingLocks.class,
   LeasedProxyCheck.class,
   LeasedShutdown.class
 })

@@ -33,7 +33,7 @@ final class RetryingAcquisition {
     this.options = options;
     this.retry =
         options.waitTime().isZero()
-            ? StoreRetry.forJob(options.holdAtLeast(), nanoClock)
+            ? StoreRetry.forJob(lock, options.holdAtLeast(), nanoClock)
             : new StoreRetry(options.waitTime(), nanoClock);
   }
 

@@ -33,29 +33,37 @@ public final class StoreRetry {
 
   private final Backoff backoff = new Backoff(FIRST_PAUSE.toNanos(), MAX_PAUSE.toNanos());
   private final LongSupplier nanoClock;
-  private final long deadlineNanos;
+  private final long startNanos;
+  private final Supplier<Duration> timeout;
 
   StoreRetry() {
     this(DEFAULT_TIMEOUT, System::nanoTime);
   }
 
   StoreRetry(Duration timeout, LongSupplier nanoClock) {
+    this(() -> timeout, nanoClock);
+  }
+
+  private StoreRetry(Supplier<Duration> timeout, LongSupplier nanoClock) {
+    this.timeout = timeout;
     this.nanoClock = nanoClock;
-    deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
+    startNanos = nanoClock.getAsLong();
   }
 
   /**
    * Retries for half of a job's minimum hold, between 10 and 60 seconds. An instance that gets
-   * through late then still finds the lock taken if another has run the job.
+   * through late then still finds the lock taken if another has run the job. Once the context
+   * closes, the limit is 10 seconds, because the shutdown waits for the job.
    */
-  public static StoreRetry forJob(Duration minimumHold, LongSupplier nanoClock) {
+  public static StoreRetry forJob(LeaseLock lock, Duration minimumHold, LongSupplier nanoClock) {
     long seconds = Math.max(DEFAULT_TIMEOUT.toSeconds(), minimumHold.toSeconds() / 2);
-    return new StoreRetry(
-        Duration.ofSeconds(Math.min(seconds, MAX_JOB_TIMEOUT.toSeconds())), nanoClock);
+    Duration usual = Duration.ofSeconds(Math.min(seconds, MAX_JOB_TIMEOUT.toSeconds()));
+    return new StoreRetry(() -> ClosingLocks.contains(lock) ? DEFAULT_TIMEOUT : usual, nanoClock);
   }
 
   Duration remaining() {
-    return Duration.ofNanos(Math.max(0, deadlineNanos - nanoClock.getAsLong()));
+    long elapsedNanos = nanoClock.getAsLong() - startNanos;
+    return Duration.ofNanos(Math.max(0, timeout.get().toNanos() - elapsedNanos));
   }
 
   boolean canRetry(@Nullable Throwable error) {

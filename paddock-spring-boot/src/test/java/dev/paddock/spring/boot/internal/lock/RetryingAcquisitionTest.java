@@ -11,6 +11,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.config.LeasedConfiguration;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** How the retries end if the store never returns. */
 @Timeout(60)
@@ -71,6 +74,20 @@ final class RetryingAcquisitionTest {
         .doesNotContainIgnoringCase("DelayScheduler");
     assertThatThrownBy(result::join).hasCauseInstanceOf(StoreException.class);
     assertThatThrownBy(blocking::acquire).isInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void jobsRetries_onceTheLocksOwnContextCloses_endTenSecondsAfterTheyBegan() {
+    StoreRetry retry = StoreRetry.forJob(lock, Duration.ofHours(1), now::get);
+    now.set(Duration.ofSeconds(3).toNanos());
+    try (var context = new AnnotationConfigApplicationContext(LeasedConfiguration.class)) {
+      context.getBeanFactory().registerSingleton("lock", lock);
+      try (var child = new GenericApplicationContext(context)) {
+        child.refresh();
+      }
+      assertThat(retry.remaining()).hasSeconds(57);
+    }
+    assertThat(retry.remaining()).hasSeconds(7);
   }
 
   @Test
