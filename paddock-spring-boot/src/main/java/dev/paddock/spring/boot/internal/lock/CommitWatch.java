@@ -23,6 +23,9 @@ import reactor.util.context.ContextView;
  * from inside the transaction. The transaction is <i>settled</i> once it has completed, or a
  * cancellation has reached the method's own publisher, which happens only if Spring rolls back.
  * Waiting for that rollback would make an immediate retry find the lock taken.
+ *
+ * <p>A statement that another thread is just sending can follow the rollback, and is then committed
+ * on its own. Nothing reports the end of that statement, so the lock cannot wait for it.
  */
 final class CommitWatch {
   private volatile @Nullable Set<TransactionSynchronization> callersTransaction;
