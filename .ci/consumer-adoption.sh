@@ -55,6 +55,7 @@ compare_shops() {
   logged "$shop-without.log" 1 '^herd plain: loads [67], '
   logged "$log" 1 '^leased: null, then ran$'
   logged "$log" 1 '^nightly reports: 1$'
+  logged "$log" 1 '^job at shutdown: EXTENDED, then ran$'
   logged "$log" 1 '^cache-aside: new, stored new, expires true, put$'
   logged "$log" 1 '^pipeline: replies \[0\], stored null$'
   if [ "$2" = lettuce ]; then

@@ -48,6 +48,7 @@ public class Shop {
       calls().forEach((kind, call) -> compare(kind, call, List.of(one, two)));
       if (PADDOCK) {
         Extras.check(one, two);
+        System.out.println("job at shutdown: " + Shutdown.duringJob(two, one));
       }
     }
   }
@@ -69,7 +70,8 @@ public class Shop {
       Extras.addTo(application);
     }
     for (String redis : List.of("spring.redis", "spring.data.redis")) {
-      application.properties(redis + ".host=127.0.0.1", redis + ".port=" + redisPort, redis + ".timeout=1m");
+      application.properties(
+          redis + ".host=127.0.0.1", redis + ".port=" + redisPort, redis + ".timeout=1m");
     }
     return application
         .properties(
@@ -86,10 +88,12 @@ public class Shop {
   }
 
   private static void describe(ApplicationContext instance) {
-    for (Object converter : instance.getBean(RequestMappingHandlerAdapter.class).getMessageConverters()) {
+    for (Object converter :
+        instance.getBean(RequestMappingHandlerAdapter.class).getMessageConverters()) {
       System.out.println("same converter: " + converter.getClass());
     }
-    System.out.println("same factory: " + instance.getBean(RedisConnectionFactory.class).getClass());
+    System.out.println(
+        "same factory: " + instance.getBean(RedisConnectionFactory.class).getClass());
     System.out.println("same manager: " + instance.getBean(CacheManager.class).getClass());
     Query query = new Query();
     query.released.complete(true);
@@ -105,17 +109,28 @@ public class Shop {
     Map<String, Call> calls = new TreeMap<>();
     calls.put("plain", (instance, id, query) -> instance.getBean(Prices.class).plain(id, query));
     calls.put("sync", (instance, id, query) -> instance.getBean(Prices.class).sync(id, query));
-    if (LETTUCE && Arrays.stream(Cache.class.getMethods()).anyMatch(method -> method.getName().equals("retrieve"))) {
+    if (LETTUCE
+        && Arrays.stream(Cache.class.getMethods())
+            .anyMatch(method -> method.getName().equals("retrieve"))) {
       Class<Prices.Async> async = Prices.Async.class;
-      calls.put("future", (instance, id, query) -> instance.getBean(async).future(id, query).join());
-      calls.put("syncFuture", (instance, id, query) -> instance.getBean(async).syncFuture(id, query).join());
+      calls.put(
+          "future", (instance, id, query) -> instance.getBean(async).future(id, query).join());
+      calls.put(
+          "syncFuture",
+          (instance, id, query) -> instance.getBean(async).syncFuture(id, query).join());
       calls.put("mono", (instance, id, query) -> instance.getBean(async).mono(id, query).block());
     }
     return calls;
   }
 
   private static void compare(String kind, Call call, List<ApplicationContext> fleet) {
-    System.out.println("herd " + kind + ": " + herd(call, fleet, false) + "; with an eviction: " + herd(call, fleet, true));
+    System.out.println(
+        "herd "
+            + kind
+            + ": "
+            + herd(call, fleet, false)
+            + "; with an eviction: "
+            + herd(call, fleet, true));
   }
 
   /** Holds the query until every caller has missed, and reports the loads and the next answer. */
@@ -126,9 +141,14 @@ public class Shop {
     List<CompletableFuture<String>> callers = new ArrayList<>();
     for (int i = 0; i < CALLERS; i++) {
       ApplicationContext instance = fleet.get(i % fleet.size());
-      callers.add(CompletableFuture.supplyAsync(() -> call.on(instance, id, query), Query::onNewThread));
+      callers.add(
+          CompletableFuture.supplyAsync(() -> call.on(instance, id, query), Query::onNewThread));
     }
-    await(() -> query.runs.get() > 0 && fleet.stream().mapToLong(each -> cache(each).getStatistics().getMisses()).sum() >= CALLERS);
+    await(
+        () ->
+            query.runs.get() > 0
+                && fleet.stream().mapToLong(each -> cache(each).getStatistics().getMisses()).sum()
+                    >= CALLERS);
     if (evicts) {
       query.row = "new";
       cache(fleet.get(1)).evictIfPresent(id);
@@ -144,7 +164,7 @@ public class Shop {
   }
 
   /** The script's timeout is the limit. */
-  private static void await(BooleanSupplier condition) {
+  static void await(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
       LockSupport.parkNanos(1_000_000);
     }

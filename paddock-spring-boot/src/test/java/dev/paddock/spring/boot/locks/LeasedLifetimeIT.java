@@ -14,10 +14,13 @@ import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisURI;
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
 import java.time.Duration;
@@ -46,6 +49,10 @@ import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.Lifecycle;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -200,6 +207,17 @@ final class LeasedLifetimeIT {
     @Leased(value = "taken", key = "#id", whenHeld = Leased.WhenHeld.SKIP)
     public Mono<Integer> keyed(int id) {
       return Mono.just(id);
+    }
+  }
+
+  static class LockOnTheFactorysClient {
+    @Bean
+    LeaseLock lock(LettuceConnectionFactory factory) {
+      RedisClient client = (RedisClient) factory.getRequiredNativeClient();
+      return LeaseLock.newBuilder()
+          .store(LettuceRedis.leasesUsing(client, RedisURI.create(server.uri())))
+          .commandTimeout(LIMIT)
+          .build();
     }
   }
 
@@ -432,11 +450,17 @@ final class LeasedLifetimeIT {
 
   @Test
   void shutdown_onJedis_stopsTheFactoryAfterRunningJobs() {
-    runner()
-        .withPropertyValues("spring.data.redis.client-type=jedis")
+    assertJobKeepsItsLockAtShutdown(
+        runner().withPropertyValues("spring.data.redis.client-type=jedis"), true);
+  }
+
+  private static void assertJobKeepsItsLockAtShutdown(
+      ApplicationContextRunner runner, boolean factoryStillRuns) {
+    runner
         .withBean(Jobs.class)
         .run(
             context -> {
+              Lifecycle factory = (Lifecycle) context.getBean(RedisConnectionFactory.class);
               Thread closer = new Thread(context::close);
               Object outcome =
                   context
@@ -450,12 +474,28 @@ final class LeasedLifetimeIT {
                                     () ->
                                         Arrays.toString(closer.getStackTrace())
                                             .contains("LeasedShutdown.awaitCalls"));
+                            assertThat(factory.isRunning()).isEqualTo(factoryStillRuns);
                             return CurrentLease.get().orElseThrow().extend();
                           });
               closer.join();
               assertThat(outcome).isEqualTo(ExtensionOutcome.EXTENDED);
             });
     assertThat(stored("blocking").owner()).isNull();
+  }
+
+  @Test
+  void shutdown_ifTheLockHasItsOwnConnection_stopsTheFactoryWithoutWaiting() {
+    assertJobKeepsItsLockAtShutdown(
+        runner()
+            .withPropertyValues(
+                "spring.data.redis.client-type=jedis", "paddock.leases.uri=" + server.uri()),
+        false);
+  }
+
+  @Test
+  void shutdown_ifTheApplicationsLockDependsOnTheFactory_stopsItAfterRunningJobs() {
+    assertJobKeepsItsLockAtShutdown(
+        runner().withUserConfiguration(LockOnTheFactorysClient.class), true);
   }
 
   @Test

@@ -44,6 +44,7 @@ public final class LockConfiguration {
     RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
     return new LazyLeaseLock(
         new ListenerBeans<>(beans, LeaseListener.class),
+        factory != null && FactoryStores.locksBorrow(factory, interception),
         listeners -> buildLeaseLock(interception, properties, factory, listeners));
   }
 

@@ -94,6 +94,13 @@ public final class FactoryStores {
         : OwnLettuceStores.leaseStoreFactory(requireReadableLettuce(target));
   }
 
+  /** Returns whether the store of {@link #forLocks} borrows the factory's connections. */
+  public static boolean locksBorrow(RedisConnectionFactory factory, Interception interception) {
+    return usesFactoryConnections(
+        (RedisConnectionFactory) SpringInternals.unwrapProxy(interception.unwrap(factory)),
+        interception);
+  }
+
   /** This check cannot be in {@link OwnLettuceStores}, which does not load on Spring Boot 2.7. */
   private static RedisConnectionFactory requireReadableLettuce(
       @Nullable RedisConnectionFactory factory) {

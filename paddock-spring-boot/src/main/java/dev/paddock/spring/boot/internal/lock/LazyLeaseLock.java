@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * exists. Connecting any sooner could fail, because a bean that is created later may start Redis.
  */
 public final class LazyLeaseLock implements AutoCloseable {
+  /** Whether the lock sends its commands through the application's connection factory. */
+  final boolean borrowsFactory;
+
   private final ListenerBeans<LeaseListener> listeners;
   private final Function<List<LeaseListener>, LeaseLock> lockFactory;
   private final ReentrantLock buildLock = new ReentrantLock();
@@ -25,8 +28,10 @@ public final class LazyLeaseLock implements AutoCloseable {
   /** The {@code lockFactory} runs under a lock, so it must not look up any beans. */
   public LazyLeaseLock(
       ListenerBeans<LeaseListener> listeners,
+      boolean borrowsFactory,
       Function<List<LeaseListener>, LeaseLock> lockFactory) {
     this.listeners = listeners;
+    this.borrowsFactory = borrowsFactory;
     this.lockFactory = lockFactory;
   }
 

@@ -8,7 +8,6 @@ import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -26,6 +25,7 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationListener;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
@@ -51,6 +51,7 @@ public final class LeasedShutdown
   private final Duration timeout;
   private String beanName = "";
   private @Nullable LeasedInterceptor leasedInterceptor;
+  private boolean locksBorrowFactory;
 
   LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
@@ -78,6 +79,7 @@ public final class LeasedShutdown
     if (neededByLocks.isEmpty()) {
       return;
     }
+    locksBorrowFactory = borrowsFactory(neededByLocks);
     // Destroy the newest beans first, as Spring does, but executors before the beans they call.
     Collections.reverse(names);
     names = names.stream().filter(name -> !neededByLocks.contains(name)).toList();
@@ -96,6 +98,15 @@ public final class LeasedShutdown
         beans.registerDependentBean(beanName, name);
       }
     }
+  }
+
+  /** Assumes that the application's own lock borrows any connection factory that it depends on. */
+  private boolean borrowsFactory(Set<String> neededByLocks) {
+    List<LazyLeaseLock> autoConfigured = Beans.existingSingletons(beans, LazyLeaseLock.class);
+    return autoConfigured.isEmpty()
+        ? neededByLocks.stream()
+            .anyMatch(name -> beans.getSingleton(name) instanceof RedisConnectionFactory)
+        : autoConfigured.get(0).borrowsFactory;
   }
 
   private void addWithDependencies(String name, Set<String> beanNames) {
@@ -120,11 +131,15 @@ public final class LeasedShutdown
     return 1;
   }
 
-  /** With Jedis or Redisson, waits for running calls now, before the connection factory stops. */
+  /**
+   * Waits for running calls now, if their locks would lose their connections in the next phase.
+   * Otherwise the wait comes later, because a call may end only when its bean is destroyed.
+   */
   @Override
   public void stop() {
-    if (Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
-        .anyMatch(FactoryStores::isJedisOrRedisson)) {
+    if (locksBorrowFactory
+        && Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
+            .anyMatch(Lifecycle.class::isInstance)) {
       awaitCalls();
     }
   }
