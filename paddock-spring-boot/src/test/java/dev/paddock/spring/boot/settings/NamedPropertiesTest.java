@@ -60,6 +60,8 @@ final class NamedPropertiesTest {
         }
       }
     }
+    // Spring Boot derives this property from the name of the health indicator.
+    known.add("management.health.paddock.enabled");
     addEntry("paddock.caches", PaddockProperties.NamedCacheSettings.class);
     addEntry("paddock.load-limits", LoadLimitSettings.class);
   }
