@@ -16,8 +16,10 @@ import java.util.List;
  */
 final class TrackingCheck {
   private static final String CHECK = "tracking";
-  private static final String EFFECT = "adopted caches get no near cache: ";
-  private static final String ADVICE = "remove near-max-entries from adopted caches";
+  private static final String EFFECT = "near caches cannot use client tracking: ";
+  private static final String ADVICE =
+      "set paddock.caches.<name>.near-tracking=false, which lets reads be stale for"
+          + " near-time-to-live (1s by default)";
 
   private TrackingCheck() {}
 

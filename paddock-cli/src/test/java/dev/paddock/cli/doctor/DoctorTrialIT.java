@@ -86,7 +86,10 @@ final class DoctorTrialIT {
             acl -> acl.replaceAll(" (~pdk:near:\\*|\\+client\\|tracking)", ""));
     assertThat(doctor(restricted).out()).contains("All is well.");
     assertThat(doctor(restricted, "--for=" + features).out())
-        .contains("lacks ~pdk:near:*", "adopted caches get no near cache: NOPERM")
+        .contains(
+            "lacks ~pdk:near:*",
+            "near caches cannot use client tracking: NOPERM",
+            "near-tracking=false")
         .doesNotContain("FAULT");
 
     assertThat(doctor(user(SERVER, features + ",tools", acl -> acl), "--for=" + features).out())

@@ -451,9 +451,9 @@ public final class PaddockProperties {
     private @Nullable ConfirmLoads confirmLoads;
 
     /**
-     * What a caller gets after max-wait: fail, run-method or load-degraded, fail by default.
-     * Without max-wait, a caller runs its method. Paddock's own manager does not support
-     * run-method, and fails even without max-wait.
+     * What a caller gets after max-wait: fail, run-method or load-degraded, run-method by default
+     * (fail if you set max-wait). The value fail takes effect only if you set max-wait. Paddock's
+     * own manager does not support run-method, and fails instead.
      */
     private @Nullable Otherwise otherwise;
 
@@ -558,8 +558,17 @@ public final class PaddockProperties {
     /** Maximum number of entries in the near (L1) cache: 1 or more, none by default. */
     private @Nullable Long nearMaxEntries;
 
-    /** Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted cache). */
+    /**
+     * Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted cache, or 1s without
+     * tracking).
+     */
     private @Nullable Duration nearTimeToLive;
+
+    /**
+     * Whether Redis reports changed keys to the near cache, true by default. If false, reads can be
+     * stale for near-time-to-live.
+     */
+    private @Nullable Boolean nearTracking;
 
     /**
      * How long other processes may take to see a clear or a tag invalidation: 0 to 1 hour, 1s by
@@ -726,9 +735,9 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded, fail
-     * by default. Without max-wait, a caller runs its method. Paddock's own manager does not
-     * support run-method, and fails even without max-wait.
+     * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded,
+     * run-method by default (fail if you set max-wait). The value fail takes effect only if you set
+     * max-wait. Paddock's own manager does not support run-method, and fails instead.
      */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;
@@ -1014,7 +1023,7 @@ public final class PaddockProperties {
 
     /**
      * {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default (1m on an adopted
-     * cache).
+     * cache, or 1s without tracking).
      */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;
@@ -1022,6 +1031,18 @@ public final class PaddockProperties {
 
     public void setNearTimeToLive(@Nullable Duration nearTimeToLive) {
       this.nearTimeToLive = nearTimeToLive;
+    }
+
+    /**
+     * {@code near-tracking}: Whether Redis reports changed keys to the near cache, true by default.
+     * If false, reads can be stale for near-time-to-live.
+     */
+    public @Nullable Boolean getNearTracking() {
+      return nearTracking;
+    }
+
+    public void setNearTracking(@Nullable Boolean nearTracking) {
+      this.nearTracking = nearTracking;
     }
 
     /**

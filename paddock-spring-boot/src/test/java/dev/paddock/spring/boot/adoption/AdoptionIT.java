@@ -29,6 +29,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
+import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
@@ -634,19 +635,6 @@ final class AdoptionIT {
       eventually(() -> ((List<?>) redis.console().command("PUBSUB", "CHANNELS")).isEmpty());
     }
     transport.close();
-  }
-
-  /** A class of its own, because Redisson is absent on Spring Boot 3.5. */
-  private static final class Redisson {
-    static RedisConnectionFactory factory(int port) {
-      var config = new org.redisson.config.Config().setNettyThreads(2);
-      config
-          .useSingleServer()
-          .setAddress("redis://127.0.0.1:" + port)
-          .setConnectionMinimumIdleSize(1)
-          .setTimeout(60_000);
-      return new org.redisson.spring.data.connection.RedissonConnectionFactory(config);
-    }
   }
 
   @Test

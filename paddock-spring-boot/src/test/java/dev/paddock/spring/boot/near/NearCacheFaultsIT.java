@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.near;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -109,8 +108,8 @@ final class NearCacheFaultsIT {
       case 4 -> {
         int millis = 1 + random.nextInt(20);
         redis.console().command("SET", "books::" + key, value, "PX", millis);
-        // Redis rounds its clock down to milliseconds, and keeps a key through its last one.
-        deadlines.put(value, System.nanoTime() + MILLISECONDS.toNanos(millis + 2));
+        // Until this write is reported, a copy of its value can have the previous value's TTL.
+        deadlines.put(value, System.nanoTime() + SECOND);
         onReplaced(key, SECOND, value);
       }
       case 5 -> {

@@ -37,6 +37,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -60,7 +61,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * One application with a near cache and the outbox. Most tests make its proxy lose the reports of
- * changes, so that a copy ends only if this instance drops it.
+ * changes, so that only this instance can invalidate a copy.
  */
 final class NearCacheIT {
   private static RedisServerProcess redis;
@@ -203,7 +204,10 @@ final class NearCacheIT {
     assertThat(meter.count()).isEqualTo(nearHits + 20 - (double) readsInRedis);
     assertThat(endpoint().one("books").toString())
         .contains(
-            "nearHits=" + (long) meter.count(), "near-max-entries=1000", "near-time-to-live=PT1H");
+            "nearHits=" + (long) meter.count(),
+            "near-max-entries=1000",
+            "near-time-to-live=PT1H",
+            "near-tracking=true");
     assertThat(endpoint().one("pages") + "").doesNotContain("near-max-entries");
   }
 
@@ -322,6 +326,18 @@ final class NearCacheIT {
     deleteUnnoticed();
 
     assertThat(caller.apply(NearCacheIT::read)).isEqualTo("new");
+  }
+
+  @Test
+  void mostReadsInReadWriteTransactions_areExplainedInTheReport() {
+    assertThat(endpoint().one("books") + "").doesNotContain("skipped the near cache");
+
+    eventually(
+        () -> {
+          transaction.executeWithoutResult(status -> IntStream.range(0, 100).forEach(i -> read()));
+          return (endpoint().one("books") + "")
+              .matches(".*nearCacheNote=\\d+ reads skipped .*read-write transaction.*");
+        });
   }
 
   @Test

@@ -8,10 +8,15 @@ import static dev.paddock.spring.boot.fixture.Instance.ADOPTED;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.fixture.Templates;
+import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
+import dev.paddock.spring.boot.internal.actuator.ReportListeners;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SelfSignedCertificate;
@@ -25,6 +30,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -35,11 +41,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.HotSwappableTargetSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.Cache;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -50,6 +60,8 @@ import org.springframework.util.ClassUtils;
 @Tag("ci")
 @ExtendWith(OutputCaptureExtension.class)
 final class NearCacheSetupIT {
+  private static final String UNTRACKED = "paddock.caches.books.near-tracking=false";
+
   @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
 
   private static Instance start(
@@ -77,6 +89,75 @@ final class NearCacheSetupIT {
       assertThat(log).containsOnlyOnce("near-max-entries has no effect: " + reason);
       assertThat(redis.console().text("INFO", "clients")).contains("tracking_clients:0");
     }
+  }
+
+  private static String report(Instance app) {
+    return new PaddockEndpoint(app.context.getBeanFactory(), HotKeys.create(), List::of)
+            .one("books")
+        + "";
+  }
+
+  private void assertWorksWithoutTracking(
+      Consumer<AnnotationConfigApplicationContext> beans, String... properties) {
+    String[] all =
+        Stream.concat(Stream.of(UNTRACKED, NearHits.LONG_LIVED), Stream.of(properties))
+            .toArray(String[]::new);
+    try (Instance app = start(redis.port(), beans, all)) {
+      Cache cache = app.cache("books");
+      List<Runnable> writes =
+          List.of(() -> cache.put("1", "new"), () -> cache.evict("1"), cache::clear);
+      for (Runnable write : writes) {
+        cache.put("1", "old");
+        app.awaitIdle();
+        assertThat(app.library.find("1", () -> "new")).isEqualTo("old");
+        assertThat(Templates.plain(app).delete("books::1")).isTrue();
+        assertThat(app.library.find("1", () -> "new")).as("the copy").isEqualTo("old");
+
+        write.run();
+
+        assertThat(app.library.find("1", () -> "new")).isEqualTo("new");
+      }
+      assertThat(redis.console().text("INFO", "clients")).contains("tracking_clients:0");
+    }
+  }
+
+  @Test
+  void redisson_worksWithoutTracking() {
+    assumeTrue(
+        ClassUtils.isPresent("org.redisson.Redisson", null), "Redisson is tested on Spring Boot 4");
+    assertWorksWithoutTracking(
+        context ->
+            context.registerBean(
+                RedisConnectionFactory.class, () -> Redisson.factory(redis.port())));
+  }
+
+  @Test
+  void withoutTracking_theReportShowsTheModeAndATtlOfOneSecond(CapturedOutput log) {
+    try (Instance app =
+        start(redis.port(), context -> {}, UNTRACKED, "spring.data.redis.client-type=jedis")) {
+      NearHits.await(redis, () -> app.library.find("1", () -> "old"));
+
+      assertThat(report(app)).contains("near-tracking=false", "near-time-to-live=PT1S");
+      assertThat(log).doesNotContain("has no effect");
+    }
+  }
+
+  @Test
+  void trustedFactoryProxyWithAChangingTarget_isNamedAsTheObstacle(CapturedOutput log) {
+    ProxyFactory proxy = new ProxyFactory();
+    proxy.setTargetSource(
+        new HotSwappableTargetSource(new LettuceConnectionFactory("127.0.0.1", redis.port())));
+    proxy.setProxyTargetClass(true);
+    assertWarnsAndReadsRedis(
+        start(
+            redis.port(),
+            context ->
+                context.registerBean(
+                    LettuceConnectionFactory.class,
+                    () -> (LettuceConnectionFactory) proxy.getProxy()),
+            "paddock.trusted-advice=" + HotSwappableTargetSource.class.getName()),
+        log,
+        "client tracking does not work through a proxy");
   }
 
   @ParameterizedTest
@@ -149,7 +230,7 @@ final class NearCacheSetupIT {
     try (Instance app =
         start(
             redis.port(),
-            context -> {},
+            context -> context.register(ReportListeners.class),
             "spring.data.redis.username=app",
             "spring.data.redis.password=s3cret")) {
       Runnable read = () -> app.library.find("1", () -> "old");
@@ -161,13 +242,14 @@ final class NearCacheSetupIT {
                 .text("INFO", "commandstats")
                 .matches("(?s).*client\\|tracking:[^\n]*rejected_calls=[2-9].*");
           });
+      assertThat(report(app)).contains("nearCacheNote=the near cache is paused");
       redis.console().command("ACL", "SETUSER", "app", "+client");
 
       NearHits.await(redis, read);
 
       assertThat(log)
           .containsOnlyOnce("Near caches are paused")
-          .contains("Redis refused CLIENT TRACKING (NOPERM")
+          .contains("Redis refused CLIENT TRACKING (NOPERM", "near-tracking=false")
           .doesNotContain("s3cret");
     }
   }
@@ -221,7 +303,7 @@ final class NearCacheSetupIT {
 
   @ParameterizedTest
   @CsvSource({
-    "spring.data.redis.client-type=jedis, a near cache needs Lettuce",
+    "spring.data.redis.client-type=jedis, client tracking needs Lettuce",
     "paddock.caches.books.near-max-entries=0, a near cache needs paddock.caches.books.near-max-entries of 1",
     "paddock.caches.books.near-time-to-live=2d, near-time-to-live must be from 1 ms to 1 day",
   })
@@ -239,13 +321,21 @@ final class NearCacheSetupIT {
   }
 
   @Test
-  void cluster_warnsAtStartup(CapturedOutput log) {
+  void cluster_warnsAtStartup_andWorksWithoutTracking(CapturedOutput log) {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       int port = cluster.masters().get(0).port();
       assertWarnsAndReadsRedis(
           start(port, context -> {}, "spring.data.redis.cluster.nodes=127.0.0.1:" + port),
           log,
-          "a near cache does not work on Redis Cluster");
+          "client tracking does not work on Redis Cluster. For a near cache without it, set "
+              + UNTRACKED
+              + ", which lets reads be stale");
+      for (String client : List.of("lettuce", "jedis")) {
+        assertWorksWithoutTracking(
+            context -> {},
+            "spring.data.redis.client-type=" + client,
+            "spring.data.redis.cluster.nodes=127.0.0.1:" + port);
+      }
     }
   }
 
@@ -281,14 +371,15 @@ final class NearCacheSetupIT {
   @Test
   void replicaReads_warnAtStartup(CapturedOutput log) {
     var client = LettuceClientConfiguration.builder().readFrom(ReadFrom.REPLICA_PREFERRED).build();
-    assertWarnsAndReadsRedis(startWith(client), log, "a near cache does not work with reads from");
+    assertWarnsAndReadsRedis(
+        startWith(client), log, "client tracking does not work with reads from");
   }
 
   @Test
   void resp2_warnsAtStartup(CapturedOutput log) {
     ClientOptions resp2 = ClientOptions.builder().protocolVersion(ProtocolVersion.RESP2).build();
     var client = LettuceClientConfiguration.builder().clientOptions(resp2).build();
-    assertWarnsAndReadsRedis(startWith(client), log, "a near cache needs RESP3");
+    assertWarnsAndReadsRedis(startWith(client), log, "client tracking needs RESP3");
   }
 
   private Instance startWith(LettuceClientConfiguration client) {

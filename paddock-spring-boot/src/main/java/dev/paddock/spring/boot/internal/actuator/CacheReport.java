@@ -9,11 +9,13 @@ import dev.paddock.Paddock;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.SpringFeatures;
+import dev.paddock.spring.boot.internal.engine.NearCopies;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,10 @@ record CacheReport(
     ProtectionMode protection,
     Map<String, Object> settings,
     ReportStats stats,
+    List<NearCopies> nearCaches,
     @Nullable TuningAdvice advice) {
+
+  private static final int MIN_BYPASSING_READS_FOR_NOTE = 100;
 
   record CacheInstance(Paddock paddock, Cache<?, ?> engine) {}
 
@@ -52,7 +57,24 @@ record CacheReport(
         .filter(Objects::nonNull)
         .findFirst()
         .ifPresent(note -> notes.put("unseenDeleteNote", note));
+    nearCaches.stream()
+        .map(NearCopies::whyPaused)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(reason -> "the near cache is paused: " + reason)
+        .or(this::bypassedNearCacheNote)
+        .ifPresent(note -> notes.put("nearCacheNote", note));
     return notes;
+  }
+
+  private Optional<String> bypassedNearCacheNote() {
+    long reads = nearCaches.stream().mapToLong(each -> each.bypassingReads().sum()).sum();
+    return reads < Math.max(MIN_BYPASSING_READS_FOR_NOTE, stats.nearHits())
+        ? Optional.empty()
+        : Optional.of(
+            reads
+                + " reads skipped the near cache, because they ran in a read-write transaction, in"
+                + " a cached method or under a lock; set readOnly = true on transactions that only read");
   }
 
   private static String unprotectedLoadsNote() {

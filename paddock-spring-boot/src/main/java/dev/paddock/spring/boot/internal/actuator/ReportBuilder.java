@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.CacheUsage;
+import dev.paddock.spring.boot.internal.engine.NearCopies;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
@@ -23,6 +24,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -116,7 +118,13 @@ final class ReportBuilder {
             : TuningAdvice.of(
                 buildProfile(name, parts, ProtectionMode.ON, config.timeToLive(), true), stats);
     return new CacheReport(
-        parts, false, ProtectionMode.ON, CacheOptions.effectiveSettings(config), stats, advice);
+        parts,
+        false,
+        ProtectionMode.ON,
+        CacheOptions.effectiveSettings(config),
+        stats,
+        List.of(),
+        advice);
   }
 
   private CacheReport buildAdoptedReport(
@@ -153,7 +161,10 @@ final class ReportBuilder {
             mode,
             changeable,
             expiry != null && expiry.supportsEarlyRefresh());
-    return new CacheReport(parts, true, mode, settings, stats, TuningAdvice.of(profile, basis));
+    List<NearCopies> near =
+        group.stream().map(each -> each.cache.nearCopies()).filter(Objects::nonNull).toList();
+    return new CacheReport(
+        parts, true, mode, settings, stats, near, TuningAdvice.of(profile, basis));
   }
 
   private Map<String, Object> effectiveSettings(AdoptedInstance adopted) {

@@ -44,7 +44,8 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
           "peakLoads",
           "meanLoadTime",
           "time-to-live",
-          "nearHits");
+          "nearHits",
+          "near-tracking");
 
   private final Supplier<Map<String, CacheReport>> reports;
   private final @Nullable Duration interval;

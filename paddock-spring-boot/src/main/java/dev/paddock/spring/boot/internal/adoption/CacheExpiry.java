@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.internal.adoption;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.writer.WriterBinding;
@@ -114,7 +113,7 @@ public final class CacheExpiry {
     RedisCacheConfiguration configuration = configuration(graph, name);
     return configuration != null && hasTimeToIdle(configuration)
         ? "the cache has time-to-idle, so every read must reach Redis"
-        : KeyTracker.whyUnsupported(writer.store().route());
+        : writer.store().whyNoNearCache(name);
   }
 
   private static @Nullable String whyNoEarlyRefresh(

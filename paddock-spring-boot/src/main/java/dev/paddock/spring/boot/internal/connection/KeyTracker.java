@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.connection;
 
 import dev.paddock.internal.claim.KeyRange;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,19 +25,20 @@ public interface KeyTracker {
   static @Nullable String whyUnsupported(FactoryRoute route) {
     RedisConnectionFactory factory = route.factory();
     if (!FactoryStores.isLettuce(factory)) {
-      return "a near cache needs Lettuce";
+      return "client tracking needs Lettuce";
     }
     if (FactoryStores.mayBeCluster(factory)) {
-      return "a near cache does not work on Redis Cluster";
+      return "client tracking does not work on Redis Cluster";
     }
-    if (!route.hasPlainFactory()) {
-      return "its values pass through a custom connection factory";
+    if (Interception.interceptingClassName(factory.getClass(), Set.of()) != null) {
+      return "client tracking does not work through a proxy or subclass of the connection factory,"
+          + " such as that of @RefreshScope";
     }
     if (ReplicaReads.arePossible(factory) || !SpareRoute.isSupported(factory)) {
-      return "a near cache does not work with reads from replicas";
+      return "client tracking does not work with reads from replicas";
     }
     return LettuceKeyTracker.isLimitedToResp2(factory)
-        ? "a near cache needs RESP3, but Lettuce is set to RESP2"
+        ? "client tracking needs RESP3, but Lettuce is set to RESP2"
         : null;
   }
 

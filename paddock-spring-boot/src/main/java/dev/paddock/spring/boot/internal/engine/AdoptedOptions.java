@@ -55,10 +55,12 @@ public final class AdoptedOptions {
           "early-refresh",
           "early-refresh-at",
           "near-max-entries",
-          "near-time-to-live");
+          "near-time-to-live",
+          "near-tracking");
 
   /** The properties of {@link NearCopies}. The engine's own near cache stays off. */
-  public static final Set<String> NEAR_PROPERTIES = Set.of("near-max-entries", "near-time-to-live");
+  public static final Set<String> NEAR_PROPERTIES =
+      Set.of("near-max-entries", "near-time-to-live", "near-tracking");
 
   public static final Set<String> IGNORED_WHEN_COORDINATED =
       Set.of("max-queued-invalidations", "return-when-queued");
@@ -71,7 +73,8 @@ public final class AdoptedOptions {
       Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
   private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
-  private static final Duration DEFAULT_NEAR_TIME_TO_LIVE = Duration.ofMinutes(1);
+  private static final Duration DEFAULT_TRACKED_NEAR_TTL = Duration.ofMinutes(1);
+  private static final Duration DEFAULT_UNTRACKED_NEAR_TTL = Duration.ofSeconds(1);
 
   private final String name;
   private final PaddockProperties properties;
@@ -156,9 +159,14 @@ public final class AdoptedOptions {
     return requireNonNullElse(perCacheSetting(CacheSettings::getNearMaxEntries), 0L);
   }
 
+  boolean nearTracking() {
+    return requireNonNullElse(perCacheSetting(CacheSettings::getNearTracking), true);
+  }
+
   Duration nearTimeToLive() {
     return requireNonNullElse(
-        perCacheSetting(CacheSettings::getNearTimeToLive), DEFAULT_NEAR_TIME_TO_LIVE);
+        perCacheSetting(CacheSettings::getNearTimeToLive),
+        nearTracking() ? DEFAULT_TRACKED_NEAR_TTL : DEFAULT_UNTRACKED_NEAR_TTL);
   }
 
   public List<String> conflictWarnings() {
@@ -207,6 +215,7 @@ public final class AdoptedOptions {
     if (hasNearCache) {
       settings.put("near-max-entries", nearMaxEntries());
       settings.put("near-time-to-live", nearTimeToLive().toString());
+      settings.put("near-tracking", nearTracking());
     }
     return settings;
   }

@@ -139,6 +139,22 @@ public final class AdoptedStore {
     return nearCaches;
   }
 
+  /** Returns why the connection factory rules out a cache's near cache, or null if it does not. */
+  public @Nullable String whyNoNearCache(String name) {
+    if (!route.hasPlainFactory()) {
+      return "its values pass through a custom connection factory";
+    }
+    String obstacle =
+        new AdoptedOptions(name, properties).nearTracking()
+            ? KeyTracker.whyUnsupported(route)
+            : null;
+    return obstacle == null
+        ? null
+        : obstacle
+            + ". For a near cache without it, set "
+            + NearCaches.untrackedAdvice(CacheOptions.propertyName(name, "near-tracking"));
+  }
+
   /** Releases Paddock's extra connections while the application is stopped. */
   public void setPaused(boolean paused) {
     nearCaches.setPaused(paused);
@@ -255,8 +271,12 @@ public final class AdoptedStore {
               name,
               wording.applyWhileBuilding(() -> RawValues.build(builder, options.confirmLoads())),
               options,
-              options.hasNearCache() && KeyTracker.whyUnsupported(route) == null
-                  ? nearCaches.add(name, options.nearMaxEntries(), options.nearTimeToLive())
+              options.hasNearCache() && whyNoNearCache(name) == null
+                  ? nearCaches.add(
+                      name,
+                      options.nearMaxEntries(),
+                      options.nearTimeToLive(),
+                      options.nearTracking())
                   : null);
       cache.writeSequencer().setWriteListener(nearCaches::drop);
       cache

@@ -4,75 +4,65 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import dev.paddock.internal.async.Backoff;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spi.Environment;
-import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import org.apache.commons.logging.Log;
-import org.jspecify.annotations.Nullable;
-import org.springframework.core.NestedExceptionUtils;
 
 /**
  * The near caches of one connection factory's adopted caches. They follow four rules:
  *
  * <ol>
- *   <li>A hit asks Redis to watch its key, and the bytes of a later hit are kept as a copy. See
- *       {@link NearCopies}.
- *   <li>A copy ends when Redis reports a change, when this instance's write of the key ends, or
- *       when its time is up. See {@link #drop}.
- *   <li>Copies are served only while an echo is less than a second old. This is the only rule for
- *       faults. See {@link TrackingSession}.
- *   <li>Callers that could make an old value last always read Redis. See {@code NearRead}.
+ *   <li>The bytes of a hit in Redis are kept as a copy. See {@link NearCopies}.
+ *   <li>A copy expires after its TTL, and is invalidated when this instance's write of the key
+ *       ends. See {@link #drop}.
+ *   <li>With tracking, Redis's reports invalidate copies too, and copies are served only while an
+ *       echo is less than a second old. This is the only rule for faults. See {@link
+ *       TrackingSession}.
+ *   <li>Callers that could save a stale value always read Redis. See {@code NearRead}.
  * </ol>
  *
- * <p>This class starts the echoes, one at a time and only while reads come. It opens a new session
- * if the last one has ended. No method blocks.
+ * <p>No method blocks.
  */
 public final class NearCaches {
-  private static final Log log = Logs.of(NearCaches.class);
-  private static final long ECHO_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
-  private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
   private static final long SWEEP_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /** What is left of the 5% of the heap that all copies in this JVM share. */
   static final AtomicLong FREE_HEAP_BYTES = new AtomicLong(Runtime.getRuntime().maxMemory() / 20);
 
-  private final Supplier<KeyTracker> trackers;
   private final Environment environment;
   private final AtomicLong freeBytes;
   private final List<NearCopies> caches = new CopyOnWriteArrayList<>();
-  private final AtomicLong nextEchoNanos;
-  private volatile @Nullable TrackingSession session;
+  private final EchoLoop echoes;
+  private final AtomicLong nextSweepNanos;
   private volatile boolean paused;
   private volatile boolean closed;
 
-  // Only the running echo uses these three fields.
-  private final Backoff backoff = new Backoff(2 * ECHO_INTERVAL_NANOS, SECONDS.toNanos(30));
-  private long nextSweepNanos;
-  private boolean failing;
-
   NearCaches(Supplier<KeyTracker> trackers, Environment environment, AtomicLong freeBytes) {
-    this.trackers = trackers;
     this.environment = environment;
     this.freeBytes = freeBytes;
-    this.nextEchoNanos = new AtomicLong(environment.nanoTime());
-    this.nextSweepNanos = environment.nanoTime();
+    this.echoes = new EchoLoop(trackers, environment, this::dropTracked, this::isStopped);
+    this.nextSweepNanos = new AtomicLong(environment.nanoTime());
   }
 
-  NearCopies add(String cache, long maxEntries, Duration timeToLive) {
+  /** Returns the setting that turns tracking off, and its price, for the end of a warning. */
+  static String untrackedAdvice(String property) {
+    return property + "=false, which lets reads be stale for near-time-to-live (1s by default)";
+  }
+
+  NearCopies add(String cache, long maxEntries, Duration timeToLive, boolean tracking) {
+    NearMap map = new NearMap(maxEntries, freeBytes, environment, this::sweepIfDue);
     NearCopies copies =
-        new NearCopies(cache, maxEntries, timeToLive, this::session, environment, freeBytes);
+        tracking
+            ? new TrackedCopies(cache, map, timeToLive, environment, echoes)
+            : new UntrackedCopies(cache, map, timeToLive, environment, this::isStopped);
     caches.add(copies);
     return copies;
   }
@@ -83,7 +73,7 @@ public final class NearCaches {
    */
   public void drop(KeyRange range) {
     for (NearCopies copies : caches) {
-      copies.drop(range);
+      copies.entries.drop(range);
     }
   }
 
@@ -93,8 +83,18 @@ public final class NearCaches {
     }
   }
 
+  private void dropTracked(KeyRange range) {
+    for (NearCopies copies : caches) {
+      if (copies instanceof TrackedCopies) {
+        copies.entries.drop(range);
+      }
+    }
+  }
+
   void dropCache(String cache) {
-    caches.stream().filter(each -> each.isFor(cache)).forEach(each -> each.drop(KeyRange.ALL));
+    caches.stream()
+        .filter(each -> each.isFor(cache))
+        .forEach(each -> each.entries.drop(KeyRange.ALL));
   }
 
   /**
@@ -104,86 +104,46 @@ public final class NearCaches {
    */
   public void suspendForUnseenWrite(String cacheAside, List<KeyRange> ranges) {
     for (NearCopies copies : caches) {
-      if (copies.isFor(cacheAside) || ranges.stream().anyMatch(copies::drop)) {
+      if (copies.isFor(cacheAside) || ranges.stream().anyMatch(copies.entries::drop)) {
         copies.suspend();
       }
     }
   }
 
-  /** Returns the latest session, and starts an echo in the background if one is due. */
-  private @Nullable TrackingSession session() {
+  /** Frees the expired entries of all caches, so that an idle one does not hold the heap budget. */
+  private void sweepIfDue() {
     long now = environment.nanoTime();
-    long due = nextEchoNanos.get();
+    long due = nextSweepNanos.get();
     if (now - due >= 0
-        && !paused
         && !closed
-        && nextEchoNanos.compareAndSet(due, now + NEVER_NANOS)) {
-      // Leave the caller's thread, on which FactoryRoute might send the echo's commands.
-      environment.schedule(this::echo, 0);
+        && nextSweepNanos.compareAndSet(due, now + SWEEP_INTERVAL_NANOS)) {
+      try {
+        environment.executor().execute(() -> caches.forEach(each -> each.entries.dropExpired()));
+      } catch (RejectedExecutionException e) {
+        // A full or closed executor must not fail the read. The next sweep catches up.
+      }
     }
-    return session;
-  }
-
-  private void echo() {
-    long startNanos = environment.nanoTime();
-    TrackingSession last = session;
-    TrackingSession used =
-        last != null && !last.hasEnded()
-            ? last
-            : new TrackingSession(trackers.get(), environment, this::drop);
-    session = used;
-    endSessionIfStopped();
-    CompletableFuture<?> opened = used.equals(last) ? completedFuture(true) : used.open();
-    var unused =
-        opened
-            .thenCompose(open -> used.echo())
-            .whenComplete(
-                (reported, failure) ->
-                    nextEchoNanos.set(
-                        failure == null ? onEcho(startNanos) : onFailure(used, failure)));
-  }
-
-  /** Returns when the next echo is due. */
-  private long onEcho(long startNanos) {
-    backoff.reset();
-    if (failing) {
-      failing = false;
-      log.info("Near caches work again.");
-    }
-    if (startNanos - nextSweepNanos >= 0 && !closed) {
-      nextSweepNanos = startNanos + SWEEP_INTERVAL_NANOS;
-      environment.executor().execute(() -> caches.forEach(NearCopies::dropExpired));
-    }
-    return startNanos + ECHO_INTERVAL_NANOS;
-  }
-
-  /** Returns when a new session may open. */
-  private long onFailure(TrackingSession failed, Throwable failure) {
-    failed.end("an echo failed");
-    if (!failing && !paused && !closed) {
-      failing = true;
-      log.warn(
-          "Near caches are paused, and all reads go to Redis: "
-              + Logs.escape(NestedExceptionUtils.getMostSpecificCause(failure).getMessage()));
-    }
-    return environment.nanoTime() + backoff.nextJitteredNanos(environment.randomLong());
   }
 
   /** Gives up the connection while the application is stopped, as a JVM checkpoint requires. */
   void setPaused(boolean pause) {
     paused = pause;
-    endSessionIfStopped();
+    releaseIfStopped();
   }
 
   void close() {
     closed = true;
-    endSessionIfStopped();
+    releaseIfStopped();
   }
 
-  private void endSessionIfStopped() {
-    TrackingSession open = session;
-    if (open != null && (paused || closed)) {
-      open.end("the application is stopping");
+  private void releaseIfStopped() {
+    if (isStopped()) {
+      echoes.endSessionIfStopped();
+      drop(KeyRange.ALL);
     }
+  }
+
+  private boolean isStopped() {
+    return paused || closed;
   }
 }

@@ -11,6 +11,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,10 @@ final class TrackingSession {
     return nowNanos - currentUntilNanos < 0 && !ended.get();
   }
 
+  boolean awaitsRedis() {
+    return !awaited.isDone();
+  }
+
   boolean hasEnded() {
     return ended.get();
   }
@@ -66,10 +71,11 @@ final class TrackingSession {
   }
 
   /**
-   * Runs one echo. Even after a timeout, the result waits for the echo's write, so that no second
-   * write queues behind it on a stalled connection.
+   * Runs one echo. The report ends it, because the write's own reply may queue behind large values.
+   * Without a report, the result waits for that reply even after a timeout, so that no second write
+   * queues behind it on a stalled connection.
    */
-  CompletableFuture<?> echo() {
+  CompletableFuture<?> echo(AtomicInteger unansweredWrites) {
     long startNanos = environment.nanoTime();
     Environment.Timer timeout =
         environment.schedule(
@@ -79,12 +85,7 @@ final class TrackingSession {
                         + " It may be stalled or failing over, or lack RESP3"),
             ECHO_TIMEOUT_NANOS);
     return failAtEnd(watch(echoKey).copy())
-        .thenCompose(
-            timeToLive -> {
-              CompletableFuture<Boolean> report = failAtEnd(new CompletableFuture<>());
-              echoReport = report;
-              return tracker.writeEcho(echoKey).thenCompose(written -> report);
-            })
+        .thenCompose(timeToLive -> writeAndAwaitReport(unansweredWrites))
         .whenComplete(
             (@Nullable Boolean reported, @Nullable Throwable failure) -> {
               timeout.cancel();
@@ -92,6 +93,19 @@ final class TrackingSession {
                 currentUntilNanos = startNanos + MAX_ECHO_AGE_NANOS;
               }
             });
+  }
+
+  private CompletableFuture<Boolean> writeAndAwaitReport(AtomicInteger unansweredWrites) {
+    CompletableFuture<Boolean> report = failAtEnd(new CompletableFuture<>());
+    echoReport = report;
+    CompletableFuture<?> write = tracker.writeEcho(echoKey);
+    unansweredWrites.incrementAndGet();
+    CompletableFuture<Boolean> result =
+        write
+            .whenComplete((reply, failure) -> unansweredWrites.decrementAndGet())
+            .thenCompose(written -> report);
+    var unused = report.thenApply(reported -> reported && result.complete(true));
+    return result;
   }
 
   private <T> CompletableFuture<T> failAtEnd(CompletableFuture<T> step) {

@@ -193,7 +193,7 @@ final class IneffectiveProperties {
     } else if (Verdict.NATIVE.equals(verdict)) {
       addWarnings(
           settings,
-          Set.of("adopt", "protection", CONFIRM_LOADS_PROPERTY)::contains,
+          Set.of("adopt", "protection", "near-tracking", CONFIRM_LOADS_PROPERTY)::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !isUnknown(verdict)) {
       addWarnings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());

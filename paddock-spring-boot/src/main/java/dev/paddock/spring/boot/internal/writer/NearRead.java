@@ -8,14 +8,14 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.LoadDepth;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.NearCopies;
+import dev.paddock.spring.boot.internal.engine.NearEntry;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import org.jspecify.annotations.Nullable;
 
 /** One read's use of the near cache: a lookup before the read is sent, and the read's reply. */
-record NearRead(
-    WriterKey writerKey, NearCopies copies, KeyRange key, NearCopies.@Nullable Entry entry) {
+record NearRead(WriterKey writerKey, NearCopies copies, KeyRange key, @Nullable NearEntry entry) {
   /** Looks up a key, or returns null if this read has nothing to do with a near cache. */
   static @Nullable NearRead start(WriterKey writerKey, boolean timeToIdle) {
     AdoptedCache cache = writerKey.cache();
@@ -23,8 +23,11 @@ record NearRead(
     if (copies == null
         || timeToIdle
         || !writerKey.writer().allowsDirectAccess()
-        || cache.bypass() != null
-        || couldMakeOldValueLast()) {
+        || cache.bypass() != null) {
+      return null;
+    }
+    if (couldSaveStaleValue()) {
+      copies.bypassingReads().increment();
       return null;
     }
     KeyRange key = KeyRange.key(writerKey.key());
@@ -36,9 +39,9 @@ record NearRead(
 
   /**
    * Returns whether this thread may store what it reads: in a cache, in the database, or under a
-   * lock whose previous holder's write must be visible. A copy can be up to a second old.
+   * lock whose previous holder's write must be visible.
    */
-  private static boolean couldMakeOldValueLast() {
+  private static boolean couldSaveStaleValue() {
     return LoadDepth.get() > 0
         || Caller.InterceptedCall.RUNNING.get() != null
         || CacheTransaction.isReadWrite()

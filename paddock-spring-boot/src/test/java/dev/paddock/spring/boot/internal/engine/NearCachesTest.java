@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,8 +25,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -41,9 +46,10 @@ final class NearCachesTest {
   private final Map<KeyRange, String> values = new HashMap<>();
   private final Map<KeyRange, Long> expiryNanos = new HashMap<>();
   private final NearCaches caches = new NearCaches(Connection::new, environment, freeBytes);
-  private final NearCopies copies = caches.add("books", 3, ofMinutes(1));
+  private NearCopies copies = caches.add("books", 3, ofMinutes(1), true);
   private boolean refusesTracking;
   private boolean applicationConnectionHangs;
+  private long echoReplyDelayNanos;
   private int echoWrites;
   private int redisReads;
 
@@ -97,7 +103,9 @@ final class NearCachesTest {
         return new CompletableFuture<>();
       }
       set(key, "");
-      return CompletableFuture.completedFuture(true);
+      CompletableFuture<Boolean> reply = new CompletableFuture<>();
+      environment.schedule(() -> reply.complete(true), echoReplyDelayNanos);
+      return reply;
     }
 
     @Override
@@ -144,7 +152,7 @@ final class NearCachesTest {
 
   /** Reads a key. The near cache gets a reply from Redis only after the given delay. */
   private String read(KeyRange key, long replyDelayNanos) {
-    NearCopies.Entry entry = copies.find(key);
+    NearEntry entry = copies.find(key);
     if (entry != null && entry.value() != null) {
       return new String(entry.value(), UTF_8);
     }
@@ -169,6 +177,10 @@ final class NearCachesTest {
     keepReading(ofMillis(50), keys);
   }
 
+  private void useDefaultTtl(boolean tracking) {
+    copies = caches.add("posts", 3, tracking ? ofMinutes(1) : ofSeconds(1), tracking);
+  }
+
   private boolean isCopied(KeyRange key) {
     int before = redisReads;
     read(key);
@@ -185,6 +197,7 @@ final class NearCachesTest {
     environment.advance(ofSeconds(30));
 
     assertThat(echoWrites).isEqualTo(40);
+    assertThat(copies.whyPaused()).as("while idle").isNull();
     assertThat(redisReads).as("before the echo, to watch, and to copy").isEqualTo(3);
     assertThat(isCopied(KEY)).as("served without a recent echo").isFalse();
     environment.advance(ofMillis(1));
@@ -218,8 +231,10 @@ final class NearCachesTest {
 
     assertThat(redisReads).isEqualTo(30_000);
     assertThat(connections).hasSizeBetween(15, 26).allMatch(each -> each.closed);
+    assertThat(copies.whyPaused()).isEqualTo("refused");
     refusesTracking = false;
     keepReading(ofSeconds(31), KEY);
+    assertThat(copies.whyPaused()).isNull();
     assertThat(isCopied(KEY)).isTrue();
   }
 
@@ -232,6 +247,7 @@ final class NearCachesTest {
     keepReading(ofMinutes(1), KEY);
 
     assertThat(echoWrites).isEqualTo(1);
+    assertThat(copies.whyPaused()).contains("test write");
     assertThat(isCopied(KEY)).isFalse();
   }
 
@@ -270,16 +286,135 @@ final class NearCachesTest {
     assertThat(read(KEY)).isEqualTo("changed without a report");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1_100, 1_600, 4_000, 10_000})
+  void repliesQueuedBehindLargeValues_doNotPreventNearHits(int delayMillis) {
+    echoReplyDelayNanos = ofMillis(delayMillis).toNanos();
+    set(KEY, "old");
+    int reads = 6_000;
+
+    for (int i = 0; i < reads; i++) {
+      read(KEY, echoReplyDelayNanos);
+      environment.advance(ofMillis(10));
+    }
+
+    assertThat(reads - redisReads).as("near hits").isGreaterThan(100);
+  }
+
   @Test
-  void fullNearCache_admitsNoNewKeyUntilItsEntriesExpire() {
-    KeyRange fourth = key("d");
-    warmUp(KEY, key("b"), key("c"), fourth);
+  void unansweredEchoWrites_areLimitedToFour_evenAcrossConnections() {
+    echoReplyDelayNanos = ofSeconds(30).toNanos();
+    warmUp(KEY);
+
+    keepReading(ofSeconds(10), KEY);
+    connection().onDisconnect.run();
+    keepReading(ofSeconds(10), KEY);
+
+    assertThat(echoWrites).isEqualTo(4);
+    echoReplyDelayNanos = 0;
+    keepReading(ofSeconds(11), KEY);
     assertThat(isCopied(KEY)).isTrue();
-    assertThat(isCopied(fourth)).isFalse();
+  }
 
-    keepReading(ofSeconds(62), fourth);
+  /** With 1,000 entries, the heap budget is the limit. */
+  @ParameterizedTest
+  @CsvSource({"true, 20", "false, 20", "true, 1000", "false, 1000"})
+  void fullNearCache_readmitsAPopularKeyAfterItChanges_andKeepsIt(boolean tracking, int entries) {
+    copies = caches.add("posts", entries, ofMinutes(1), tracking);
+    warmUp(KEY);
+    int popularReadsInRedis = 0;
 
-    assertThat(isCopied(fourth)).isTrue();
+    for (int i = 0; i < 3_000; i++) {
+      if (i == 1_500) {
+        set(KEY, "x".repeat(500));
+        caches.drop(KEY);
+      }
+      KeyRange rare = key("rare" + i);
+      set(rare, "old");
+      read(rare);
+      environment.advance(ofMillis(1));
+      popularReadsInRedis += isCopied(KEY) ? 0 : 1;
+      assertThat(freeBytes.get()).isNotNegative().isGreaterThan(BUDGET_BYTES - 200L * entries);
+    }
+
+    assertThat(popularReadsInRedis).isLessThan(150);
+  }
+
+  @Test
+  void zipfTraffic_onAHundredTimesMoreKeysThanEntries_gets44PercentNearHits() {
+    freeBytes.set(Integer.MAX_VALUE);
+    copies = caches.add("posts", 1_000, ofMinutes(1), true);
+    double[] cumulative = IntStream.rangeClosed(1, 100_000).mapToDouble(i -> 1.0 / i).toArray();
+    for (int i = 1; i < cumulative.length; i++) {
+      cumulative[i] += cumulative[i - 1];
+    }
+    Random random = new Random(1);
+    int reads = 0;
+
+    for (int step = 0; step < 150_000; step++) {
+      double point = random.nextDouble(cumulative[cumulative.length - 1]);
+      KeyRange key = key("k" + Arrays.binarySearch(cumulative, point));
+      values.put(key, "old");
+      if (random.nextInt(100) == 0) {
+        set(key, "old");
+      } else {
+        reads++;
+        read(key);
+      }
+      environment.advance(ofMillis(2));
+    }
+
+    assertThat(1 - (double) redisReads / reads).isGreaterThan(0.44);
+  }
+
+  @Test
+  void withoutTracking_aHotKeyCostsOneReadASecond_andNoConnection() {
+    useDefaultTtl(false);
+    set(KEY, "old");
+
+    keepReading(ofSeconds(10), KEY);
+
+    assertThat(redisReads).isEqualTo(10);
+    assertThat(connections).isEmpty();
+  }
+
+  @Test
+  void withoutTracking_aCopyExpiresASecondAfterItsReadWasSent() {
+    useDefaultTtl(false);
+    set(KEY, "old");
+    read(KEY, ofMillis(700).toNanos());
+    set(KEY, "new");
+
+    environment.advance(ofMillis(999));
+    assertThat(read(KEY)).isEqualTo("old");
+    environment.advance(ofMillis(1));
+    assertThat(read(KEY)).isEqualTo("new");
+  }
+
+  @Test
+  void withoutTracking_copiesOutlastAnotherCachesConnection_butNotAClose() {
+    warmUp(KEY);
+    useDefaultTtl(false);
+    warmUp(KEY);
+
+    connection().onDisconnect.run();
+    assertThat(isCopied(KEY)).isTrue();
+
+    caches.close();
+    keepReading(ofMillis(50), KEY);
+    assertThat(freeBytes).hasValue(BUDGET_BYTES);
+  }
+
+  @Test
+  void expiredCopiesOfAnIdleCache_leaveTheHeapBudgetToOtherCaches() {
+    set(KEY, "x".repeat(6_000));
+    useDefaultTtl(false);
+    keepReading(ofMillis(50), KEY);
+
+    copies = caches.add("users", 3, ofMinutes(1), false);
+    keepReading(ofSeconds(2), KEY);
+
+    assertThat(isCopied(KEY)).isTrue();
   }
 
   @Test
@@ -313,28 +448,35 @@ final class NearCachesTest {
     assertThat(isCopied(KEY)).isTrue();
   }
 
-  @Test
-  void writeWithAnUnknownCompletionTime_stopsLocalHitsForAMinute_onlyInItsKeysCache() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void writeWithAnUnknownCompletionTime_stopsLocalHitsForAMinute_onlyInItsKeysCache(
+      boolean tracking) {
+    useDefaultTtl(tracking);
     warmUp(KEY);
     caches.suspendForUnseenWrite("users", List.of(key("other")));
     assertThat(isCopied(KEY)).isTrue();
 
     caches.suspendForUnseenWrite("users", List.of(KEY));
     keepReading(ofSeconds(59), KEY);
+    assertThat(copies.whyPaused()).contains("pipeline");
     assertThat(isCopied(KEY)).isFalse();
-    keepReading(ofSeconds(2), KEY);
+    keepReading(ofMillis(1_500), KEY);
     assertThat(isCopied(KEY)).isTrue();
   }
 
-  @Test
-  void randomFaults_readsAreAtMostOneSecondStale_andAlwaysSeeThisInstancesWrites() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void randomFaults_readsAreAtMostOneSecondStale_andAlwaysSeeThisInstancesWrites(boolean tracking) {
     long seed = Long.getLong("paddock.near.seed", 1);
     Random random = new Random(seed);
     Map<KeyRange, String> current = new HashMap<>();
     Map<String, Long> servableUntil = new HashMap<>();
     long second = ofSeconds(1).toNanos();
     int reads = 0;
+    // Open a connection in both modes, as another cache would.
     warmUp(KEY);
+    useDefaultTtl(tracking);
     flush();
     servableUntil.put("old", environment.nanoTime() + second);
     for (int step = 0; step < 300_000; step++) {
@@ -352,7 +494,9 @@ final class NearCachesTest {
         } else if (action < 150) {
           long expiry = now + random.nextLong(2 * second);
           expiryNanos.put(key, expiry);
-          servableUntil.put(value, expiry);
+          // Until this write is reported, a copy of its value can have the previous value's TTL.
+          servableUntil.put(
+              value, tracking ? now + Math.max(expiry - now, second) : expiry + second);
         }
       } else if (action < 310) {
         current.values().forEach(value -> servableUntil.merge(value, now + second, Math::min));
@@ -364,6 +508,8 @@ final class NearCachesTest {
         connection().onDisconnect.run();
       } else if (action < 340) {
         connection().delayNanos = random.nextInt(5) == 0 ? random.nextLong(3 * second) : 1_000;
+      } else if (action < 350) {
+        echoReplyDelayNanos = random.nextInt(5) == 0 ? random.nextLong(3 * second) : 0;
       } else {
         reads++;
         String value = read(key, random.nextLong(second / 10));

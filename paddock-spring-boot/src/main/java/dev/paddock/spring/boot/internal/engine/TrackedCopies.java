@@ -1,0 +1,107 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.engine;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spi.Environment;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A near cache whose copies are invalidated by Redis's client tracking.
+ *
+ * <p>A hit in Redis starts a watch of its key. The key then has three entries in turn: its watch
+ * was sent, Redis confirmed the watch, and a read that began after that returned a value.
+ *
+ * <p>A copy expires with the TTL that the watch returned. Until a write is reported, which takes a
+ * second at most, a copy of the new value can therefore have the previous value's TTL.
+ */
+final class TrackedCopies extends NearCopies {
+  private static final long PTTL_OF_MISSING_KEY = -2;
+  private static final long PTTL_WITHOUT_EXPIRY = -1;
+
+  /** The entry of a key whose watch Redis has confirmed. It is valid only in that session. */
+  private static final class WatchedEntry extends NearEntry {
+    final TrackingSession session;
+
+    WatchedEntry(TrackingSession session, long expiresAtNanos, byte @Nullable [] value) {
+      super(expiresAtNanos, value);
+      this.session = session;
+    }
+
+    @Override
+    NearEntry withValue(byte[] bytes) {
+      return new WatchedEntry(session, expiresAtNanos, bytes);
+    }
+  }
+
+  private final EchoLoop echoes;
+
+  TrackedCopies(String cache, NearMap map, Duration ttl, Environment environment, EchoLoop echoes) {
+    super(cache, map, ttl, environment);
+    this.echoes = echoes;
+  }
+
+  @Override
+  public @Nullable NearEntry find(KeyRange key) {
+    long now = environment.nanoTime();
+    // Check the session first. The reports that made it current have then dropped their entries.
+    TrackingSession session = currentSession(now);
+    if (session != null && entries.get(key, now) instanceof WatchedEntry entry) {
+      if (entry.session.equals(session)) {
+        return entry;
+      }
+      entries.remove(key, entry);
+    }
+    return null;
+  }
+
+  private @Nullable TrackingSession currentSession(long now) {
+    TrackingSession session = isSuspended(now) ? null : echoes.session(now);
+    return session != null && session.isCurrent(now) ? session : null;
+  }
+
+  @Override
+  public void onHitInRedis(KeyRange key, @Nullable NearEntry found, byte[] value) {
+    if (found == null) {
+      watch(key);
+    } else {
+      super.onHitInRedis(key, found, value);
+    }
+  }
+
+  private void watch(KeyRange key) {
+    long now = environment.nanoTime();
+    TrackingSession session = currentSession(now);
+    NearEntry sent = new NearEntry(now + timeToLiveNanos, null);
+    if (session == null || entries.get(key, now) != null || !entries.add(key, sent)) {
+      return;
+    }
+    var unused =
+        session
+            .watch(key)
+            .whenComplete(
+                (millisLeft, failure) -> {
+                  if (failure != null || millisLeft == PTTL_OF_MISSING_KEY) {
+                    entries.remove(key, sent);
+                    return;
+                  }
+                  // Follow the key's TTL here, because Redis may report an expiry minutes late.
+                  long nanos =
+                      millisLeft == PTTL_WITHOUT_EXPIRY
+                          ? timeToLiveNanos
+                          : Math.min(timeToLiveNanos, MILLISECONDS.toNanos(millisLeft));
+                  entries.replace(key, sent, new WatchedEntry(session, now + nanos, null));
+                });
+  }
+
+  @Override
+  public @Nullable String whyPaused() {
+    String suspension = super.whyPaused();
+    return suspension != null ? suspension : echoes.whyPaused();
+  }
+}
