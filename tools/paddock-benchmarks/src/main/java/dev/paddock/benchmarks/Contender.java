@@ -39,6 +39,8 @@ enum Contender {
   ADOPTED_REFRESHING,
   /** Like {@link #ADOPTED}, with {@code near-max-entries=10000}. */
   ADOPTED_NEAR,
+  /** Like {@link #ADOPTED_NEAR}, with {@code near-tracking=false}. */
+  ADOPTED_NEAR_UNTRACKED,
   /** Like {@link #ADOPTED}, with {@code protection=observe}. */
   OBSERVED,
   /** Like {@link #ADOPTED}, with {@code protection=off}. */

@@ -26,6 +26,8 @@ record HeadlineResult(Row row, String description) {
               Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
           new HeadlineResult(Rows.SPRING_HIT_16, "Spring: hits, 16 threads"),
           new HeadlineResult(Rows.NEAR_HIT, "Spring with a near cache: hits, 16 threads"),
+          new HeadlineResult(
+              Rows.UNTRACKED_NEAR_HIT, "Spring with a near cache: hits without tracking"),
           new HeadlineResult(Rows.NEAR_MIX, "Spring with a near cache: the mix limited by CPU"),
           new HeadlineResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
           new HeadlineResult(Rows.MISS_VS_MINIMAL, "Spring: misses, against the minimal writer"),

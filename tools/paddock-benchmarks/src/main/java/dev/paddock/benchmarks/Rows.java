@@ -140,7 +140,9 @@ final class Rows {
   static final Row MIX_ADDED_CPU =
       registerRow(Benchmark.SPRING_MIX, "CPU-bound, added CPU per call", "us", null);
   static final Row NEAR_HIT =
-      registerRow(Benchmark.SPRING_NEAR, "hit, 16 threads", "/s", ratioAtLeast(4));
+      registerRow(Benchmark.SPRING_NEAR, "hit, 16 threads", "/s", ratioAtLeast(6));
+  static final Row UNTRACKED_NEAR_HIT =
+      registerRow(Benchmark.SPRING_NEAR, "hit, without tracking", "/s", ratioAtLeast(6));
   static final Row NEAR_MIX =
       registerRow(Benchmark.SPRING_NEAR, "CPU-bound, kept warm", "/s", ratioAtLeast(1.1));
   static final Row OBSERVED_HIT =

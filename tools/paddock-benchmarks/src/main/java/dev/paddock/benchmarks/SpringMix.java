@@ -44,18 +44,22 @@ final class SpringMix {
   static List<ResultLine> measureWithNearCache(Testbed testbed)
       throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
-      SpringAdoption.warmUp(testbed, worker, Contender.ADOPTED_NEAR);
-      Pairs hits =
-          Throughput.compare(
-              testbed, worker, Contender.ADOPTED_NEAR, Contender.PLAIN_SPRING, 16, false);
       SpringMix run = new SpringMix(testbed, worker);
+      Pairs hits = run.compareHits(Contender.ADOPTED_NEAR);
       run.resetCache();
       run.compareKeptWarm(3 * testbed.scale().fillPairs());
       Pairs mix = run.compareKeptWarm(testbed.scale().samples() * testbed.scale().fillPairs());
-      return List.of(Rows.NEAR_HIT.of(hits), Rows.NEAR_MIX.of(mix));
+      Pairs untrackedHits = run.compareHits(Contender.ADOPTED_NEAR_UNTRACKED);
+      return List.of(
+          Rows.NEAR_HIT.of(hits), Rows.UNTRACKED_NEAR_HIT.of(untrackedHits), Rows.NEAR_MIX.of(mix));
     } finally {
       testbed.server().console().command("FLUSHALL");
     }
+  }
+
+  private Pairs compareHits(Contender contender) throws InterruptedException {
+    SpringAdoption.warmUp(testbed, worker, contender);
+    return Throughput.compare(testbed, worker, contender, Contender.PLAIN_SPRING, 16, false);
   }
 
   /**

@@ -104,6 +104,12 @@ final class Worker implements AutoCloseable {
               Duration.ofMillis(LuaScript.TTL_MILLIS),
               SpringRefresh.REFRESH_NEAR_EXPIRY);
       case ADOPTED_NEAR -> AnnotatedReader.withOption(uri, "near-max-entries", "10000");
+      case ADOPTED_NEAR_UNTRACKED ->
+          new AnnotatedReader(
+              uri,
+              true,
+              Duration.ofMillis(LuaScript.TTL_MILLIS),
+              Map.of("near-max-entries", "10000", "near-tracking", "false"));
       case OBSERVED -> AnnotatedReader.withOption(uri, "protection", "observe");
       case UNPROTECTED -> AnnotatedReader.withOption(uri, "protection", "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);

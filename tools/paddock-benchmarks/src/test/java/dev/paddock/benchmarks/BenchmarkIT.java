@@ -207,7 +207,7 @@ final class BenchmarkIT {
   void springNearCacheBenchmark_reportsRatiosForHitsAndACpuBoundWorkload() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_NEAR));
 
-    for (String row : List.of("hit, 16 threads", "CPU-bound, kept warm")) {
+    for (String row : List.of("hit, 16 threads", "hit, without tracking", "CPU-bound, kept warm")) {
       assertThat(line(report, "spring-near", row).get("ratio").asDouble()).isPositive().isFinite();
     }
   }
