@@ -40,15 +40,20 @@ public final class PipelinedDeletes {
       var unused =
           ((RedisKeyAsyncCommands<byte[], byte[]>) connection.getNativeConnection()).del(key);
     } else {
-      deleteOnJedis(connection, key);
+      JedisPipeline.delete(connection, key);
     }
   }
 
   /** Uses reflection, because Spring Data Redis 4.1 changed the pipeline's type. */
-  private static void deleteOnJedis(RedisConnection connection, byte[] key) {
-    Method getPipeline = ClassUtils.getMethod(JedisConnection.class, "getPipeline");
-    Object pipeline = requireNonNull(ReflectionUtils.invokeMethod(getPipeline, connection));
-    Method del = ClassUtils.getMethod(getPipeline.getReturnType(), "del", byte[].class);
-    ReflectionUtils.invokeMethod(del, pipeline, key);
+  private static final class JedisPipeline {
+    private static final Method GET_PIPELINE =
+        ClassUtils.getMethod(JedisConnection.class, "getPipeline");
+    private static final Method DEL =
+        ClassUtils.getMethod(GET_PIPELINE.getReturnType(), "del", byte[].class);
+
+    static void delete(RedisConnection connection, byte[] key) {
+      Object pipeline = requireNonNull(ReflectionUtils.invokeMethod(GET_PIPELINE, connection));
+      ReflectionUtils.invokeMethod(DEL, pipeline, key);
+    }
   }
 }
