@@ -182,10 +182,7 @@ public final class FactoryStores {
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
     return !SpringFeatures.HAS_RECENT_LETTUCE
         && isLettuce(factory)
-        && ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory))
-            .getClientConfiguration()
-            .getReadFrom()
-            .isPresent();
+        && ReplicaReads.arePossible(factory);
   }
 
   static boolean isLettuce(RedisConnectionFactory factory) {

@@ -9,17 +9,20 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.lettuce.core.LettuceFutures;
 import io.lettuce.core.api.async.BaseRedisAsyncCommands;
+import io.lettuce.core.cluster.api.async.RedisAdvancedClusterAsyncCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.NestedMultiOutput;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.ProtocolKeyword;
+import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Custom Lettuce commands that always go to the primary. Old versions of Lettuce treat their
- * built-in EVAL, EVALSHA and SCAN as reads, and send them to a replica.
+ * Custom Lettuce commands that always go to the primary. Lettuce may send its built-in SCAN to a
+ * replica, and old versions also do so with EVAL and EVALSHA.
  */
 @SuppressWarnings("deprecation") // Old Lettuce versions call name(), which an enum provides.
 enum PrimaryCommand implements ProtocolKeyword {
@@ -34,7 +37,7 @@ enum PrimaryCommand implements ProtocolKeyword {
 
   static Object scan(RedisConnectionFactory factory, RedisConnection connection, byte[][] args) {
     return SCAN.send(
-        factory, connection, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
+        factory, connection, null, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
   }
 
   Object runScript(
@@ -45,16 +48,22 @@ enum PrimaryCommand implements ProtocolKeyword {
       byte[][] args) {
     ByteArrayCodec codec = ByteArrayCodec.INSTANCE;
     var all = new CommandArgs<>(codec).add(script).add(keys.length).addKeys(keys).addValues(args);
-    return send(factory, connection, all);
+    return send(factory, connection, null, all);
   }
 
+  /** Sends this command, to the Cluster node with the given ID if there is one. */
   @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
-  private Object send(
+  List<Object> send(
       RedisConnectionFactory factory,
       RedisConnection connection,
+      @Nullable String nodeId,
       CommandArgs<byte[], byte[]> args) {
     var commands = (BaseRedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
     try {
+      if (nodeId != null) {
+        commands =
+            ((RedisAdvancedClusterAsyncCommands<byte[], byte[]>) commands).getConnection(nodeId);
+      }
       return LettuceFutures.awaitOrCancel(
           commands.dispatch(this, new NestedMultiOutput<>(ByteArrayCodec.INSTANCE), args),
           FactoryStores.lettuceTimeoutOrZero(factory).toNanos(),

@@ -14,7 +14,8 @@
  *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
  *       is lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
- *       on a factory's connections. {@code PrimaryCommand} supports older versions of Lettuce.
+ *       on a factory's connections. {@code PrimaryCommand} keeps Lettuce away from replicas.
+ *   <li>{@code KeyLister} lists the keys of a pattern for every deleter.
  *   <li>{@code KeyTracker} receives Redis's reports of changed keys, for near caches.
  *   <li>{@code AddressChangeDetector} stops Paddock's own manager from caching when its factory's
  *       server changes, and {@code AddressFollowingStore} sends its writes to the new server.

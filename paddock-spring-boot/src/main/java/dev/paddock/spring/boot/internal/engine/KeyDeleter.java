@@ -7,38 +7,47 @@ package dev.paddock.spring.boot.internal.engine;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.redis.internal.RedisDeleter;
+import dev.paddock.spring.boot.internal.connection.ClusterPrimaries;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import dev.paddock.spring.boot.internal.connection.KeyLister;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReturnType;
 
-/** Deletes single keys and revokes their leases. Only subclasses can delete by pattern. */
+/** Deletes keys and revokes their leases through the application's connection factory. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
+  protected final KeyLister lister;
   private final boolean isForReplay;
 
   public KeyDeleter(AdoptedStore store, FactoryRoute route) {
-    this(store.route().serverState(), route, false);
+    this(store, route, KeyLister.SCAN);
   }
 
-  private KeyDeleter(ServerState server, FactoryRoute route, boolean isForReplay) {
+  protected KeyDeleter(AdoptedStore store, FactoryRoute route, KeyLister lister) {
+    this(store.route().serverState(), route, lister, false);
+  }
+
+  private KeyDeleter(
+      ServerState server, FactoryRoute route, KeyLister lister, boolean isForReplay) {
     super(server);
     this.route = route;
+    this.lister = lister;
     this.isForReplay = isForReplay;
   }
 
   @Override
   public Deleter forReplay() {
-    return knowsValueKeys() ? new KeyDeleter(route.serverState(), route, true) : this;
+    return knowsValueKeys() ? new KeyDeleter(route.serverState(), route, lister, true) : this;
   }
 
   /** Also fails while any shard is down, so that the healthy shards are not listed in vain. */
   @Override
   public CompletionStage<?> checkBeforeClear(KeyRange pattern) {
-    return route.checkShards().thenCompose(up -> super.checkBeforeClear(pattern));
+    return ClusterPrimaries.checkAll(route).thenCompose(up -> super.checkBeforeClear(pattern));
   }
 
   @Override
@@ -87,8 +96,8 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-    throw new UnsupportedOperationException("only single keys can be deleted");
+  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
+    return new BatchDeleter(guard, false).deleteMatching(route, lister, pattern);
   }
 
   @Override

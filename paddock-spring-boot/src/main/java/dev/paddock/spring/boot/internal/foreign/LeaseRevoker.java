@@ -8,9 +8,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.connection.KeyLister;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
-import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +38,8 @@ final class LeaseRevoker extends KeyDeleter {
   private volatile long nextWarningNanos = System.nanoTime();
 
   LeaseRevoker(AdoptedStore store) {
-    super(store, store.route());
+    // KEYS would block Redis for the whole application.
+    super(store, store.route(), KeyLister.SCAN_ONLY);
     this.timeoutAdvice = store.timeoutAdvice();
   }
 
@@ -99,11 +100,5 @@ final class LeaseRevoker extends KeyDeleter {
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
     return isRedisReachable() ? super.revokeAll(pattern, spared) : completedFuture(true);
-  }
-
-  /** Always lists keys with SCAN, because KEYS would block Redis for the whole application. */
-  @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-    return FactoryDeleter.scanAndDelete(route, pattern, sweep);
   }
 }

@@ -6,7 +6,8 @@ package dev.paddock.spring.boot.internal.template;
 
 import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Deleter.ClearGuard;
-import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
+import dev.paddock.spring.boot.internal.connection.KeyLister;
+import dev.paddock.spring.boot.internal.engine.BatchDeleter;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -18,7 +19,7 @@ import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.RedisTemplate;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
-record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
+record PatternDeleter(RedisTemplate<?, ?> template, boolean plain, Supplier<byte[]> pattern) {
   void deleteMatching(BooleanSupplier springManaged) {
     RedisCallback<Boolean> sweep =
         connection -> {
@@ -38,24 +39,25 @@ record PatternDeleter(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
   }
 
   private void scanAndDelete(RedisConnection lister, RedisConnection deleter) {
-    Iterator<byte[]> keys;
-    try {
-      keys = FactoryDeleter.listKeys(lister, pattern.get(), FactoryDeleter.BATCH_SIZE);
-    } catch (DataAccessException e) {
-      if (!FactoryDeleter.isListingRefused(e)) {
-        throw e;
-      }
-      // Fall back to KEYS, because Jedis refuses SCAN on a cluster, and an ACL may forbid it.
-      keys = FactoryDeleter.listKeys(lister, pattern.get(), 0);
-    }
-    FactoryDeleter.deleteInBatches(
-        keys,
-        deleter,
+    ClearGuard guard =
         new ClearGuard() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
             return KeyWriter.withoutPaddockKeys(found);
           }
-        });
+        };
+    new BatchDeleter(guard, false).delete(list(KeyLister.SCAN, lister), deleter);
+  }
+
+  private Iterator<byte[]> list(KeyLister lister, RedisConnection connection) {
+    try {
+      return lister.list(template.getRequiredConnectionFactory(), plain, connection, pattern.get());
+    } catch (DataAccessException e) {
+      KeyLister fallback = lister.fallbackAfter(e);
+      if (fallback == null) {
+        throw e;
+      }
+      return list(fallback, connection);
+    }
   }
 }

@@ -8,7 +8,6 @@ import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
-import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -85,11 +84,5 @@ class TemplateDeleter extends KeyDeleter {
             guard.endBatch();
           }
         });
-  }
-
-  /** Deletes matching keys, using KEYS if SCAN is refused, as it is by Jedis on a cluster. */
-  @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard guard) {
-    return FactoryDeleter.listAndDelete(route, pattern, FactoryDeleter.BATCH_SIZE, guard);
   }
 }

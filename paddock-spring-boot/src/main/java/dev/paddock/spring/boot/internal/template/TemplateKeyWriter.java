@@ -58,7 +58,8 @@ record TemplateKeyWriter<K, V>(
 
   @Override
   public void deleteMatching() {
-    new PatternDeleter(template, serializedKey)
+    boolean plain = leaseRevoker != null && leaseRevoker.plainTemplateAndFactory();
+    new PatternDeleter(template, plain, serializedKey)
         .deleteMatching(() -> isTransactionManaged(connectionHolder(template)));
   }
 

@@ -132,7 +132,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   Deleter newDeleter() {
     return writer.allowsDirectAccess()
         ? new FactoryDeleter(writer, cache.name(), count -> {})
-        : new CustomWriterDeleter(writer, cache.name());
+        : new CustomWriterDeleter(writer, writer.keyLister(), cache.name());
   }
 
   KeyRange toEngineRange(KeyRange range) {

@@ -6,26 +6,22 @@ package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.RawValues;
+import dev.paddock.spring.boot.internal.connection.KeyLister;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** Deletes values through a custom writer, which alone knows where they are. */
 @SuppressWarnings("removal") // Only remove() and clean() exist in both Spring Data Redis 3 and 4.
-class CustomWriterDeleter extends FactoryDeleter {
-  CustomWriterDeleter(WriterBinding writer, String name) {
-    super(writer, name, count -> {});
+final class CustomWriterDeleter extends FactoryDeleter {
+  CustomWriterDeleter(WriterBinding writer, KeyLister lister, String name) {
+    super(writer, writer.route(), lister, name, count -> {});
   }
 
   /** Scans only for the leases. The writer still lists the values in its own way. */
   @Override
   public Deleter scanning() {
-    return new CustomWriterDeleter(writer, cacheName) {
-      @Override
-      int scanBatchSize() {
-        return BATCH_SIZE;
-      }
-    };
+    return new CustomWriterDeleter(writer, KeyLister.SCAN, cacheName);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.KeyLister;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
@@ -42,7 +43,7 @@ public abstract sealed class WriterBinding {
   private final ValueAccess placement;
   private final Function<String, @Nullable String> keyPrefixOfCache;
   private final boolean targetWritesInBackground;
-  private final int scanBatchSize;
+  private final KeyLister keyLister;
 
   record SharedState(
       AdoptedStore store,
@@ -71,7 +72,7 @@ public abstract sealed class WriterBinding {
     this.placement = placement;
     this.keyPrefixOfCache = keyPrefixOfCache;
     this.targetWritesInBackground = SpringInternals.writesInBackground(target);
-    this.scanBatchSize = SpringInternals.scanBatchSize(target);
+    this.keyLister = new KeyLister(SpringInternals.scanBatchSize(target), true);
   }
 
   RedisCacheWriter target() {
@@ -126,8 +127,8 @@ public abstract sealed class WriterBinding {
   /** Returns the circuit breaker of a key's server, or null if that server is not known. */
   abstract @Nullable ReadCircuitBreaker circuitBreaker(AdoptedCache cache, byte[] key);
 
-  int scanBatchSize() {
-    return scanBatchSize;
+  KeyLister keyLister() {
+    return keyLister;
   }
 
   /** Converts an application's key or pattern to the one under which the engine takes leases. */

@@ -96,7 +96,7 @@ public final class WriterRegistry {
     if (writer == null) {
       throw notAdoptedException(name);
     }
-    return new FactoryDeleter(writer, spare, name, count -> {});
+    return new FactoryDeleter(writer, spare, writer.keyLister(), name, count -> {});
   }
 
   private static IllegalStateException notAdoptedException(String name) {

@@ -2,11 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.writer;
+package dev.paddock.spring.boot.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.NoSuchElementException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +32,7 @@ final class ListingRefusalTest {
     Exception failure =
         new InvalidDataAccessApiUsageException("failed", new JedisException(message));
 
-    assertThat(FactoryDeleter.isListingRefused(failure)).isEqualTo(refusal);
+    assertThat(KeyLister.SCAN.fallbackAfter(failure) != null).isEqualTo(refusal);
   }
 
   @Test
@@ -44,6 +43,6 @@ final class ListingRefusalTest {
             new JedisException(new NoSuchElementException("Timeout waiting for idle object")));
 
     assertThat(FactoryRoute.isOutage(failure)).isTrue();
-    assertThat(FactoryDeleter.isListingRefused(failure)).isFalse();
+    assertThat(KeyLister.SCAN.fallbackAfter(failure)).isNull();
   }
 }

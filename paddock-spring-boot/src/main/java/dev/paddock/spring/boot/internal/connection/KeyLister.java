@@ -1,0 +1,141 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.redis.connection.DefaultStringRedisConnection;
+import org.springframework.data.redis.connection.ReactiveKeyCommands;
+import org.springframework.data.redis.connection.RedisClusterConnection;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnection;
+import org.springframework.data.redis.core.RedisConnectionUtils.RedisConnectionProxy;
+import org.springframework.data.redis.core.ScanOptions;
+import org.springframework.data.redis.util.ByteUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+
+/**
+ * Lists the keys that match a pattern, through the application's connection factory.
+ *
+ * <p>Lettuce's own scan is reliable only on a single server. With replica reads, it may send each
+ * page to another server, where the cursor skips keys. On a Cluster, it fails as long as a replaced
+ * primary stays listed. In both cases, this class sends SCAN to each primary itself. KEYS has no
+ * cursor, and goes where the application's own KEYS would go.
+ *
+ * @param batchSize the COUNT of each SCAN, or 0 to use KEYS
+ * @param hasFallback whether the other of the two commands may replace a refused one
+ */
+public record KeyLister(int batchSize, boolean hasFallback) {
+  /** Falls back to KEYS, because Jedis refuses SCAN on a Cluster, and an ACL may forbid it. */
+  public static final KeyLister SCAN = new KeyLister(1_000, true);
+
+  public static final KeyLister SCAN_ONLY = new KeyLister(SCAN.batchSize, false);
+
+  private static final Pattern COMMAND_REFUSED_ERROR =
+      Pattern.compile("^NOPERM |^ERR (?!max )|(?i:unsupported|not supported|unknown command)");
+
+  public boolean scans() {
+    return batchSize > 0;
+  }
+
+  /**
+   * Returns the lister to try next if the server, a proxy or the client does not allow this one's
+   * command. A server that is loading, busy or unreachable would fail the other command too.
+   */
+  public @Nullable KeyLister fallbackAfter(Throwable failure) {
+    String message = NestedExceptionUtils.getMostSpecificCause(failure).getMessage();
+    if (!hasFallback
+        || FactoryRoute.isOutage(failure)
+        || !COMMAND_REFUSED_ERROR.matcher(String.valueOf(message)).find()) {
+      return null;
+    }
+    return scans() ? new KeyLister(0, false) : SCAN_ONLY;
+  }
+
+  /**
+   * Lists keys on a blocking connection. It reads the first page before it returns.
+   *
+   * @param plain whether the connection is known not to {@linkplain Interception intercept}
+   *     commands. If not, the application's wrappers are not bypassed, as they may change the keys.
+   */
+  public Iterator<byte[]> list(
+      RedisConnectionFactory factory, boolean plain, RedisConnection connection, byte[] pattern) {
+    if (!scans()) {
+      return requireNonNull(connection.keyCommands().keys(pattern)).iterator();
+    }
+    RedisConnection target = withoutSpringWrappers(connection);
+    if (isLettuceWithSeveralServers(factory)
+        && (plain || target instanceof LettuceConnection)
+        && (target instanceof RedisClusterConnection || !FactoryStores.mayBeCluster(factory))) {
+      return new PrimaryScan(factory, target, pattern, batchSize);
+    }
+    // Spring's cursor closes its connection when the cursor is closed or Redis refuses the SCAN. A
+    // pooled Jedis that is closed twice reconnects without AUTH and SELECT. So leave the cursor
+    // open, and on Jedis first check that Redis accepts a SCAN.
+    Object client = connection.getNativeConnection();
+    if (client != null && client.getClass().getName().equals("redis.clients.jedis.Jedis")) {
+      connection.execute("SCAN", new byte[] {'0'});
+    }
+    return connection.keyCommands().scan(scanOptions(pattern));
+  }
+
+  private ScanOptions scanOptions(byte[] pattern) {
+    return ScanOptions.scanOptions().count(batchSize).match(pattern).build();
+  }
+
+  private static boolean isLettuceWithSeveralServers(RedisConnectionFactory factory) {
+    return FactoryStores.isLettuce(factory)
+        && (FactoryStores.mayBeCluster(factory) || ReplicaReads.arePossible(factory));
+  }
+
+  private static RedisConnection withoutSpringWrappers(RedisConnection connection) {
+    if (connection.getClass() == DefaultStringRedisConnection.class) {
+      return withoutSpringWrappers(((DefaultStringRedisConnection) connection).getDelegate());
+    }
+    return connection instanceof RedisConnectionProxy proxy
+        ? withoutSpringWrappers(proxy.getTargetConnection())
+        : connection;
+  }
+
+  /** Isolates the Reactor calls, so that the outer class loads without Reactor. */
+  public static final class Reactive {
+    private Reactive() {}
+
+    /**
+     * Lists keys without blocking the caller. A reactive connection cannot choose among several
+     * servers, so a scan or a fallback then uses a blocking connection on the route's thread pool.
+     */
+    public static Flux<byte[]> list(
+        KeyLister lister, FactoryRoute route, ReactiveKeyCommands redis, byte[] pattern) {
+      RedisConnectionFactory factory = route.factory();
+      if (isLettuceWithSeveralServers(factory) && (lister.scans() || !lister.hasFallback)) {
+        Scheduler pool = Schedulers.fromExecutor(route.workers);
+        return Flux.using(
+                factory::getConnection,
+                connection -> toFlux(lister.list(factory, true, connection, pattern)),
+                RedisConnection::close)
+            .subscribeOn(pool)
+            .cancelOn(pool); // Closing the connection may block too.
+      }
+      Flux<ByteBuffer> keys =
+          lister.scans()
+              ? redis.scan(lister.scanOptions(pattern))
+              : redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all);
+      return keys.map(ByteUtils::getBytes);
+    }
+
+    private static Flux<byte[]> toFlux(Iterator<byte[]> keys) {
+      return Flux.fromIterable(() -> keys);
+    }
+  }
+}
