@@ -4,13 +4,13 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@code change_log.lua}, which tracks when keys and caches were last invalidated. */
@@ -19,13 +19,6 @@ final class ChangeLogCalls {
   static final ScriptText SCRIPT = ScriptText.of("CHANGE_LOG");
 
   private static final int DIGITS_PER_FIELD = 16;
-
-  /**
-   * Matches errors that mean the change log is unusable. Before Redis 7.2, an ACL error in a script
-   * has no error code, so the pattern also matches that error's text.
-   */
-  private static final Pattern LOG_UNUSABLE_ERROR =
-      Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");
 
   private ChangeLogCalls() {}
 
@@ -45,14 +38,17 @@ final class ChangeLogCalls {
             (times, error) -> {
               if (error == null) {
                 result.complete(times);
-              } else if (error.getCause() instanceof RedisReplyException refusal
-                  && LOG_UNUSABLE_ERROR.matcher(String.valueOf(refusal.getMessage())).find()) {
+              } else if (makesLogUnusable(StoreErrors.classify(error.getCause()))) {
                 result.complete(List.of());
               } else {
                 result.completeExceptionally(error);
               }
             });
     return result;
+  }
+
+  private static boolean makesLogUnusable(RedisError error) {
+    return error.isDenial() || error == RedisError.WRONG_TYPE;
   }
 
   private static byte[] encode(ChangeLogRequest request) {

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.async.NoOpSubscription;
 import dev.paddock.spi.AcquireReply;
@@ -201,7 +202,8 @@ public final class RedisFillStore implements FillStore {
           .get(i)
           .whenComplete(
               (bytes, error) -> {
-                if (error != null && StoreErrors.isNoPermission(FutureErrors.unwrapAll(error))) {
+                if (error != null
+                    && StoreErrors.classify(FutureErrors.unwrapAll(error)).isDenial()) {
                   // Retry the key with GET, which the ACL may allow even if it denies MGET.
                   readInto(read, false);
                 } else {
@@ -237,7 +239,7 @@ public final class RedisFillStore implements FillStore {
         return;
       }
       Throwable cause = FutureErrors.unwrapAll(error);
-      if (StoreErrors.isWrongType(cause)) {
+      if (StoreErrors.classify(cause) == RedisError.WRONG_TYPE) {
         complete(new ReadReply.Unreadable("another type of key"));
       } else {
         completeExceptionally(StoreErrors.of("GET", key, cause));

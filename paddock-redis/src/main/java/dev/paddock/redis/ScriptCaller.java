@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import java.util.List;
@@ -94,7 +95,7 @@ final class ScriptCaller {
             return;
           }
           Throwable cause = FutureErrors.unwrapAll(error);
-          if (!sendSource && StoreErrors.isNoScript(cause)) {
+          if (!sendSource && StoreErrors.classify(cause) == RedisError.NO_SCRIPT) {
             send(script, operation, subject, keys, args, true, decoder, result);
           } else {
             result.completeExceptionally(StoreErrors.of(operation, subject, cause));

@@ -12,6 +12,7 @@ import dev.paddock.Codec;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Checks;
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.aside.DefaultCacheAside;
 import dev.paddock.internal.aside.KeyWriter;
@@ -114,15 +115,17 @@ public final class StoreCacheAside<V> implements Deleter {
     return sendCommand("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
-  /** Deletes an unused key. An ACL may forbid that key, and still allow the clear. */
+  /** Deletes an unused key. A failure without a known reply counts as an outage. */
   @Override
   public CompletionStage<?> checkBeforeClear(KeyRange pattern) {
     return delete(UNUSED_KEY.bytes(), null)
         .exceptionallyCompose(
-            failure ->
-                String.valueOf(failure.getMessage()).contains("NOPERM")
-                    ? CompletableFuture.completedFuture(null)
-                    : CompletableFuture.failedFuture(failure));
+            failure -> {
+              RedisError error = RedisError.of(failure);
+              return error == RedisError.OTHER || error.preventsClear()
+                  ? CompletableFuture.failedFuture(failure)
+                  : CompletableFuture.completedFuture(null);
+            });
   }
 
   /** Revokes leases by invalidating the leased keys, which the caller is about to delete anyway. */

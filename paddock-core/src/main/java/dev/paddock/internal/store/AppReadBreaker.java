@@ -5,6 +5,7 @@
 package dev.paddock.internal.store;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.claim.ReadCircuitBreaker;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,9 @@ public final class AppReadBreaker implements ReadCircuitBreaker {
   public void recordFailure(Throwable failure) {
     // Report only the class, because the exception's message may contain keys and values.
     String cause = "the application's read failed with " + failure.getClass().getName();
+    if (RedisError.of(failure).isDenial()) {
+      cause += " (NOPERM)";
+    }
     engine
         .gateway()
         .reportFailure(

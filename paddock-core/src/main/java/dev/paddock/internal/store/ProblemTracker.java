@@ -7,6 +7,7 @@ package dev.paddock.internal.store;
 import dev.paddock.CacheProblem;
 import dev.paddock.CacheProblem.Kind;
 import dev.paddock.internal.OptionWording;
+import dev.paddock.internal.RedisError;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -116,21 +117,25 @@ public final class ProblemTracker {
 
   private String message(Id id, String cause) {
     OptionWording wording = wordings.getOrDefault(id.cache, OptionWording.PLAIN_JAVA);
+    boolean denied = RedisError.of(cause).isDenial();
     return wording.reword(cause)
         + ". "
         + switch (id.kind) {
           case STORE_UNAVAILABLE ->
               wording.outageDescription()
-                  + " Check that Redis is reachable and that the ACL allows the cache's keys.";
+                  + " Check that Redis is reachable"
+                  + (denied ? " and that the ACL allows the cache's keys." : ".");
           case WRITES_REJECTED ->
-              "Paddock cannot coordinate loads, and values may not be stored. Check that Redis is a"
-                  + " reachable primary with free memory and enough replicas for"
-                  + " min-replicas-to-write. Allow scripts and the pdk:* keys in the ACL.";
+              "Paddock cannot coordinate loads, and values may not be stored. "
+                  + (denied
+                      ? "Allow scripts and the pdk:* keys in the ACL."
+                      : "Check that Redis is a reachable primary with Lua scripting, free memory"
+                          + " and enough replicas for min-replicas-to-write.");
           case STORE_FULL ->
               "New values are not cached. Raise maxmemory or set an eviction policy.";
           case TAGS_UNAVAILABLE ->
-              "Cached values can't be used. If Redis is reachable, allow MGET and the pdk:* keys"
-                  + " in the ACL.";
+              "Cached values can't be used."
+                  + (denied ? " Allow MGET and the pdk:* keys in the ACL." : "");
           case NOTIFICATIONS_UNAVAILABLE ->
               "Changes are noticed later. If Redis is reachable, check that it has free memory and"
                   + " connections, and allows pub/sub on the pdk:* channels.";
@@ -145,7 +150,7 @@ public final class ProblemTracker {
                   + "the values and the rate of invalidations.";
           case LOAD_LIMIT_DEGRADED ->
               "The source may see more or fewer loads than configured. Check that Redis is reachable,"
-                  + " that the ACL allows pdk:limit:*, and that all processes use the same size.";
+                  + " and that all processes use the same size.";
           case REFRESH_FAILING ->
               "Callers get the old value until it expires. Check the loader and its source.";
           case OVERLOADED -> "Reduce concurrency, or check for a slow source.";

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.redis.RedisReplyException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,14 +32,6 @@ public record ClusterError(Kind kind, String host, int port) {
   private static final Pattern REDIRECT_ERROR =
       Pattern.compile("(MOVED|ASK) \\d{1,5} (.*):(\\d{1,5})");
 
-  /** Finds READONLY anywhere in an error, since a script's error wraps that of its command. */
-  private static final Pattern READ_ONLY_ERROR =
-      Pattern.compile("(?<![A-Za-z0-9_])READONLY(?![A-Za-z0-9_])");
-
-  /** Matches the prefix that a script adds to an error if it has already written something. */
-  private static final Pattern PARTIAL_WRITE_ERROR =
-      Pattern.compile("(?<![A-Za-z0-9_])PARTIAL(?![A-Za-z0-9_])");
-
   public static ClusterError of(RedisReplyException error) {
     String text = String.valueOf(error.getMessage());
     Matcher redirect = REDIRECT_ERROR.matcher(text);
@@ -52,13 +45,10 @@ public record ClusterError(Kind kind, String host, int port) {
   }
 
   private static Kind kind(String text) {
-    if (text.startsWith("TRYAGAIN")) {
-      return Kind.TRY_AGAIN;
-    }
-    boolean failover =
-        text.startsWith("CLUSTERDOWN")
-            || text.startsWith("MASTERDOWN")
-            || READ_ONLY_ERROR.matcher(text).find();
-    return failover && !PARTIAL_WRITE_ERROR.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
+    return switch (RedisError.mayHaveWritten(text) ? RedisError.OTHER : RedisError.of(text)) {
+      case TRY_AGAIN -> Kind.TRY_AGAIN;
+      case CLUSTER_DOWN, PRIMARY_DOWN, READ_ONLY -> Kind.FAILOVER;
+      default -> Kind.OTHER;
+    };
   }
 }

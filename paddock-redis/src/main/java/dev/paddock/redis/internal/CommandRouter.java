@@ -5,6 +5,7 @@
 package dev.paddock.redis.internal;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.async.Backoff;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
@@ -283,7 +284,7 @@ public final class CommandRouter<N> {
         case OTHER -> {
           // Report NOSCRIPT even if an earlier try had an unknown outcome. The caller needs to see
           // NOSCRIPT to fall back to EVAL.
-          if (String.valueOf(error.getMessage()).startsWith("NOSCRIPT")) {
+          if (RedisError.of(error) == RedisError.NO_SCRIPT) {
             unknownOutcomeError = null;
           }
           fail(error);

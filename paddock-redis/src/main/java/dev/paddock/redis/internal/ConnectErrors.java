@@ -6,6 +6,7 @@ package dev.paddock.redis.internal;
 
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.spi.StoreOptions;
 import java.net.ConnectException;
@@ -205,10 +206,11 @@ public final class ConnectErrors {
 
   private String describeErrorReply(String answer) {
     String said = " (it said: " + redactor.redact(answer) + ")";
-    if (answer.startsWith("WRONGPASS") || answer.contains("invalid password")) {
+    RedisError kind = RedisError.of(answer);
+    if (kind == RedisError.WRONG_PASSWORD || answer.contains("invalid password")) {
       return "it refuses the user or the password" + said + ": check both";
     }
-    if (answer.startsWith("NOAUTH")) {
+    if (kind == RedisError.NO_PASSWORD) {
       return "it wants a password" + said + ": connect with user and password";
     }
     if (answer.contains("DB index")
@@ -219,7 +221,7 @@ public final class ConnectErrors {
           + said
           + ": check the database number, which comes last in a URI";
     }
-    if (answer.startsWith("NOPERM")) {
+    if (kind.isDenial()) {
       return "the user lacks an ACL permission needed to connect"
           + said
           + ": grant HELLO and SELECT";

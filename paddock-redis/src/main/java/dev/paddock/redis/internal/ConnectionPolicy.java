@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.spi.Environment;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,11 +30,12 @@ public final class ConnectionPolicy {
    * the new primary. After an authentication error, a new connection fetches fresh credentials.
    */
   public static boolean requiresReconnect(String error) {
-    return error.contains("READONLY") || error.startsWith("MASTERDOWN") || isUnauthenticated(error);
+    RedisError kind = RedisError.of(error);
+    return kind == RedisError.READ_ONLY || kind == RedisError.PRIMARY_DOWN || kind.isLoginFailure();
   }
 
   public static boolean isUnauthenticated(String error) {
-    return error.startsWith("NOAUTH") || error.startsWith("WRONGPASS");
+    return RedisError.of(error).isLoginFailure();
   }
 
   /** Returns how long a connection with pending commands may be silent before it is closed. */

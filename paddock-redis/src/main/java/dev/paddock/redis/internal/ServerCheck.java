@@ -7,6 +7,7 @@ package dev.paddock.redis.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.PermissionDeniedException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.redis.RedisReplyException;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -70,11 +71,11 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
     String reply = "";
     for (String key : AnyShardReader.ROUTING_KEYS) {
       reply = callForText(runner, "EVAL", PROBE_SCRIPT, "1", key);
-      if (!reply.startsWith("MOVED")) {
+      if (RedisError.of(reply) != RedisError.MOVED) {
         break;
       }
     }
-    if (reply.startsWith("ERR unknown command")) {
+    if (RedisError.of(reply) == RedisError.UNKNOWN_COMMAND) {
       throw errors.unsuitableServer(" does not support EVAL: enable Lua scripting");
     }
     if (reply.startsWith("TIME ")) {

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.spi.Environment;
 import java.lang.System.Logger.Level;
 import java.net.SocketException;
@@ -40,9 +41,9 @@ public final class SubscriptionLog {
 
   void logRejection(String error) {
     String advice = "";
-    if (error.startsWith("NOPERM")) {
+    if (RedisError.of(error).isDenial()) {
       advice = " Grant the ACL user access to Paddock's channels.";
-    } else if (error.startsWith("OOM")) {
+    } else if (RedisError.of(error) == RedisError.OUT_OF_MEMORY) {
       advice = " It is out of memory: raise maxmemory or set an eviction policy.";
     }
     if (throttleWarning(advice) != Level.WARNING) {

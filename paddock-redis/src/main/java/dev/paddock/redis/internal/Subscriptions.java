@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.async.Backoff;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
@@ -352,7 +353,7 @@ public final class Subscriptions {
         onConnectionFailed(new IllegalStateException(error));
         return;
       }
-      boolean routingError = error.matches("(?s)(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\\b.*");
+      boolean routingError = RedisError.of(error).isClusterRouting();
       Topic topic;
       List<Subscription> ended = List.of();
       TopicState state;
@@ -368,7 +369,7 @@ public final class Subscriptions {
         } else if (state == TopicState.SUBSCRIBING) {
           // After a cluster routing error, or if the ACL never allowed the channel, drop the topic.
           // Retry after any other error, because the listeners will not resubscribe by themselves.
-          if (routingError || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
+          if (routingError || (RedisError.of(error).isDenial() && !topic.wasConfirmed)) {
             ended = removeTopic(topic);
           } else {
             topic.state = TopicState.REFUSED;

@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.AnyShardReader;
@@ -25,8 +26,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.data.redis.connection.ReactiveRedisConnection;
@@ -42,12 +41,6 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Reads the time in a script, because twemproxy closes the connection on a plain TIME. */
   private static final byte[] TIME_SCRIPT =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
-
-  private static final Pattern ERROR_REPLY =
-      Pattern.compile(
-          "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
-
-  private static final Pattern KEY_DENIED_ERROR = Pattern.compile("NOPERM.* to access");
 
   private final FactoryRoute route;
   private final boolean ownsRoute;
@@ -176,7 +169,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
         .exceptionallyCompose(
             failure -> {
-              if (!KEY_DENIED_ERROR.matcher(String.valueOf(failure.getMessage())).find()) {
+              if (RedisError.of(failure) != RedisError.KEY_DENIED) {
                 return CompletableFuture.failedFuture(failure);
               }
               timeScriptDenied = true;
@@ -261,9 +254,9 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       return own;
     }
     Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
-    Matcher error = ERROR_REPLY.matcher(String.valueOf(cause.getMessage()));
-    return error.find()
-        ? new RedisReplyException(error.group().replaceFirst("\\. channel: .*", ""))
+    String reply = RedisError.replyOf(cause);
+    return reply != null
+        ? new RedisReplyException(reply.replaceFirst("\\. channel: .*", ""))
         : new StoreException(
             "the RedisConnectionFactory failed with " + cause.getClass().getName(), null, sent);
   }

@@ -6,11 +6,10 @@ package dev.paddock.spring.boot.internal.connection;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.RedisError;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.data.redis.connection.DefaultStringRedisConnection;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
 import org.springframework.data.redis.connection.RedisClusterConnection;
@@ -41,9 +40,6 @@ public record KeyLister(int batchSize, boolean hasFallback) {
 
   public static final KeyLister SCAN_ONLY = new KeyLister(SCAN.batchSize, false);
 
-  private static final Pattern COMMAND_REFUSED_ERROR =
-      Pattern.compile("^NOPERM |^ERR (?!max )|(?i:unsupported|not supported|unknown command)");
-
   public boolean scans() {
     return batchSize > 0;
   }
@@ -53,10 +49,7 @@ public record KeyLister(int batchSize, boolean hasFallback) {
    * command. A server that is loading, busy or unreachable would fail the other command too.
    */
   public @Nullable KeyLister fallbackAfter(Throwable failure) {
-    String message = NestedExceptionUtils.getMostSpecificCause(failure).getMessage();
-    if (!hasFallback
-        || FactoryRoute.isOutage(failure)
-        || !COMMAND_REFUSED_ERROR.matcher(String.valueOf(message)).find()) {
+    if (!hasFallback || FactoryRoute.isOutage(failure) || !RedisError.isCommandRefused(failure)) {
       return null;
     }
     return scans() ? new KeyLister(0, false) : SCAN_ONLY;

@@ -8,10 +8,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.ThreadUtils;
@@ -54,7 +54,7 @@ final class ChangeLogClient {
     this.invalidator = paddock.invalidator();
     this.mayBeCluster =
         adoptedDeleter != null && FactoryStores.mayBeCluster(adoptedDeleter.route.factory());
-    this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisDeleter::isEvalRefused);
+    this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisError::isEvalRefused);
     this.adoptedDeleter = adoptedDeleter;
   }
 

@@ -9,9 +9,9 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.paddock.internal.RedisError;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spi.Generation;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
@@ -41,13 +41,13 @@ final class ScriptlessDelivery {
     return byScript
         .whenComplete(
             (read, failure) -> {
-              if (failure == null || RedisDeleter.isEvalRefused(failure)) {
+              if (failure == null || RedisError.isEvalRefused(failure)) {
                 scriptsRefused = failure != null;
               }
             })
         .exceptionallyCompose(
             failure ->
-                RedisDeleter.isEvalRefused(failure)
+                RedisError.isEvalRefused(failure)
                     ? readGenerationFromInfo()
                     : failedFuture(failure));
   }

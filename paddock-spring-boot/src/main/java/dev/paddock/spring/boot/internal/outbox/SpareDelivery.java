@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
+import dev.paddock.internal.RedisError;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.redis.AdoptedForm;
-import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.Logs;
@@ -68,7 +68,7 @@ final class SpareDelivery implements DeliveryRoute {
                 .timeMicros(new byte[0])
                 .exceptionallyCompose(
                     failure ->
-                        RedisDeleter.isEvalRefused(failure)
+                        RedisError.isEvalRefused(failure)
                             ? CompletableFuture.completedFuture(0L)
                             : CompletableFuture.failedFuture(failure))
                 .toCompletableFuture();

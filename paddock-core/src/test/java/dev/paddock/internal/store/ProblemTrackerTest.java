@@ -1,0 +1,29 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.CacheProblem.Kind;
+import dev.paddock.internal.StillEnvironment;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+final class ProblemTrackerTest {
+  @ParameterizedTest
+  @EnumSource(names = {"STORE_UNAVAILABLE", "WRITES_REJECTED", "TAGS_UNAVAILABLE"})
+  void advice_mentionsTheAcl_onlyAfterADenial(Kind kind) {
+    assertThat(message(kind, "the server answered NOPERM no access")).contains("ACL");
+    assertThat(message(kind, "ERR The user executing the script can't publish")).contains("ACL");
+    assertThat(message(kind, "the server answered TRYAGAIN Multiple keys")).doesNotContain("ACL");
+    assertThat(message(kind, "the connection was refused")).doesNotContain("ACL");
+  }
+
+  private static String message(Kind kind, String cause) {
+    ProblemTracker problems = new ProblemTracker(new StillEnvironment());
+    problems.report("books", kind, "shard", cause, null);
+    return problems.current().get(0).message();
+  }
+}
