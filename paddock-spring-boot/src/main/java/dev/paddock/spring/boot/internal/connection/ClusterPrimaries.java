@@ -19,21 +19,22 @@ public final class ClusterPrimaries {
   private ClusterPrimaries() {}
 
   /**
-   * Returns the primaries that may hold keys, or none outside a Cluster. After a failover, the dead
-   * node stays listed as a primary without slots. A live primary without slots still counts,
-   * because it may be importing its first slot.
+   * Returns the primaries that may hold keys, or none outside a Cluster. A node that has failed
+   * over or been reset stays listed as a primary without slots. A live primary without slots still
+   * counts, because it may be importing its first slot.
    */
   static List<RedisClusterNode> of(RedisConnection connection) {
     List<RedisClusterNode> nodes = new ArrayList<>();
     if (connection instanceof RedisClusterConnection cluster) {
       cluster.clusterGetNodes().forEach(nodes::add);
     }
-    nodes.removeIf(node -> !node.isMaster() || isReplaced(node));
+    nodes.removeIf(node -> !node.isMaster() || isGone(node));
     return nodes;
   }
 
-  private static boolean isReplaced(RedisClusterNode node) {
-    return node.isMarkedAsFail() && node.getSlotRange().getSlots().isEmpty();
+  private static boolean isGone(RedisClusterNode node) {
+    return (node.isMarkedAsFail() || !node.isConnected())
+        && node.getSlotRange().getSlots().isEmpty();
   }
 
   /** Checks that every primary responds. An error reply counts as a response. */
