@@ -18,8 +18,10 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,7 +44,9 @@ final class ClearTopologiesIT {
   private static final int OTHER_KEYS_PER_TAG = 2_500;
 
   @AutoClose private static final PrimaryWithReplicas replicated = PrimaryWithReplicas.start(2);
-  @AutoClose private static final RedisClusterProcess cluster = RedisClusterProcess.start();
+
+  /** Started on first use, because only the full tier needs it. */
+  private static RedisClusterProcess cluster;
 
   enum Topology {
     SERVER,
@@ -54,12 +58,24 @@ final class ClearTopologiesIT {
   private List<RedisServerProcess> primaries;
   private List<RedisServerProcess> replicas;
 
+  @AfterAll
+  static void stopCluster() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  @Test
+  void clear_withReadsFromAnyServer_deletesExactlyTheMatchingKeys() {
+    clear_deletesExactlyTheMatchingKeys(Topology.SERVER, "lettuce", "any", "KEYS");
+  }
+
   /** The failover comes last, because the rows share the cluster. */
+  @Tag("full")
   @ParameterizedTest
   @CsvSource({
     "SERVER, lettuce, , KEYS",
     "SERVER, jedis, , SCAN",
-    "SERVER, lettuce, any, KEYS",
     "SERVER, lettuce, any-replica, SCAN",
     "CLUSTER, lettuce, , KEYS",
     "CLUSTER, lettuce, any-replica, SCAN",
@@ -90,6 +106,10 @@ final class ClearTopologiesIT {
   }
 
   private void prepare(Topology topology) {
+    boolean sharded = topology != Topology.SERVER;
+    if (sharded && cluster == null) {
+      cluster = RedisClusterProcess.start();
+    }
     if (topology == Topology.FAILED_OVER_CLUSTER
         && cluster.nodes().stream().allMatch(RedisServerProcess::isRunning)) {
       byte[] key = TAGS.get(0).getBytes(UTF_8);
@@ -97,7 +117,6 @@ final class ClearTopologiesIT {
       cluster.awaitMaster(key);
       cluster.awaitStable();
     }
-    boolean sharded = topology != Topology.SERVER;
     redis = sharded ? cluster.console() : replicated.primary().console();
     primaries = sharded ? cluster.masters() : List.of(replicated.primary());
     replicas =
