@@ -108,6 +108,13 @@ public final class FlightTable<K, V> {
     return flightsById.values();
   }
 
+  /** Returns whether the key's joinable flight is waiting for another load to store a value. */
+  boolean isWaitingForStore(StoreKey key) {
+    Flight<K, V> flight = joinableFlights.get(key);
+    FlightState state = flight == null ? FlightState.DONE : flight.state();
+    return state == FlightState.WAITING || state == FlightState.ACQUIRING;
+  }
+
   /** Returns whether a read would most likely find nothing and join a flight. */
   public boolean isMissKnown(StoreKey key) {
     Flight<K, V> flight = joinableFlights.get(key);

@@ -20,6 +20,7 @@ import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -153,6 +154,23 @@ final class ClaimTest {
     fleet.advance(SECOND);
 
     assertThat(unawaited).isDone();
+  }
+
+  @Test
+  void whenUnneeded_afterAHedge_alsoCountsWaitersThatArriveLater() {
+    AdoptedNode a = new AdoptedNode(fleet, "a", ClaimTest::adaptive);
+    Grant slow = a.grant("k");
+    Claim hedge = a.claim("k");
+    fleet.advance(Duration.ofSeconds(6));
+    Claim later = a.claim("k");
+    var unneeded = List.of(slow.whenUnneeded(), a.granted(hedge).whenUnneeded());
+    fleet.advance(SECOND);
+    assertThat(unneeded).noneMatch(each -> each.isDone());
+
+    later.answer().cancel(false);
+    fleet.advance(SECOND);
+
+    assertThat(unneeded).allMatch(each -> each.isDone());
   }
 
   @Test
