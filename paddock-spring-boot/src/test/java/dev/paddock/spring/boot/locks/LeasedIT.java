@@ -23,10 +23,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /** Methods under leases, in two applications on one server. */
 final class LeasedIT {
@@ -145,6 +148,26 @@ final class LeasedIT {
           assertThat(there.tokens().get(0)).isGreaterThan(here.tokens().get(0));
           assertThat(CurrentLease.get()).isEmpty();
         });
+  }
+
+  /** An aspect that binds an annotation, as Resilience4j's do, fails without the invocation. */
+  @Test
+  void adviceInsideAnAsynchronousMethodsLock_seesTheCurrentInvocation() {
+    MethodInterceptor advice =
+        call ->
+            CompletableFuture.completedFuture(
+                ExposeInvocationInterceptor.currentInvocation().getMethod().getName());
+    Contexts.runner(requireNonNull(server).port())
+        .withBean(Jobs.class)
+        .withPropertyValues("jobs.short=brief")
+        .run(
+            context -> {
+              Jobs jobs = context.getBean(Jobs.class);
+              ((Advised) jobs).addAdvisor(0, ExposeInvocationInterceptor.ADVISOR);
+              ((Advised) jobs).addAdvice(advice);
+
+              assertThat(jobs.async().join()).isEqualTo("async");
+            });
   }
 
   @Test

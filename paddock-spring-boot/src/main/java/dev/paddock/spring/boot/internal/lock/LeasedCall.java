@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /** One call of a {@link Leased} method, from getting its lease until its work has ended. */
 final class LeasedCall {
@@ -64,7 +65,8 @@ final class LeasedCall {
     LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
     try {
       stopOnLeaseLoss(interrupter::interrupt);
-      return invocation.proceed();
+      // Aspects inside the lock need the current invocation, which a later thread does not have.
+      return ExposeInvocationInterceptor.INSTANCE.invoke(invocation);
     } finally {
       scope.exit();
       interrupter.end();
