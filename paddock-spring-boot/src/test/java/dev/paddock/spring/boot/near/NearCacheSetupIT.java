@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.fixture.Templates;
@@ -118,6 +119,26 @@ final class NearCacheSetupIT {
         assertThat(app.library.find("1", () -> "new")).isEqualTo("new");
       }
       assertThat(redis.console().text("INFO", "clients")).contains("tracking_clients:0");
+    }
+  }
+
+  @Test
+  void readThatSkipsTheCopyAndFindsAChange_invalidatesTheCopy() {
+    try (Instance app = start(redis.port(), context -> {}, UNTRACKED, NearHits.LONG_LIVED)) {
+      Library library = app.library;
+      NearHits.await(redis, () -> library.find("1", () -> "old"));
+      library.find("same", () -> library.find("1", () -> "missed"));
+      library.save("2", "new");
+      app.awaitIdle();
+      redis.console().command("RENAME", "books::2", "books::1");
+      assertThat(library.find("1", () -> "missed")).as("the copy").isEqualTo("old");
+
+      assertThat(library.find("put", () -> library.find("1", () -> "missed"))).isEqualTo("new");
+      assertThat(library.find("1", () -> "missed")).isEqualTo("new");
+
+      redis.console().command("DEL", "books::1");
+      library.find("evicted", () -> library.unless("1", () -> "draft"));
+      assertThat(library.find("1", () -> "missed")).isEqualTo("missed");
     }
   }
 

@@ -64,6 +64,14 @@ public abstract sealed class NearCopies permits TrackedCopies, UntrackedCopies {
     }
   }
 
+  /** Drops a copy that a read of Redis has shown to be stale, so that no later read goes back. */
+  public void dropIfDifferent(KeyRange key, byte @Nullable [] current) {
+    NearEntry entry = entries.get(key, environment.nanoTime());
+    if (entry != null && entry.hasValueOtherThan(current)) {
+      entries.drop(key);
+    }
+  }
+
   /** Returns the counter of reads that went to Redis because the caller may save the value. */
   public LongAdder bypassingReads() {
     return bypassingReads;

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.internal.claim.KeyRange;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A key's copy in a near cache, or a placeholder for it. Entries are compared by identity. */
@@ -24,6 +25,10 @@ public class NearEntry {
   /** Returns the caller's own copy of the value, or null if the caller must read Redis. */
   public byte @Nullable [] value() {
     return value == null ? null : value.clone();
+  }
+
+  boolean hasValueOtherThan(byte @Nullable [] other) {
+    return value != null && !Arrays.equals(value, other);
   }
 
   NearEntry withValue(byte[] bytes) {

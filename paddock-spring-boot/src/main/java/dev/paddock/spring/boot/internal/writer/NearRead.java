@@ -15,7 +15,12 @@ import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import org.jspecify.annotations.Nullable;
 
 /** One read's use of the near cache: a lookup before the read is sent, and the read's reply. */
-record NearRead(WriterKey writerKey, NearCopies copies, KeyRange key, @Nullable NearEntry entry) {
+record NearRead(
+    WriterKey writerKey,
+    NearCopies copies,
+    KeyRange key,
+    @Nullable NearEntry entry,
+    boolean skipsCopy) {
   /** Looks up a key, or returns null if this read has nothing to do with a near cache. */
   static @Nullable NearRead start(WriterKey writerKey, boolean timeToIdle) {
     AdoptedCache cache = writerKey.cache();
@@ -26,15 +31,15 @@ record NearRead(WriterKey writerKey, NearCopies copies, KeyRange key, @Nullable 
         || cache.bypass() != null) {
       return null;
     }
+    KeyRange key = KeyRange.key(writerKey.key());
     if (couldSaveStaleValue()) {
       copies.bypassingReads().increment();
-      return null;
+      return new NearRead(writerKey, copies, key, null, true);
     }
-    KeyRange key = KeyRange.key(writerKey.key());
     // Ask for unfinished writes first. A write drops its copies before it counts as finished.
     return cache.writeSequencer().hasUnfinishedWrite(key)
         ? null
-        : new NearRead(writerKey, copies, key, copies.find(key));
+        : new NearRead(writerKey, copies, key, copies.find(key), false);
   }
 
   /**
@@ -61,7 +66,9 @@ record NearRead(WriterKey writerKey, NearCopies copies, KeyRange key, @Nullable 
   }
 
   void onReply(byte @Nullable [] value) {
-    if (value != null) {
+    if (skipsCopy) {
+      copies.dropIfDifferent(key, value);
+    } else if (value != null) {
       copies.onHitInRedis(key, entry, value);
     }
   }
