@@ -485,11 +485,17 @@ final class LeasedLifetimeIT {
 
   @Test
   void shutdown_ifTheLockHasItsOwnConnection_stopsTheFactoryWithoutWaiting() {
+    assertJobKeepsItsLockAtShutdown(runner(), false);
+  }
+
+  /** If the wait came later, destroying the job's executor would interrupt the job first. */
+  @Test
+  void shutdown_onJedis_waitsEarlyEvenIfTheLockHasItsOwnConnection() {
     assertJobKeepsItsLockAtShutdown(
         runner()
             .withPropertyValues(
                 "spring.data.redis.client-type=jedis", "paddock.leases.uri=" + server.uri()),
-        false);
+        true);
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -137,11 +138,17 @@ public final class LeasedShutdown
    */
   @Override
   public void stop() {
-    if (locksBorrowFactory
-        && Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
-            .anyMatch(Lifecycle.class::isInstance)) {
+    if (Beans.existingSingletons(beans, RedisConnectionFactory.class).stream()
+        .anyMatch(this::needsEarlyWait)) {
       awaitCalls();
     }
+  }
+
+  private boolean needsEarlyWait(RedisConnectionFactory factory) {
+    // Jedis and Redisson always get the early wait, for compatibility: their applications may rely
+    // on it to finish a job that its executor would otherwise interrupt.
+    return (locksBorrowFactory && factory instanceof Lifecycle)
+        || FactoryStores.isJedisOrRedisson(factory);
   }
 
   @Override
