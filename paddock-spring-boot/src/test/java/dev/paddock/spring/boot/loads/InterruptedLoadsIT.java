@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.loads;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.spring.boot.PaddockCustomizer;
@@ -62,6 +63,25 @@ final class InterruptedLoadsIT {
   void interruptedSyncLoad_inACoordinatedCache_doesNotUndoAnEviction() {
     assertEvictionWins(
         Front.ALWAYS_COORDINATED, (key, query) -> key.here().app().library.sync(key.id(), query));
+  }
+
+  @Test
+  void syncMethodThatFailsByInterrupt_inACoordinatedCache_keepsAnotherInstancesPut() {
+    FleetKey key = FLEETS.newKey(Front.ALWAYS_COORDINATED);
+    HeldQuery query =
+        new HeldQuery(
+            () -> {
+              Thread.currentThread().interrupt();
+              throw new IllegalStateException("interrupted");
+            });
+    var call = Library.later(() -> key.here().app().library.sync(key.id(), query));
+    query.awaitRuns(1);
+    key.there().app().cache("books").put(key.id(), "new");
+    key.there().app().awaitIdle();
+    query.release();
+
+    assertThatThrownBy(call::join).hasRootCauseMessage("interrupted");
+    assertThat(key.cached()).isEqualTo("new");
   }
 
   private static void assertEvictionWins(Front front, BiConsumer<FleetKey, HeldQuery> read) {

@@ -89,7 +89,8 @@ public final class SharedLoad {
             return cacheGet.get();
           } catch (RuntimeException e) {
             ActiveLoad own = grantedLoad();
-            if (own != null) {
+            // If the method itself has failed, the cache has written nothing.
+            if (own != null && !(e.getCause() instanceof ThrowableWrapper)) {
               own.undoWriteIfInterrupted();
             }
             throw e;
