@@ -191,6 +191,19 @@ final class CancelledLeasedPublisherTest {
     assertThat(isLocked()).isFalse();
   }
 
+  /** Spring 5.3 abandons such a rollback, and never reports the transaction's completion. */
+  @Test
+  void cancel_duringTheRollbackOfFailedWork_freesTheLock() {
+    startAndCancel(accounts.mono(Mono.error(new IllegalStateException("overdrawn"))));
+    assertThat(isLocked()).isFalse();
+  }
+
+  @Test
+  void cancel_duringTheCommitAfterACheckedException_keepsTheLockUntilItEnds() {
+    startAndCancel(accounts.mono(Mono.error(new Exception("no receipt"))));
+    assertLockedUntilTheCommitEnds();
+  }
+
   @Test
   void cancel_thatMissesABeginningTransaction_keepsTheWorkFromRunningUnlocked() {
     Sinks.Empty<Void> begin = Sinks.empty();

@@ -4,9 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.lock;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
@@ -23,6 +26,9 @@ import reactor.util.context.ContextView;
  * from inside the transaction. The transaction is <i>settled</i> once it has completed, or a
  * cancellation has reached the method's own publisher, which happens only if Spring rolls back.
  * Waiting for that rollback would make an immediate retry find the lock taken.
+ *
+ * <p>An error of that publisher settles the transaction too, because Spring 5.3 never reports the
+ * end of a rollback that is cancelled. If Spring commits despite the error, the watch starts again.
  *
  * <p>A statement that another thread is just sending can follow the rollback, and is then committed
  * on its own. Nothing reports the end of that statement, so the lock cannot wait for it.
@@ -46,10 +52,18 @@ final class CommitWatch {
   /** Makes a Mono or Flux report to its subscriber's watch. Returns other results unchanged. */
   static @Nullable Object watch(@Nullable Object work) {
     if (work instanceof Mono<?> mono) {
-      return Mono.deferContextual(context -> mono.doOnCancel(register(context)));
+      return Mono.deferContextual(
+          context -> {
+            Runnable settle = register(context);
+            return mono.doOnCancel(settle).doOnError(error -> settle.run());
+          });
     }
     if (work instanceof Flux<?> flux) {
-      return Flux.deferContextual(context -> flux.doOnCancel(register(context)));
+      return Flux.deferContextual(
+          context -> {
+            Runnable settle = register(context);
+            return flux.doOnCancel(settle).doOnError(error -> settle.run());
+          });
     }
     return work;
   }
@@ -64,23 +78,36 @@ final class CommitWatch {
   }
 
   private Runnable registerWith(Set<TransactionSynchronization> transaction) {
-    CompletableFuture<Boolean> outcome = new CompletableFuture<>();
-    Runnable settle = () -> outcome.complete(true);
-    // Write before reading, as onCancel() does, so that at least one of the two sees the other.
-    settled = outcome;
-    if (cancelled) {
-      // The cancellation has not reached Spring, which could still commit without the lock.
-      settle.run();
-      throw new CancellationException("the @Leased call was cancelled as its transaction began");
-    }
+    AtomicReference<CompletableFuture<Boolean>> outcome = new AtomicReference<>(expectCommit());
+    Runnable settle = () -> requireNonNull(outcome.get()).complete(true);
     transaction.add(
         new TransactionSynchronization() {
+          @Override
+          public Mono<Void> beforeCommit(boolean readOnly) {
+            return settled.isDone()
+                ? Mono.fromRunnable(() -> outcome.set(expectCommit()))
+                : Mono.empty();
+          }
+
           @Override
           public Mono<Void> afterCompletion(int status) {
             return Mono.fromRunnable(settle);
           }
         });
     return settle;
+  }
+
+  /** Makes a later cancellation wait for the returned future. Throws after an earlier one. */
+  private CompletableFuture<Boolean> expectCommit() {
+    CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+    // Write before reading, as onCancel() does, so that at least one of the two sees the other.
+    settled = outcome;
+    if (cancelled) {
+      // The cancellation has not stopped Spring, which could still commit without the lock.
+      outcome.complete(true);
+      throw new CancellationException("the @Leased call was cancelled before its commit");
+    }
+    return outcome;
   }
 
   static boolean inReadWriteTransaction(ContextView context) {
