@@ -18,6 +18,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Query;
 import dev.paddock.spring.boot.fixture.Templates;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -160,6 +162,16 @@ final class EarlyEndingsIT {
         }
       }
     }
+    // An instance returns unused permits after a second, so the rounds check only those in use.
+    awaitNone(() -> heldInRedis(redis).stream());
+  }
+
+  private static void awaitNone(Supplier<Stream<?>> leftovers) {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(2))
+        .atMost(Duration.ofSeconds(25))
+        .untilAsserted(() -> assertThat(leftovers.get()).isEmpty());
   }
 
   private Instance start(CacheKind kind, boolean limited) {
@@ -256,11 +268,13 @@ final class EarlyEndingsIT {
     void check(boolean limited) {
       assertThat(bystanders).extracting(call -> call.result.join()).isSubsetOf("old", row);
       fleet.forEach(Instance::awaitIdle);
-      await()
-          .pollInSameThread()
-          .pollInterval(Duration.ofMillis(2))
-          .atMost(Duration.ofSeconds(25))
-          .untilAsserted(() -> assertThat(heldInRedis(redis)).isEmpty());
+      awaitNone(() -> heldInRedis(redis).stream().filter(key -> !key.startsWith("pdk:limit:")));
+      awaitNone(
+          () ->
+              fleet.stream()
+                  .flatMap(app -> ProtectionContext.engines(app.context.getBeanFactory()).stream())
+                  .flatMap(engine -> engine.loadLimits().stream())
+                  .filter(limit -> limit.running() + limit.queued() > 0));
       assertThat(call(fleet.get(0), () -> row).result.join()).as("a later call").isEqualTo(row);
       assertThat(storeFailures).isEmpty();
       if (shape.isCached() ? limited : shape == Shape.LEASED) {
