@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.fixture.CacheKind;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.spring.boot.fixture.Library.Query;
 import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
 import dev.paddock.testkit.RedisServerProcess;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -174,6 +176,45 @@ final class InterruptedLoadsIT {
       assertThat(EarlyEndingsIT.heldInRedis(redis)).isEmpty();
       assertThat(call).isCompletedWithValue("Tides");
       assertThat(events).noneMatch(CacheEvent.StoreFailed.class::isInstance);
+    }
+  }
+
+  /** The fill is sent twice, and Redis rejects the second copy because it has stored the first. */
+  @Test
+  void interruptDuringASlowFill_thenARollback_leavesNoUncommittedRow() {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        Instance app = CacheKind.LETTUCE.start(redis.port(), context -> {})) {
+      app.library.sync("1", () -> "committed");
+      app.awaitIdle();
+      redis.console().command("DEL", "books::1");
+      CompletableFuture<Thread> caller = new CompletableFuture<>();
+      Query query =
+          () -> {
+            redis.console().command("CLIENT", "PAUSE", "120000", "WRITE");
+            caller.complete(Thread.currentThread());
+            return "rolled back";
+          };
+      var call =
+          Library.later(
+              () ->
+                  Instance.TRANSACTION.execute(
+                      status -> {
+                        status.setRollbackOnly();
+                        return app.library.sync("1", query);
+                      }));
+      Thread thread = caller.join();
+      eventually(() -> redis.console().text("INFO", "clients").contains("blocked_clients:1"));
+
+      thread.interrupt();
+      eventually(
+          () ->
+              Stream.of(thread.getStackTrace())
+                  .noneMatch(frame -> frame.getClassName().startsWith("io.lettuce.")));
+      redis.console().command("CLIENT", "UNPAUSE");
+
+      assertThat(call.join()).isEqualTo("rolled back");
+      app.awaitIdle();
+      assertThat(app.library.sync("1", () -> "committed")).isEqualTo("committed");
     }
   }
 
