@@ -40,6 +40,27 @@ final class LoadLimitIT extends ClientSuite {
     assertLimits(client.store(cluster.uri()));
   }
 
+  @Test
+  @Tag("ci")
+  void loadLimit_whoseKeyTheAclDenies_stillLoads_andLogsAclAdvice() {
+    RedisServerProcess server = closing(RedisServerProcess.start());
+    server.console().command("ACL", "SETUSER", "default", "resetkeys", "~c:*", "~pdk:*:c:*");
+    Warnings warnings = closing(new Warnings());
+    Cache<String, String> cache =
+        strings(paddock(client.store(server.uri()), LIMIT))
+            .loadLimit(new LoadLimit("db", 2, LIMIT))
+            .maxWait(LIMIT)
+            .build();
+
+    assertThat(cache.get("k", key -> "v")).isEqualTo("v");
+
+    until(() -> !warnings.containing("load limit db").isEmpty());
+    assertThat(warnings.containing("pdk:* keys in the ACL"))
+        .singleElement()
+        .asString()
+        .contains("PERMITS");
+  }
+
   private void assertLimits(StoreFactory store) throws Exception {
     ExecutorService threads = Executors.newCachedThreadPool();
     AutoCloseable stop = threads::shutdownNow;
