@@ -44,7 +44,7 @@ final class ChangeLogGoldenFilesIT {
   }
 
   static Stream<Arguments> releasesAndManagers() {
-    return Release.from(Release.THIRD)
+    return Release.sampledFrom(Release.THIRD)
         .flatMap(
             release ->
                 Stream.of(OutboxManager.values()).map(manager -> Arguments.of(release, manager)));

@@ -37,7 +37,7 @@ final class FrontGoldenFilesIT {
   }
 
   static Stream<Arguments> releasesAndFronts() {
-    return Release.from(Release.THIRD)
+    return Release.sampledFrom(Release.THIRD)
         .flatMap(
             release ->
                 Stream.of(Front.values())

@@ -49,7 +49,7 @@ final class ReceiptGoldenFilesIT {
   }
 
   static Stream<Arguments> releasesAndFronts() {
-    return Release.from(Release.FIFTH)
+    return Release.sampledFrom(Release.FIFTH)
         .flatMap(
             release ->
                 release

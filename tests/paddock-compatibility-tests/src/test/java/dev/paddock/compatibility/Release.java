@@ -51,6 +51,17 @@ enum Release {
     return Stream.of(values()).filter(release -> release.compareTo(first) >= 0);
   }
 
+  /**
+   * Works like {@link #from}, but returns only the first and the latest release in the {@code ci}
+   * tier. Use it only if each release between them wrote the same layout as one of the two.
+   */
+  static Stream<Release> sampledFrom(Release first) {
+    List<Release> all = from(first).toList();
+    return "ci".equals(System.getProperty("paddock.tier"))
+        ? Stream.of(first, all.get(all.size() - 1)).distinct()
+        : all.stream();
+  }
+
   /** The fronts of a release that has adopted caches. */
   Stream<Front> fronts() {
     return this == SECOND ? Stream.of(Front.ADOPTED) : Stream.of(Front.values());

@@ -13,6 +13,7 @@ import dev.paddock.compatibility.TallyRecording.Outcome;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.data.redis.serializer.RedisSerializer;
 
 /**
@@ -27,7 +29,7 @@ import org.springframework.data.redis.serializer.RedisSerializer;
  * Every recorded lease is live, so only the tally can end a wait.
  */
 @ParameterizedClass
-@EnumSource(value = Release.class, from = "FOURTH")
+@MethodSource("releases")
 final class TallyGoldenFilesIT {
   @AutoClose private static RedisServerProcess redis;
 
@@ -40,6 +42,10 @@ final class TallyGoldenFilesIT {
   TallyGoldenFilesIT(Release release) {
     this.release = release;
     redis.console().command("FLUSHALL");
+  }
+
+  static Stream<Release> releases() {
+    return Release.sampledFrom(Release.FOURTH);
   }
 
   @BeforeAll
