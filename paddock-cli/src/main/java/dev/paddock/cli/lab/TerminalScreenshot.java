@@ -81,8 +81,7 @@ final class TerminalScreenshot {
     return printed
         .replace("&", "&amp;")
         .replace("<", "&lt;")
-        .replaceAll("\\e\\[(3[0-7])m", "<span class=code$1>")
-        .replaceAll("\\e\\[39m", "</span>")
+        .replaceAll("\\e\\[(3[0-7])m(.*?)\\e\\[0m", "<span class=code$1>$2</span>")
         .replaceAll("\\e\\[\\d+m", "");
   }
 }
