@@ -231,7 +231,9 @@ final class LabPageIT {
     assertPageShows(run);
     if (List.of("failover", "redlock").contains(experiment)) {
       assertThat(browser.evaluate("document.getElementById('topology-a').offsetParent")).isNull();
-      assertThat(text("#history tr:last-child")).contains(experiment + "–––––––");
+      String title =
+          experiment.equals("failover") ? "Failover with a held lock" : "Redlock loses servers";
+      assertThat(text("#history tr:last-child")).contains(title + "–––––––");
     } else if (List.of("cold-start-control", "cold-start").contains(experiment)) {
       assertFigures(run);
       // With thousands of keys, expect only loads to be drawn, and no miss or fill markers.
@@ -254,7 +256,8 @@ final class LabPageIT {
       case "paddock-stale" -> assertThat(told(marks(run), "StaleServed")).isPositive();
       case "token-release" -> {
         assertThat(told(marks(run), "LockTaken")).isPositive();
-        assertThat(text("#experiment-a optgroup[label^=Lock]")).isEqualTo("plain-deltoken-release");
+        assertThat(text("#experiment-a optgroup[label^=Lock]"))
+            .isEqualTo("Release by plain DELRelease by owner only");
         assertThat(text("#side-a .summary")).contains("No cache", "only with each other");
       }
       case "recipe" -> assertThat(told(marks(run), "LoadBegan")).isEqualTo(1);
