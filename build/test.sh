@@ -19,7 +19,7 @@ late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddoc
 late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application
 late_modules+=,tests/paddock-tutorial,examples/trending-posts
 full_only_module=tools/paddock-benchmarks
-full_steps=(lint tests lab boot jitpack lettuce jdk25)
+full_steps=(lint tests soak lab boot jitpack lettuce jdk25)
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 
 refuse() {
@@ -169,6 +169,12 @@ check_lab_page() {
   step "The lab's JavaScript" logged test_lab_page
 }
 
+# The soak runs alone, because it starts JVMs on default timeouts and measures recovery in real time.
+check_soak() {
+  [ "${module:-paddock-cli}" = paddock-cli ] || return 0
+  module=paddock-cli name=SoakIT step "The soak" verify_named_test
+}
+
 check_boot_versions() {
   [ "${module:-paddock-spring-boot-adopt}" = paddock-spring-boot-adopt ] || return 0
   if ! command -v redis-server >/dev/null || ! command -v "${PADDOCK_ETCD:-etcd}" >/dev/null; then
@@ -252,7 +258,8 @@ run_full() {
   for each in ${only:-${full_steps[*]}}; do
     case $each in
       lint) ;; # It has run already, as before the other tiers.
-      tests) step "Every test" verify "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions ;;
+      tests) step "Every test but the soak" verify "${unchecked[@]}" -DexcludedGroups=soak -Dpaddock.clientVersions ;;
+      soak) check_soak ;;
       lab) check_lab_page ;;
       boot) check_boot_versions ;;
       jitpack) check_jitpack ;;

@@ -223,12 +223,21 @@ final class TestCommandTest {
   @ParameterizedTest
   @CsvSource({
     "lint, 2, -DskipITs",
-    "tests, 1, -Dpaddock.clientVersions",
+    "tests, 1, -DexcludedGroups=soak -Dpaddock.clientVersions",
     "lettuce, 2, -Dlettuce.version"
   })
   void onlyOption_runsOneStepOfTheFullTier(String step, int calls, String option) throws Exception {
     run(0, "--full", "--only", step);
     assertThat(mavenCalls("full")).hasSize(calls).last().asString().contains(option);
+  }
+
+  @Test
+  void soakStep_runsOnlyTheSoak_andFailsIfThatRanNoTest() throws Exception {
+    assertThat(run(1, "--full", "--only", "soak")).contains("No test matches SoakIT");
+    assertThat(mavenCalls("full"))
+        .singleElement()
+        .asString()
+        .contains("-pl paddock-cli -am", "-Dit.test=SoakIT ");
   }
 
   @Test

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The jar as it is shipped, with servers, workers and faults of its own, for a minute. */
 @Tag("any-jdk")
 @Tag("full")
+@Tag("soak")
 final class SoakIT {
   private static final Duration LIMIT = Duration.ofMinutes(8);
 
