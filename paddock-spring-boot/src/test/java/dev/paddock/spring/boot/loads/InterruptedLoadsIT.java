@@ -18,6 +18,7 @@ import dev.paddock.spring.boot.fixture.Library.Query;
 import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
 import dev.paddock.testkit.RedisServerProcess;
+import io.lettuce.core.LettuceFutures;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -203,19 +204,21 @@ final class InterruptedLoadsIT {
                         return app.library.sync("1", query);
                       }));
       Thread thread = caller.join();
-      eventually(() -> redis.console().text("INFO", "clients").contains("blocked_clients:1"));
+      eventually(() -> awaitsReply(thread));
 
       thread.interrupt();
-      eventually(
-          () ->
-              Stream.of(thread.getStackTrace())
-                  .noneMatch(frame -> frame.getClassName().startsWith("io.lettuce.")));
+      eventually(() -> !awaitsReply(thread));
       redis.console().command("CLIENT", "UNPAUSE");
 
       assertThat(call.join()).isEqualTo("rolled back");
       app.awaitIdle();
       assertThat(app.library.sync("1", () -> "committed")).isEqualTo("committed");
     }
+  }
+
+  private static boolean awaitsReply(Thread thread) {
+    return Stream.of(thread.getStackTrace())
+        .anyMatch(frame -> frame.getClassName().equals(LettuceFutures.class.getName()));
   }
 
   private static String interruptAndReturn(String value) {
