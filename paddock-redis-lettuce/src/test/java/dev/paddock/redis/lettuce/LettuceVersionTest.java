@@ -38,10 +38,8 @@ final class LettuceVersionTest {
   @Test
   void redisUri_onTheLettuceOfSpringBoot2_namesTheVersionThatIsNeeded() throws Exception {
     try (URLClassLoader older = lettuceWithout(".RedisCredentials")) {
-      Class<?> uriType = older.loadClass(RedisURI.class.getName());
-      Object uri =
-          uriType.getMethod("create", String.class, int.class).invoke(null, "127.0.0.1", 1);
-      var open = older.loadClass(LettuceRedis.class.getName()).getMethod("connect", uriType);
+      RedisURI uri = RedisURI.create("127.0.0.1", 1);
+      var open = older.loadClass(LettuceRedis.class.getName()).getMethod("connect", RedisURI.class);
 
       assertThatThrownBy(() -> open.invoke(null, uri))
           .cause()
@@ -50,6 +48,7 @@ final class LettuceVersionTest {
     }
   }
 
+  /** Hides a class from Paddock only, because Lettuce may need it to create a URI. */
   private static URLClassLoader lettuceWithout(String className) throws Exception {
     List<URL> urls = new ArrayList<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
@@ -61,7 +60,9 @@ final class LettuceVersionTest {
         if (name.endsWith(className)) {
           throw new ClassNotFoundException(name);
         }
-        return super.findClass(name);
+        return name.startsWith("dev.paddock.")
+            ? super.findClass(name)
+            : RedisURI.class.getClassLoader().loadClass(name);
       }
     };
   }
