@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>I25, I28: A caller may get a {@code TooManyLoadsException}, or a timeout before its key
  *       counts as overloaded. I45 and I47 apply instead.
+ *   <li>I25: A queued load need not share the value of an invalidated or overdue load that ends
+ *       while it is queued.
  *   <li>I26, I27, I29: Neither the length of a wait is checked, nor whether a second load has just
  *       asked Redis, because every load has to queue. In an outage, I44 applies instead.
  *   <li>I10: A second load is allowed if the key has had a write, a slow load, a load that stored

@@ -111,12 +111,12 @@ final class SharingRules {
   }
 
   /**
-   * Returns whether the call may have asked for the lease just before the given load ended, because
-   * that load was invalidated or overdue.
+   * Returns whether the call may have asked for the lease before the given load ended, because that
+   * load was invalidated or overdue. Its own load starts later if it has to queue for a permit.
    */
   private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
     return history.isFaultFree(call.loadStart)
-        && call.loadStart - load.releasedAt <= TOLERANCE_NANOS
+        && call.earliestLeaseAt - load.releasedAt <= TOLERANCE_NANOS
         && (key.mayBeInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
   }
 

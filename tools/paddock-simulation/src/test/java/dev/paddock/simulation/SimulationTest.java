@@ -117,6 +117,7 @@ final class SimulationTest {
     "UPDATES, 180, 80cc5ae0, a put lands between an evicting transaction's miss and its claim",
     "UPDATES, 8102806, 087b68b4, a commit's revocation removes the mark of an unconfirmed value",
     "PERMITS, 1005461, 51615af3, a caller that left during its read is in a full queue",
+    "PERMITS, 1609131356315, d044d3ad, a load stays queued while an invalidated one runs",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
     "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
     "ADOPTED, 883178590927, e859c574, the replay queue overflows",
