@@ -32,8 +32,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Uses reflection to access private members of Spring and of the application's cache classes. If a
- * member is missing, it logs one warning that names the consequence.
+ * Uses reflection to access private members of Spring, Jedis and the application's cache classes.
+ * If a member is missing, it logs one warning that names the consequence.
  */
 public final class SpringInternals {
   public static final String DEFAULT_WRITER_CLASS =
@@ -209,6 +209,20 @@ public final class SpringInternals {
         "configuration",
         RedisConfiguration.class,
         "a static list of replicas is mistaken for localhost");
+  }
+
+  /** Returns the field in which a borrowed {@code Jedis} remembers its pool. */
+  public static @Nullable Field jedisPoolField(Object jedis) {
+    return findFieldOrWarn(
+        jedis,
+        "dataSource",
+        Object.class,
+        "waiters poll, and a failed scan through a wrapper closes its connection twice");
+  }
+
+  /** Reads a field that leads from a Jedis client to its pool. */
+  public static @Nullable Object readJedisField(Object owner, String name) {
+    return readField(owner, name, Object.class, "waiters poll");
   }
 
   public static @Nullable Object @Nullable [] keyParameters(SimpleKey key) {

@@ -16,6 +16,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.manager.JsonCodecs;
 import java.util.List;
+import java.util.Map;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -68,6 +69,13 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         .reflection()
         .registerTypeIfPresent(
             loader, FactoryStores.LETTUCE_FACTORY_CLASS, type -> type.withField("configuration"));
+    Map.of("Jedis", "dataSource", "UnifiedJedis", "provider", "Connection", "memberOf")
+        .forEach(
+            (name, field) ->
+                hints
+                    .reflection()
+                    .registerTypeIfPresent(
+                        loader, "redis.clients.jedis." + name, type -> type.withField(field)));
     registerAdoptionHints(hints, loader);
     for (Class<?> store : List.of(FillStore.class, MarkerStore.class)) {
       hints.proxies().registerJdkProxy(store);

@@ -19,20 +19,19 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
-import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.Subscription;
 import org.springframework.data.redis.connection.SubscriptionListener;
 
 /**
- * Pub/sub on a connection of the application's factory, borrowed only while there are channels.
+ * Pub/sub on a {@link SubscriberConnection}, which is open only while there are channels.
  *
- * <p>One control thread sends every command and closes the connection, so a pooled connection is
- * never returned in the middle of a write. Spring's listener container does not ensure that when
- * subscriptions change quickly, and it does not support binary channel names.
+ * <p>One control thread changes the subscriptions and closes the connection. Spring's listener
+ * container does not order quick changes, and it does not support binary channel names.
  */
 // Failures are reported as events, and each ByteBuffer wraps a whole array.
 @SuppressWarnings({"FutureReturnValueIgnored", "ByteBufferBackingArray"})
@@ -41,6 +40,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   private static final Duration CHANNEL_LINGER_TIME = Duration.ofSeconds(5);
 
   private final RedisConnectionFactory factory;
+  private final Supplier<SubscriberConnection> connector;
   private final Listener events;
   private final Executor controlExecutor;
   private final Executor readerExecutor;
@@ -49,17 +49,17 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   // Confined to the control thread.
   private final Set<ByteBuffer> channels = new HashSet<>();
-  private @Nullable RedisConnection connection;
+  private @Nullable SubscriberConnection connection;
 
   /**
-   * The task that calls {@code subscribe}. With Jedis, it blocks until the last channel is
-   * unsubscribed. Other clients return once subscribed.
+   * The task that calls {@code subscribe}. With Jedis, it blocks until the connection closes. Other
+   * clients return once subscribed.
    */
   private CompletableFuture<?> readerTask = CompletableFuture.completedFuture(true);
 
   /**
    * An unused channel that stays subscribed for a few seconds because it is the only one left. This
-   * keeps the Lettuce connection open for the next subscription.
+   * keeps the connection open for the next subscription.
    */
   private @Nullable ByteBuffer lingeringChannel;
 
@@ -67,10 +67,12 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
 
   FactoryPubSub(
       RedisConnectionFactory factory,
+      Supplier<SubscriberConnection> connector,
       Listener events,
       Executor controlExecutor,
       Executor readerExecutor) {
     this.factory = factory;
+    this.connector = connector;
     this.events = events;
     this.controlExecutor = controlExecutor;
     this.readerExecutor = readerExecutor;
@@ -113,12 +115,14 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   private Subscription subscription() {
-    return requireNonNull(requireNonNull(connection).getSubscription());
+    return requireNonNull(requireNonNull(connection).redis().getSubscription());
   }
 
   private void subscribeChannel(ByteBuffer channel) {
     if (connection == null) {
       connectAndSubscribe(channel.array());
+    } else if (channel.equals(lingeringChannel)) {
+      events.onSubscriptionChanged(channel.array(), true);
     } else {
       subscription().subscribe(channel.array());
     }
@@ -135,7 +139,7 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
       if (channels.remove(channel)) {
         subscription().unsubscribe(channel.array());
       }
-    } else if (FactoryStores.isLettuce(factory)) {
+    } else if (requireNonNull(connection).lingers()) {
       lingeringChannel = channel;
       lingeringSinceNanos = System.nanoTime();
     } else {
@@ -144,32 +148,35 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   private void connectAndSubscribe(byte[] firstChannel) {
-    RedisConnection borrowed = factory.getConnection();
-    connection = borrowed;
+    SubscriberConnection opened = connector.get();
+    connection = opened;
     CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
     firstChannelSubscribed = confirmed;
     readerTask =
-        CompletableFuture.runAsync(() -> borrowed.subscribe(this, firstChannel), readerExecutor);
+        CompletableFuture.runAsync(
+            () -> opened.redis().subscribe(this, firstChannel), readerExecutor);
     CompletableFuture.anyOf(readerTask, confirmed)
         .orTimeout(SUBSCRIPTION_CHANGE_TIMEOUT.toSeconds(), SECONDS)
         .join();
-    if (borrowed.getSubscription() == null) {
+    if (opened.redis().getSubscription() == null) {
       ThreadUtils.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
     }
-    readerTask.whenComplete(
+    readerTask.whenCompleteAsync(
         (ended, failure) -> {
-          if (failure != null) {
+          // Closing the socket fails the reader too, which needs no report.
+          if (failure != null && opened.equals(connection)) {
             reportFailure(failure);
           }
-        });
-    scheduleConnectionCheck(borrowed);
+        },
+        controlExecutor);
+    scheduleConnectionCheck(opened);
   }
 
   /**
    * Checks the connection every second. If {@link #lingeringChannel} has expired or the factory has
    * stopped, gives up the connection. A Jedis factory leaves the connection open when it stops.
    */
-  private void scheduleConnectionCheck(RedisConnection checkedConnection) {
+  private void scheduleConnectionCheck(SubscriberConnection checkedConnection) {
     Runnable check =
         () -> {
           if (!checkedConnection.equals(connection)) {
@@ -188,12 +195,17 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   }
 
   private void releaseConnection() {
-    RedisConnection borrowed = connection;
-    if (borrowed == null) {
+    SubscriberConnection open = connection;
+    if (open == null) {
       return;
     }
+    Runnable disconnect = open.disconnect();
     try {
-      channels.forEach(channel -> subscription().unsubscribe(channel.array()));
+      if (disconnect != null) {
+        disconnect.run();
+      } else {
+        channels.forEach(channel -> subscription().unsubscribe(channel.array()));
+      }
     } catch (RuntimeException e) {
       Logs.of(FactoryPubSub.class).debug("Cannot unsubscribe from Redis", e);
     }
@@ -201,7 +213,9 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     connection = null;
     lingeringChannel = null;
     ThreadUtils.awaitQuietly(readerTask, SUBSCRIPTION_CHANGE_TIMEOUT);
-    readerTask.whenComplete((ended, failure) -> borrowed.close());
+    if (disconnect == null) {
+      readerTask.whenComplete((ended, failure) -> open.redis().close());
+    }
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.Lifecycle;
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
@@ -42,8 +43,6 @@ public final class FactoryStores {
 
   private static final boolean IS_JEDIS_3 =
       ClassUtils.isPresent("redis.clients.jedis.BinaryJedis", FactoryStores.class.getClassLoader());
-
-  private static final int MIN_POOL_SIZE_FOR_PUBSUB = 3;
 
   private FactoryStores() {}
 
@@ -158,19 +157,6 @@ public final class FactoryStores {
             : !insideMulti || IS_JEDIS_3);
   }
 
-  /** Returns false if a subscription would starve a small Jedis pool. Waiters then poll. */
-  static boolean hasRoomForSubscription(RedisConnectionFactory factory) {
-    if (!isInstanceOf(JEDIS_FACTORY_CLASS, factory)) {
-      return true;
-    }
-    var jedis = (JedisConnectionFactory) SpringInternals.unwrapProxy(factory);
-    var pool = jedis.getPoolConfig();
-    return !(jedis.getUsePool() || jedis.isRedisSentinelAware())
-        || pool == null
-        || pool.getMaxTotal() <= 0
-        || pool.getMaxTotal() >= MIN_POOL_SIZE_FOR_PUBSUB;
-  }
-
   static Duration lettuceTimeoutOrZero(RedisConnectionFactory factory) {
     return isLettuce(factory)
         ? Duration.ofMillis(
@@ -189,15 +175,32 @@ public final class FactoryStores {
     return isInstanceOf(LETTUCE_FACTORY_CLASS, factory);
   }
 
+  static boolean isJedis(RedisConnectionFactory factory) {
+    return isInstanceOf(JEDIS_FACTORY_CLASS, factory);
+  }
+
+  /** Returns a connection's native client, or null if the application's wrapper withholds it. */
+  static @Nullable Object nativeClientOrNull(RedisConnection connection) {
+    try {
+      return connection.getNativeConnection();
+    } catch (RuntimeException e) {
+      return null;
+    }
+  }
+
+  static boolean isJedisClient(@Nullable Object client) {
+    return client != null
+        && ClassUtils.getAllInterfacesAsSet(client).stream()
+            .anyMatch(type -> type.getName().startsWith("redis.clients.jedis."));
+  }
+
   public static @Nullable RedisStandaloneConfiguration standaloneConfiguration(
       RedisConnectionFactory factory) {
     Object target = SpringInternals.unwrapProxy(factory);
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).getStandaloneConfiguration();
     }
-    return isInstanceOf(JEDIS_FACTORY_CLASS, factory)
-        ? ((JedisConnectionFactory) target).getStandaloneConfiguration()
-        : null;
+    return isJedis(factory) ? ((JedisConnectionFactory) target).getStandaloneConfiguration() : null;
   }
 
   private record Address(String host, int port, int database) {}
@@ -214,7 +217,7 @@ public final class FactoryStores {
         return new Address(lettuce.getHostName(), lettuce.getPort(), lettuce.getDatabase());
       };
     }
-    if (isInstanceOf(JEDIS_FACTORY_CLASS, factory)) {
+    if (isJedis(factory)) {
       return () -> {
         var jedis = (JedisConnectionFactory) target;
         return new Address(jedis.getHostName(), jedis.getPort(), jedis.getDatabase());
@@ -229,13 +232,11 @@ public final class FactoryStores {
     if (isLettuce(factory)) {
       return ((LettuceConnectionFactory) target).isClusterAware();
     }
-    return !isInstanceOf(JEDIS_FACTORY_CLASS, factory)
-        || ((JedisConnectionFactory) target).isRedisClusterAware();
+    return !isJedis(factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
   static boolean isKnownCluster(RedisConnectionFactory factory) {
-    return (isLettuce(factory) || isInstanceOf(JEDIS_FACTORY_CLASS, factory))
-        && mayBeCluster(factory);
+    return (isLettuce(factory) || isJedis(factory)) && mayBeCluster(factory);
   }
 
   public static boolean isStopped(RedisConnectionFactory factory) {
@@ -252,7 +253,6 @@ public final class FactoryStores {
   }
 
   public static boolean isJedisOrRedisson(RedisConnectionFactory factory) {
-    return isInstanceOf(JEDIS_FACTORY_CLASS, factory)
-        || isInstanceOf(REDISSON_FACTORY_CLASS, factory);
+    return isJedis(factory) || isInstanceOf(REDISSON_FACTORY_CLASS, factory);
   }
 }

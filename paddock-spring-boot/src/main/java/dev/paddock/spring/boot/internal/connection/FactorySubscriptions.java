@@ -9,6 +9,7 @@ import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -29,31 +30,51 @@ final class FactorySubscriptions {
       ThreadUtils.newDaemonPool("paddock-messages-", 2, 1);
   private final Subscriptions subscriptions;
   private volatile boolean paused;
+  private volatile boolean poolHidden;
 
-  FactorySubscriptions(RedisConnectionFactory factory, Environment environment) {
+  FactorySubscriptions(RedisConnectionFactory factory, boolean plain, Environment environment) {
     controlExecutor.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
-    boolean usable = FactoryStores.hasRoomForSubscription(factory);
     this.subscriptions =
         new Subscriptions(
             environment,
             SUBSCRIBE_CONFIRM_TIMEOUT.toNanos(),
             new SubscriptionLog(environment, "Redis", Redactor.noOp(), error -> false),
             events -> {
-              if (!usable || paused || FactoryStores.isStopped(factory)) {
+              if (poolHidden || paused || FactoryStores.isStopped(factory)) {
                 events.onConnectionFailed(
-                    new ConnectException("the factory has no connection to spare"));
+                    new ConnectException("the factory is stopped or hides its pool"));
               } else {
                 events.onOpened(
-                    new FactoryPubSub(factory, events, controlExecutor, readerExecutor));
+                    new FactoryPubSub(
+                        factory,
+                        () -> open(factory, plain),
+                        events,
+                        controlExecutor,
+                        readerExecutor));
               }
             });
+  }
+
+  private SubscriberConnection open(RedisConnectionFactory factory, boolean plain) {
+    try {
+      return SubscriberConnection.open(factory, plain);
+    } catch (SubscriberConnection.HiddenPoolException e) {
+      poolHidden = true;
+      Logs.of(FactorySubscriptions.class)
+          .warn(
+              "Paddock cannot open its own pub/sub connection, because a wrapper or a custom client"
+                  + " hides the Jedis pool of "
+                  + factory.getClass().getName()
+                  + ". Waiters poll instead.");
+      throw e;
+    }
   }
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     return subscriptions.subscribe(channel, onMessage::accept);
   }
 
-  /** Gives the connection back while the application is stopped. Waiters poll meanwhile. */
+  /** Closes the connection while the application is stopped. Waiters poll meanwhile. */
   void setPaused(boolean pause) {
     paused = pause;
     if (pause && subscriptions.isConnected()) {

@@ -147,11 +147,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     return send(
         null,
         ConnectionKind.BLOCKING,
-        redis ->
-            flattenReply(
-                FactoryStores.isLettuce(factory)
-                    ? PrimaryCommand.scan(factory, redis, args)
-                    : redis.execute("SCAN", args)),
+        redis -> flattenReply(PrimaryScan.send(factory, redis, null, args)),
         () -> {
           throw new IllegalStateException("SCAN uses the blocking connection");
         });

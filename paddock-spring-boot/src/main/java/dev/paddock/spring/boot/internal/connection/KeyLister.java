@@ -9,12 +9,14 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.RedisError;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.DefaultStringRedisConnection;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
 import org.springframework.data.redis.connection.RedisClusterConnection;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.jedis.JedisConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnection;
 import org.springframework.data.redis.core.RedisConnectionUtils.RedisConnectionProxy;
 import org.springframework.data.redis.core.ScanOptions;
@@ -26,10 +28,10 @@ import reactor.core.scheduler.Schedulers;
 /**
  * Lists the keys that match a pattern, through the application's connection factory.
  *
- * <p>Lettuce's own scan is reliable only on a single server. With replica reads, it may send each
- * page to another server, where the cursor skips keys. On a Cluster, it fails as long as a replaced
- * primary stays listed. In both cases, this class sends SCAN to each primary itself. KEYS has no
- * cursor, and goes where the application's own KEYS would go.
+ * <p>Where it can, this class sends SCAN to each primary itself, because Spring's cursor closes its
+ * connection if a page fails. With Lettuce's replica reads, that cursor may also send each page to
+ * another server and skip keys. On a Cluster, it fails as long as a replaced primary stays listed.
+ * KEYS has no cursor, and goes where the application's own KEYS would go.
  *
  * @param batchSize the COUNT of each SCAN, or 0 to use KEYS
  * @param hasFallback whether the other of the two commands may replace a refused one
@@ -67,19 +69,25 @@ public record KeyLister(int batchSize, boolean hasFallback) {
       return requireNonNull(connection.keyCommands().keys(pattern)).iterator();
     }
     RedisConnection target = withoutSpringWrappers(connection);
-    if (isLettuceWithSeveralServers(factory)
-        && (plain || target instanceof LettuceConnection)
-        && (target instanceof RedisClusterConnection || !FactoryStores.mayBeCluster(factory))) {
+    if (canScanDirectly(factory, plain, target)) {
       return new PrimaryScan(factory, target, pattern, batchSize);
     }
-    // Spring's cursor closes its connection when the cursor is closed or Redis refuses the SCAN. A
-    // pooled Jedis that is closed twice reconnects without AUTH and SELECT. So leave the cursor
-    // open, and on Jedis first check that Redis accepts a SCAN.
-    Object client = connection.getNativeConnection();
-    if (client != null && client.getClass().getName().equals("redis.clients.jedis.Jedis")) {
-      connection.execute("SCAN", new byte[] {'0'});
+    // Leave the cursor open, because closing it would close the connection.
+    Supplier<Iterator<byte[]>> scan = () -> connection.keyCommands().scan(scanOptions(pattern));
+    Object client = FactoryStores.nativeClientOrNull(connection);
+    return FactoryStores.isJedisClient(client)
+        ? JedisPools.openCursor(connection, client, scan)
+        : scan.get();
+  }
+
+  private static boolean canScanDirectly(
+      RedisConnectionFactory factory, boolean plain, RedisConnection connection) {
+    if (FactoryStores.isLettuce(factory)) {
+      return (plain || connection instanceof LettuceConnection)
+          && (connection instanceof RedisClusterConnection || !FactoryStores.mayBeCluster(factory));
     }
-    return connection.keyCommands().scan(scanOptions(pattern));
+    return !FactoryStores.mayBeCluster(factory)
+        && (plain || connection.getClass() == JedisConnection.class);
   }
 
   private ScanOptions scanOptions(byte[] pattern) {

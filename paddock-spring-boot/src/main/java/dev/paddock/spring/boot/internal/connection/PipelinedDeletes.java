@@ -24,8 +24,7 @@ public final class PipelinedDeletes {
   private PipelinedDeletes() {}
 
   public static boolean areSupported(RedisConnectionFactory factory) {
-    return FactoryStores.isLettuce(factory)
-        || FactoryStores.isInstanceOf(FactoryStores.JEDIS_FACTORY_CLASS, factory);
+    return FactoryStores.isLettuce(factory) || FactoryStores.isJedis(factory);
   }
 
   /** Queues a DEL. The connection must be pipelined, and outside MULTI. */

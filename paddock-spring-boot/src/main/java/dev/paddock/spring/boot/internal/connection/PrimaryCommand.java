@@ -35,9 +35,13 @@ enum PrimaryCommand implements ProtocolKeyword {
     return name().getBytes(US_ASCII);
   }
 
-  static Object scan(RedisConnectionFactory factory, RedisConnection connection, byte[][] args) {
+  static List<?> scan(
+      RedisConnectionFactory factory,
+      RedisConnection connection,
+      @Nullable String nodeId,
+      byte[][] args) {
     return SCAN.send(
-        factory, connection, null, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
+        factory, connection, nodeId, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
   }
 
   Object runScript(
@@ -53,7 +57,7 @@ enum PrimaryCommand implements ProtocolKeyword {
 
   /** Sends this command, to the Cluster node with the given ID if there is one. */
   @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
-  List<Object> send(
+  private List<Object> send(
       RedisConnectionFactory factory,
       RedisConnection connection,
       @Nullable String nodeId,

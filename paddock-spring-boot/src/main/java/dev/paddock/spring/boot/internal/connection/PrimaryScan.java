@@ -4,8 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
-import io.lettuce.core.codec.ByteArrayCodec;
-import io.lettuce.core.protocol.CommandArgs;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
+
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -15,7 +16,9 @@ import org.springframework.data.redis.connection.RedisClusterNode;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Scans the primary of a Lettuce connection, or each primary of a Cluster in turn. */
+/**
+ * Scans the primary of a Lettuce or Jedis connection, or each primary of a Lettuce Cluster in turn.
+ */
 final class PrimaryScan implements Iterator<byte[]> {
   private static final byte[] INITIAL_CURSOR = {'0'};
 
@@ -42,11 +45,27 @@ final class PrimaryScan implements Iterator<byte[]> {
     if (isBetweenNodes() && remainingNodes.hasNext()) {
       nodeId = remainingNodes.next().getId();
     }
-    var args = new CommandArgs<>(ByteArrayCodec.INSTANCE);
-    args.add(cursor).add("MATCH").add(pattern).add("COUNT").add(batchSize);
-    List<?> reply = PrimaryCommand.SCAN.send(factory, connection, nodeId, args);
+    byte[][] args = {
+      cursor, ascii("MATCH"), pattern, ascii("COUNT"), ascii(Integer.toString(batchSize))
+    };
+    List<?> reply = send(factory, connection, nodeId, args);
     cursor = (byte[]) reply.get(0);
     return ((List<?>) reply.get(1)).iterator();
+  }
+
+  /** Sends one SCAN, to the Cluster node with the given ID if there is one. */
+  static List<?> send(
+      RedisConnectionFactory factory,
+      RedisConnection connection,
+      @Nullable String nodeId,
+      byte[][] args) {
+    return FactoryStores.isLettuce(factory)
+        ? PrimaryCommand.scan(factory, connection, nodeId, args)
+        : (List<?>) requireNonNull(connection.execute("SCAN", args));
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(US_ASCII);
   }
 
   private boolean isBetweenNodes() {

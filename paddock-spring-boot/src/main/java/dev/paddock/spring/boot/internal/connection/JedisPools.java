@@ -1,0 +1,167 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import java.lang.reflect.Field;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.apache.commons.pool2.impl.GenericObjectPool;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.RedisConnectionFailureException;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.jedis.JedisConnection;
+import org.springframework.util.ReflectionUtils;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.exceptions.JedisException;
+import redis.clients.jedis.providers.ConnectionProvider;
+import redis.clients.jedis.util.Pool;
+
+/** Keeps subscriptions and failed scans from damaging the application's Jedis pools. */
+final class JedisPools {
+  private JedisPools() {}
+
+  /**
+   * Trades a borrowed connection for one that belongs to no pool. The pool's own object factory
+   * opens the new connection, so it has the same address, credentials and TLS settings.
+   */
+  static SubscriberConnection openSubscriber(RedisConnection borrowed, @Nullable Object client) {
+    if (client instanceof Jedis jedis && isUnpooled(jedis)) {
+      return subscriberOn(jedis, borrowed::close);
+    }
+    Object pool;
+    try (borrowed) {
+      pool = findPool(client);
+    } catch (JedisException e) {
+      throw newConnectFailure(e);
+    }
+    if (pool == null) {
+      throw new SubscriberConnection.HiddenPoolException();
+    }
+    try {
+      Object opened = commonsPoolOf(pool).getFactory().makeObject().getObject();
+      return subscriberOn(
+          opened instanceof Jedis jedis ? jedis : new Jedis((Connection) opened), () -> {});
+    } catch (Exception e) {
+      throw newConnectFailure(e);
+    }
+  }
+
+  private static RuntimeException newConnectFailure(Exception cause) {
+    return new RedisConnectionFailureException("Cannot open a pub/sub connection", cause);
+  }
+
+  private static SubscriberConnection subscriberOn(Jedis jedis, Runnable afterDisconnect) {
+    return new SubscriberConnection(
+        new JedisConnection(jedis, null, jedis.getDB()),
+        true,
+        () -> {
+          try {
+            jedis.disconnect();
+          } finally {
+            afterDisconnect.run();
+          }
+        });
+  }
+
+  private static boolean isUnpooled(Jedis jedis) {
+    // A subclass may be a proxy, whose own fields are empty.
+    return jedis.getClass() == Jedis.class
+        && SpringInternals.jedisPoolField(jedis) != null
+        && poolOf(jedis) == null;
+  }
+
+  private static @Nullable Object poolOf(Jedis jedis) {
+    Field field = SpringInternals.jedisPoolField(jedis);
+    return field == null ? null : ReflectionUtils.getField(field, jedis);
+  }
+
+  @SuppressWarnings("deprecation") // Spring Data Redis uses JedisCluster before 4.1.
+  private static @Nullable Object findPool(@Nullable Object client) {
+    if (client instanceof Jedis jedis) {
+      return poolOf(jedis);
+    }
+    if (client instanceof JedisCluster cluster) {
+      // A Cluster forwards messages to every node. If this one is down, the retry draws again.
+      List<?> pools = List.copyOf(cluster.getClusterNodes().values());
+      return pools.get(ThreadLocalRandom.current().nextInt(pools.size()));
+    }
+    Object provider = client == null ? null : SpringInternals.readJedisField(client, "provider");
+    if (provider == null) {
+      return null;
+    }
+    try (Connection sample = ((ConnectionProvider) provider).getConnection()) {
+      return SpringInternals.readJedisField(sample, "memberOf");
+    }
+  }
+
+  /** In Jedis 3, a pool wraps the pool of Apache Commons. In later versions, it extends it. */
+  private static GenericObjectPool<?> commonsPoolOf(Object pool) {
+    return (GenericObjectPool<?>)
+        (pool instanceof GenericObjectPool
+            ? pool
+            : requireNonNull(SpringInternals.readJedisField(pool, "internalPool")));
+  }
+
+  /**
+   * Opens Spring's scan cursor so that a failed page destroys the connection. The cursor would
+   * otherwise return it to the pool, and the borrower's own close would then disconnect it there.
+   * Its next user would reconnect without AUTH and SELECT.
+   */
+  static Iterator<byte[]> openCursor(
+      RedisConnection connection, @Nullable Object client, Supplier<Iterator<byte[]>> scan) {
+    if (!(client instanceof Jedis jedis)) {
+      return scan.get(); // The other clients borrow a connection for each command.
+    }
+    // If SCAN is denied, fail before the cursor does, so that KEYS can still use the connection.
+    connection.execute("SCAN", new byte[] {'0'});
+    Object pool = poolOf(jedis);
+    return pool == null ? scan.get() : new GuardedCursor(jedis, pool, scan);
+  }
+
+  private static final class GuardedCursor implements Iterator<byte[]> {
+    private final Jedis jedis;
+    private final Pool<Jedis> pool;
+    private final Field poolField;
+    private final Iterator<byte[]> cursor;
+
+    @SuppressWarnings("unchecked") // It is the pool that lent this Jedis.
+    GuardedCursor(Jedis jedis, Object pool, Supplier<Iterator<byte[]>> scan) {
+      this.jedis = jedis;
+      this.pool = (Pool<Jedis>) pool;
+      this.poolField = requireNonNull(SpringInternals.jedisPoolField(jedis));
+      this.cursor = withPoolHidden(scan);
+    }
+
+    @Override
+    public boolean hasNext() {
+      return withPoolHidden(cursor::hasNext);
+    }
+
+    @Override
+    public byte[] next() {
+      return withPoolHidden(cursor::next);
+    }
+
+    private <T> T withPoolHidden(Supplier<T> step) {
+      ReflectionUtils.setField(poolField, jedis, null);
+      try {
+        return step.get();
+      } finally {
+        if (jedis.isConnected()) {
+          ReflectionUtils.setField(poolField, jedis, pool);
+        } else {
+          pool.returnBrokenResource(jedis);
+        }
+      }
+    }
+  }
+}
