@@ -37,7 +37,8 @@ public sealed interface LeaseEvent {
   record Extended(String name, long token) implements LeaseEvent {}
 
   /**
-   * A lease was lost before its holder released it.
+   * A lease was lost before its holder released it. This is reported once, even if only the release
+   * discovers it.
    *
    * @param token its fencing token
    */

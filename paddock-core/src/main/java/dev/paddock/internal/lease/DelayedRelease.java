@@ -7,6 +7,7 @@ package dev.paddock.internal.lease;
 import dev.paddock.spi.LeaseExpiry;
 import dev.paddock.spi.LeaseExtension;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,7 @@ final class DelayedRelease {
   private final long releaseAtNanos;
 
   private final long releaseRetryWindowNanos;
+  private final BooleanSupplier isLossLogged;
 
   /** The time until which the store is known to keep the lease. */
   private volatile long storeExpiryNanos;
@@ -46,7 +48,8 @@ final class DelayedRelease {
       long token,
       long storeExpiryNanos,
       long releaseAtNanos,
-      long releaseRetryWindowNanos) {
+      long releaseRetryWindowNanos,
+      BooleanSupplier isLossLogged) {
     this.engine = engine;
     this.name = name;
     this.owner = owner;
@@ -54,6 +57,7 @@ final class DelayedRelease {
     this.storeExpiryNanos = storeExpiryNanos;
     this.releaseAtNanos = releaseAtNanos;
     this.releaseRetryWindowNanos = releaseRetryWindowNanos;
+    this.isLossLogged = isLossLogged;
   }
 
   /**
@@ -82,9 +86,6 @@ final class DelayedRelease {
               } else if (reply.extended()) {
                 onExtended(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
-                warnIfEarly(
-                    engine.env().nanoTime(),
-                    "the store has lost it, so another holder may already have run");
                 // If an earlier extension succeeded, wait until the delay is over before releasing.
                 // On Redlock, the loss may just mean that some servers have restarted and cannot
                 // vote yet. The other servers still have the lease, and keep other holders out.
@@ -95,6 +96,12 @@ final class DelayedRelease {
                 }
               }
               then.accept(reply == null ? null : reply.extended());
+              // Warn last, because the callback may already log this loss.
+              if (reply != null && !reply.extended()) {
+                warnIfEarly(
+                    engine.env().nanoTime(),
+                    "the store has lost it, so another holder may already have run");
+              }
             },
             null);
   }
@@ -156,7 +163,7 @@ final class DelayedRelease {
   }
 
   private void warnIfEarly(long endNanos, String reason) {
-    if (releaseAtNanos - endNanos > 0 && !warnedOfEarlyEnd) {
+    if (releaseAtNanos - endNanos > 0 && !warnedOfEarlyEnd && !isLossLogged.getAsBoolean()) {
       warnedOfEarlyEnd = true;
       LOGGER.log(
           System.Logger.Level.WARNING,

@@ -38,6 +38,14 @@ public final class DirectLeaseOps {
     var unused = lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
   }
 
+  /** Frees a lease whose holder has run out of time, and reports it as lost. */
+  public static void expire(Lease lease) {
+    if (lease instanceof HeldLease held) {
+      held.markLost(null);
+    }
+    var unused = lease.releaseAsync();
+  }
+
   /** Returns the executor on which to pass a result on to the application. */
   public static Executor executor(Lease lease) {
     return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;

@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.lease;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
 import dev.paddock.LeaseEvent;
@@ -31,7 +33,8 @@ final class HeldLease implements Lease {
    * HELD   The lease can be renewed and extended. Its expiry never moves earlier.
    * LOST   The loss has been reported. RAN_OUT and HELD_TOO_LONG are reported early, by a tenth of
    *        the lease time up to 100 ms. The lease stays valid meanwhile, so the work can finish.
-   * ENDED  The holder has released the lease.
+   * ENDED  The holder has released the lease. If the release discovers a loss, that is reported too,
+   *        but not to the application's callbacks, because there is no work left to stop.
    *
    * Validity counts from before the request was sent, so the store never frees the lease earlier
    * than this process expects. Both clocks are checked: the wall clock keeps running while a
@@ -53,11 +56,13 @@ final class HeldLease implements Lease {
   private final long lossWarningMarginNanos;
   private final long acquiredNanos;
   private final long holdAtLeastNanos;
+  private final @Nullable LossWarning lossWarning;
+  private volatile @Nullable String lastRenewalFailure;
 
   private final ShortLock lock = new ShortLock();
   private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
-  private LeaseEvent.@Nullable LossReason lossReason;
+  private volatile LeaseEvent.@Nullable LossReason lossReason;
   private boolean autoRenew;
   private boolean fullDurationRequired;
   private long renewUntilNanos;
@@ -98,6 +103,7 @@ final class HeldLease implements Lease {
     this.sentAtWallMillis = grant.sentWallMillis();
     this.validForMillis = grant.validMillis();
     Consumer<Lease> onLost = options.onLost();
+    this.lossWarning = onLost instanceof LossWarning warning ? warning : null;
     if (onLost != null) {
       lossCallbacks.add(() -> onLost.accept(this));
     }
@@ -214,7 +220,8 @@ final class HeldLease implements Lease {
         renewalLimitReached = true;
         return;
       }
-      renewalInProgress = true;
+      // No renewal is sent for a lease that has expired, as after a pause of this process.
+      renewalInProgress = !isExpired();
     } finally {
       lock.unlock();
     }
@@ -260,11 +267,15 @@ final class HeldLease implements Lease {
             "EXTEND",
             name,
             () -> engine.store().extend(name, owner, storeToken, millis),
-            (reply, error) ->
-                then.accept(
-                    reply == null
-                        ? ExtensionOutcome.UNKNOWN
-                        : onExtended(reply, sentNanos, sentWallMillis)),
+            (reply, error) -> {
+              if (error != null) {
+                lastRenewalFailure = error.getMessage();
+              }
+              then.accept(
+                  reply == null
+                      ? ExtensionOutcome.UNKNOWN
+                      : onExtended(reply, sentNanos, sentWallMillis));
+            },
             reply -> onExtended(reply, sentNanos, sentWallMillis));
   }
 
@@ -276,6 +287,7 @@ final class HeldLease implements Lease {
         return ExtensionOutcome.LOST;
       }
       if (!lost && !isExpired()) {
+        lastRenewalFailure = null;
         long until = sentNanos + reply.millis() * 1_000_000L;
         // A reply that arrives out of order must not shorten the lease.
         if (until - validUntilNanos > 0) {
@@ -311,14 +323,8 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return;
       }
-      why =
-          reason != null
-              ? reason
-              : renewalLimitReached
-                  ? LeaseEvent.LossReason.HELD_TOO_LONG
-                  : LeaseEvent.LossReason.RAN_OUT;
+      why = recordLoss(reason);
       state = State.LOST;
-      lossReason = why;
       engine.forget(this);
       cancelTimers();
       toNotify = new ArrayList<>(lossCallbacks);
@@ -335,6 +341,51 @@ final class HeldLease implements Lease {
       engine.events().emit(new LeaseEvent.Lost(name, token, why));
     }
     toNotify.forEach(engine::runCallback);
+  }
+
+  /** Reports a loss that the release has discovered, unless one was reported before. */
+  private void reportLossAtRelease(LeaseEvent.@Nullable LossReason reason) {
+    LeaseEvent.LossReason why;
+    lock.lock();
+    try {
+      if (lossReason != null) {
+        return;
+      }
+      why = recordLoss(reason);
+    } finally {
+      lock.unlock();
+    }
+    if (engine.events().hasListeners()) {
+      engine.events().emit(new LeaseEvent.Lost(name, token, why));
+    }
+    if (lossWarning != null) {
+      // Log on this thread, because the process may exit as soon as the release returns.
+      LeaseEngine.runAndLogFailure(() -> lossWarning.accept(this));
+    }
+  }
+
+  private LeaseEvent.LossReason recordLoss(LeaseEvent.@Nullable LossReason reason) {
+    if (reason == null && renewalInProgress && lastRenewalFailure == null) {
+      lastRenewalFailure = "no answer arrived in time";
+    }
+    LeaseEvent.LossReason expiry =
+        renewalLimitReached ? LeaseEvent.LossReason.HELD_TOO_LONG : LeaseEvent.LossReason.RAN_OUT;
+    LeaseEvent.LossReason why = reason != null ? reason : expiry;
+    lossReason = why;
+    return why;
+  }
+
+  LeaseEvent.LossReason lossReason() {
+    return requireNonNull(lossReason, "the lease has not been lost");
+  }
+
+  /** Returns why the latest extension failed, or null if it succeeded or none was sent. */
+  @Nullable String lastRenewalFailure() {
+    return lastRenewalFailure;
+  }
+
+  private boolean isLossLogged() {
+    return lossWarning != null && lossReason != null;
   }
 
   @Override
@@ -552,6 +603,9 @@ final class HeldLease implements Lease {
     if (cancel != null) {
       cancel.run();
     }
+    if (over) {
+      reportLossAtRelease(null);
+    }
     if (taken) {
       completeRelease(result, LeaseOutcome.LOST, leftNanos);
     } else {
@@ -575,7 +629,14 @@ final class HeldLease implements Lease {
       // Honor the delay even if our clock says the lease has expired: the store may still have it.
       if (delayNanos > 0) {
         new DelayedRelease(
-                engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)
+                engine,
+                name,
+                owner,
+                storeToken,
+                now + leftNanos,
+                now + delayNanos,
+                retryNanos,
+                this::isLossLogged)
             .extendOrRelease(then);
       } else {
         engine.releaseOrHandOver(new LeaseEngine.UnsentRelease(name, owner, retryNanos, then));
@@ -596,6 +657,9 @@ final class HeldLease implements Lease {
   private void completeRelease(
       CompletableFuture<LeaseOutcome> result, LeaseOutcome outcome, long leftNanos) {
     engine.forget(this);
+    if (outcome == LeaseOutcome.LOST) {
+      reportLossAtRelease(LeaseEvent.LossReason.TAKEN);
+    }
     if (engine.events().hasListeners()) {
       engine
           .events()

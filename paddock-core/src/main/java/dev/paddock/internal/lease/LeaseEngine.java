@@ -182,7 +182,7 @@ public final class LeaseEngine {
     }
   }
 
-  private static void runAndLogFailure(Runnable task) {
+  static void runAndLogFailure(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
+import dev.paddock.internal.lease.LossWarning;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
@@ -105,15 +106,7 @@ public final class LeasedMethod {
   }
 
   public static LeaseOptions optionsThatLogLeaseLoss() {
-    return LeaseOptions.defaults()
-        .onLost(
-            lease ->
-                log.warn(
-                    "Lease \""
-                        + lease.name()
-                        + "\" (token "
-                        + lease.fencingToken()
-                        + ") was lost before its work ended; another process may now run it too"));
+    return LeaseOptions.defaults().onLost(new LossWarning(log::warn));
   }
 
   static String messagePrefix(Method method) {

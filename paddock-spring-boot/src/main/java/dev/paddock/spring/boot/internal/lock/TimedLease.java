@@ -11,8 +11,6 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.internal.lease.DirectLeaseOps;
 import java.time.Duration;
 import java.util.concurrent.Future;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +22,6 @@ public final class TimedLease {
   public static final Duration MAX_LEASE_TIME = Duration.ofDays(365);
 
   private static final Duration MIN_LEASE_TIME = Duration.ofSeconds(2);
-  private static final Log log = LogFactory.getLog(TimedLease.class);
 
   private final SharedLease sharedLease;
   private final Lease lease;
@@ -105,13 +102,6 @@ public final class TimedLease {
       }
       ended = true;
     }
-    // Warn only if the lease is still valid, because a lost lease has already been logged.
-    if (lease.isValid()) {
-      log.warn(
-          "Lock \""
-              + lease.name()
-              + "\" expired before it was unlocked; another process may now take it");
-    }
-    var unused = lease.releaseAsync();
+    DirectLeaseOps.expire(lease);
   }
 }

@@ -1,0 +1,43 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.lease;
+
+import dev.paddock.Lease;
+import java.util.function.Consumer;
+
+/**
+ * An {@code onLost} callback that logs the loss and its cause. Unlike an application's callback, it
+ * also runs if the loss is only discovered when the lease is released.
+ */
+public final class LossWarning implements Consumer<Lease> {
+  private final Consumer<String> log;
+
+  public LossWarning(Consumer<String> log) {
+    this.log = log;
+  }
+
+  @Override
+  public void accept(Lease lease) {
+    log.accept(
+        "Lease \""
+            + lease.name()
+            + "\" (token "
+            + lease.fencingToken()
+            + ") was lost before its work ended; another process may now run it too"
+            + (lease instanceof HeldLease held ? ". " + describeCause(held) : ""));
+  }
+
+  private static String describeCause(HeldLease lease) {
+    String reason =
+        switch (lease.lossReason()) {
+          case RAN_OUT -> "Its time ran out";
+          case HELD_TOO_LONG -> "It reached its maximum hold time";
+          case TAKEN -> "The store no longer had it";
+          case CLOSED -> "The LeaseLock was closed";
+        };
+    String failure = lease.lastRenewalFailure();
+    return failure == null ? reason : reason + ". The last renewal failed: " + failure;
+  }
+}
