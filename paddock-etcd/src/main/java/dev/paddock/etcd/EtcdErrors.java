@@ -9,6 +9,7 @@ import dev.paddock.internal.PermissionDeniedException;
 import dev.paddock.internal.async.FutureErrors;
 import io.etcd.jetcd.common.exception.ErrorCode;
 import io.etcd.jetcd.common.exception.EtcdException;
+import io.etcd.jetcd.support.Errors;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Set;
@@ -48,10 +49,17 @@ final class EtcdErrors {
   static String message(Throwable error) {
     Throwable tls = tlsCause(error);
     return tls == null
-        ? String.valueOf(FutureErrors.unwrapAll(error).getMessage())
+        ? String.valueOf(unwrapLoginFailure(FutureErrors.unwrapAll(error)).getMessage())
         : "TLS failed ("
             + tls.getMessage()
             + "); check the certificates, the trust store and the URI scheme";
+  }
+
+  /** Returns the reason for a failed login, which jetcd wraps in a bare UNAUTHENTICATED. */
+  private static Throwable unwrapLoginFailure(Throwable error) {
+    Status status = Status.fromThrowable(error);
+    Throwable reason = status.getCause();
+    return status.getCode() == Status.Code.UNAUTHENTICATED && reason != null ? reason : error;
   }
 
   static @Nullable Throwable tlsCause(Throwable error) {
@@ -68,11 +76,22 @@ final class EtcdErrors {
     // Check the causes too, because jetcd wraps any login failure in UNAUTHENTICATED.
     for (Throwable each = error; each != null; each = each.getCause()) {
       if (statusCodeName(each).equals("UNAVAILABLE")
-          || statusCodeName(each).equals("DEADLINE_EXCEEDED")) {
+          || statusCodeName(each).equals("DEADLINE_EXCEEDED")
+          || isFromLearner(each)) {
         return true;
       }
     }
     return false;
+  }
+
+  /** Checks the text, because etcd 3.6 changed the code from UNAVAILABLE to FAILED_PRECONDITION. */
+  private static boolean isFromLearner(Throwable error) {
+    return String.valueOf(error.getMessage()).endsWith("rpc not supported for learner");
+  }
+
+  /** Returns whether the auth token has expired, or is older than a change to users or roles. */
+  static boolean needsNewLogin(Throwable error) {
+    return Errors.isInvalidTokenError(error) || Errors.isAuthStoreExpired(error);
   }
 
   static StoreException timeoutError(

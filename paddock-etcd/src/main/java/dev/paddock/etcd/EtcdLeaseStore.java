@@ -353,7 +353,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private CompletableFuture<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis, long etcdLease) {
     return commands
-        .send("EXTEND", name, client -> keepAlive(client, etcdLease))
+        .send("EXTEND", name, client -> keepAliveWithLogin(client, name, etcdLease))
         .thenCompose(
             kept ->
                 readLockKey("EXTEND", name)
@@ -382,6 +382,23 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     static KeepAliveReply of(LeaseKeepAliveResponse answer) {
       return new KeepAliveReply(answer.getTTL(), answer.getHeader().getRaftTerm());
     }
+  }
+
+  /**
+   * Sends a keep-alive, and repeats it once after a new login if etcd rejects the auth token. jetcd
+   * logs in again for other commands but not for a keep-alive, so a read triggers the login.
+   */
+  private static CompletionStage<KeepAliveReply> keepAliveWithLogin(
+      Client client, String name, long etcdLease) {
+    return keepAlive(client, etcdLease)
+        .exceptionallyCompose(
+            error -> {
+              if (!EtcdErrors.needsNewLogin(error)) {
+                return CompletableFuture.failedFuture(error);
+              }
+              CompletionStage<?> login = client.getKVClient().get(LeaseRecord.key(name));
+              return login.thenCompose(unused -> keepAlive(client, etcdLease));
+            });
   }
 
   private static CompletionStage<KeepAliveReply> keepAlive(Client client, long etcdLease) {

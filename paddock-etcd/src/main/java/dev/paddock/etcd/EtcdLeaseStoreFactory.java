@@ -51,7 +51,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
   public LeaseStore open(Environment environment, StoreOptions options) {
     List<Client> clients =
         applicationClient == null
-            ? createClients(requireNonNull(uri, "uri"), options)
+            ? createClients(requireNonNull(uri, "uri"), environment, options)
             : List.of(applicationClient);
     EtcdLeaseStore store =
         new EtcdLeaseStore(
@@ -101,7 +101,8 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
         false);
   }
 
-  private List<Client> createClients(EtcdUris.ParsedUri target, StoreOptions options) {
+  private List<Client> createClients(
+      EtcdUris.ParsedUri target, Environment environment, StoreOptions options) {
     ClientBuilder builder =
         Client.builder()
             .endpoints(target.endpoints().toArray(new URI[0]))
@@ -129,20 +130,21 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
       ClientBuilder customized = customizer.apply(builder);
       return allMembers.equals(customized.target())
           ? target.endpoints().stream()
-              .map(member -> build(customized.copy().endpoints(member), options))
+              .map(member -> build(customized.copy().endpoints(member), environment, options))
               .toList()
-          : List.of(build(customized, options));
+          : List.of(build(customized, environment, options));
     } catch (SSLException e) {
       throw new StoreException("etcd at " + target + ": TLS can't be set up", e, false);
     }
   }
 
-  private static Client build(ClientBuilder builder, StoreOptions options) {
+  private static Client build(
+      ClientBuilder builder, Environment environment, StoreOptions options) {
     List<ClientInterceptor> login = new ArrayList<>();
     if (builder.authInterceptors() != null) {
       login.addAll(builder.authInterceptors());
     }
-    login.add(new LoginCoalescer(options.connectTimeout()));
+    login.add(new LoginCoalescer(environment, options.connectTimeout()));
     return builder.authInterceptors(login).build();
   }
 

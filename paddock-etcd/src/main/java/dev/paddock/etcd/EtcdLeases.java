@@ -33,13 +33,16 @@ import java.util.function.UnaryOperator;
  * rounds up to whole seconds, keeps a lease for at least 2 seconds by default, and restarts the
  * countdown after a leader change.
  *
- * <p>Paddock talks to one member at a time, and moves to the next if that member is down, has no
- * leader, or takes more than a fifth of the command timeout. With your own client, it resends the
- * command through that client's load balancer, with at most one unanswered copy for each endpoint.
- * While commands fail, it reconnects up to twice a second, on your own client too.
+ * <p>Paddock talks to one member at a time, and moves to the next if that member is down, is a
+ * learner, has no leader, or takes more than a fifth of the command timeout. With your own client,
+ * it resends the command through that client's load balancer, with at most one unanswered copy for
+ * each endpoint. While commands fail, it reconnects up to twice a second, on your own client too.
  *
  * <p>If etcd is slow, is electing a leader or has no quorum, operations fail within three command
  * timeouts, and a holder is notified before its lease ends.
+ *
+ * <p>Paddock logs in again when its auth token expires. After a wrong password, it pauses logins
+ * for up to 10 seconds, except on your own client.
  *
  * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
  * several {@code LeaseLock}s. They are thread-safe, and {@code toString} shows no credentials.

@@ -40,7 +40,7 @@ final class KeyWatch {
   private final Environment environment;
   private final ByteSequence key;
   private final Listener listener;
-  private final AtomicBoolean wasEverReady = new AtomicBoolean();
+  private final AtomicBoolean firstAttemptOver = new AtomicBoolean();
   private final ReentrantLock lock = new ReentrantLock();
   private boolean closed;
   private Watch.@Nullable Watcher watcher;
@@ -158,7 +158,7 @@ final class KeyWatch {
     @Override
     public void onNext(WatchResponse response) {
       if (response.isCreatedNotify()) {
-        boolean recreated = wasEverReady.getAndSet(true);
+        boolean recreated = firstAttemptOver.getAndSet(true);
         dispatch(() -> listener.onReady(recreated));
       }
       for (WatchEvent event : response.getEvents()) {
@@ -177,6 +177,7 @@ final class KeyWatch {
     @Override
     public void onCompleted() {
       if (ended.compareAndSet(false, true)) {
+        firstAttemptOver.set(true);
         dispatch(KeyWatch.this::scheduleRestart);
       }
     }

@@ -6,6 +6,8 @@ package dev.paddock.etcd;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.async.Backoff;
+import dev.paddock.spi.Environment;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -24,13 +26,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the concurrent logins of one client share a request. Until jetcd has an auth token, it logs
  * in for every command. etcd hashes the password each time, which can stall a restarted member.
+ *
+ * <p>For the same reason, a wrong password backs off. During the pause, each login fails with the
+ * previous refusal and sends nothing.
  */
 final class LoginCoalescer implements ClientInterceptor {
+  private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final AtomicReference<CompletableFuture<Object>> latestLogin =
       new AtomicReference<>(CompletableFuture.completedFuture(""));
   private final Duration timeout;
+  private final Environment environment;
 
-  LoginCoalescer(Duration timeout) {
+  // Only the login in progress changes these, and it does so before it completes.
+  private final Backoff backoff = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS);
+  private volatile long pausedUntilNanos;
+
+  LoginCoalescer(Environment environment, Duration timeout) {
+    this.environment = environment;
+    this.pausedUntilNanos = environment.nanoTime();
     this.timeout = timeout;
   }
 
@@ -78,7 +93,9 @@ final class LoginCoalescer implements ClientInterceptor {
   private <Q, R> CompletionStage<Object> login(Supplier<ClientCall<Q, R>> newCall, Q request) {
     CompletableFuture<Object> before = requireNonNull(latestLogin.get());
     CompletableFuture<Object> result = new CompletableFuture<>();
-    if (!before.isDone() || !latestLogin.compareAndSet(before, result)) {
+    if (!before.isDone()
+        || environment.nanoTime() - pausedUntilNanos < 0
+        || !latestLogin.compareAndSet(before, result)) {
       return requireNonNull(latestLogin.get());
     }
     ClientCall<Q, R> call = newCall.get();
@@ -86,11 +103,16 @@ final class LoginCoalescer implements ClientInterceptor {
         new ClientCall.Listener<>() {
           @Override
           public void onMessage(R response) {
+            backoff.reset();
             result.complete(response);
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
+            if (String.valueOf(status.getDescription()).contains("authentication failed")) {
+              pausedUntilNanos =
+                  environment.nanoTime() + backoff.nextJitteredNanos(environment.randomLong());
+            }
             result.completeExceptionally(status.asRuntimeException());
           }
         },

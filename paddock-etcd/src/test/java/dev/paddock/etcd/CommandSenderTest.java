@@ -96,6 +96,21 @@ final class CommandSenderTest {
     assertThat(receivers).hasSize(members + 1);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void firstMemberIsALearner_commandGoesToTheNext(boolean refusesTheLogin) {
+    addClients(2, 1);
+    Throwable refusal =
+        Status.FAILED_PRECONDITION
+            .withDescription("etcdserver: rpc not supported for learner")
+            .asRuntimeException();
+    Throwable error =
+        refusesTheLogin ? Status.UNAUTHENTICATED.withCause(refusal).asRuntimeException() : refusal;
+    assertThat(send(client -> client == 0 ? CompletableFuture.failedFuture(error) : answer()))
+        .isCompletedWithValue("done");
+    assertThat(receivers).containsExactly(0, 1);
+  }
+
   @Test
   void oneMemberHangsAndTheOtherIsUnavailable_retriesGoOnlyToTheUnavailableOne() {
     addClients(2, 1);
