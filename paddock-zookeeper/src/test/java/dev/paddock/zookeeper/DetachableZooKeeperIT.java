@@ -39,7 +39,7 @@ final class DetachableZooKeeperIT {
 
   @BeforeEach
   void startServer() throws Exception {
-    server = new TestingServer();
+    server = LoopbackZooKeeper.start();
   }
 
   @AfterEach

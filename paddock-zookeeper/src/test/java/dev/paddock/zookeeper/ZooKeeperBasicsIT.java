@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 final class ZooKeeperBasicsIT {
   @Test
   void scheduledJob_startedConcurrentlyOnAllInstances_runsOnce() throws Exception {
-    try (TestingServer zooKeeper = new TestingServer()) {
+    try (TestingServer zooKeeper = LoopbackZooKeeper.start()) {
       String uri = "zookeeper://" + zooKeeper.getConnectString();
       ScheduledJobAssertions.assertRunsOnce(() -> LeaseLock.connect(uri));
     }

@@ -35,7 +35,6 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.curator.retry.RetryNTimes;
-import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.CreateMode;
 import org.jspecify.annotations.Nullable;
@@ -61,9 +60,7 @@ final class ZooKeeperFaultsIT {
 
   @BeforeEach
   void setUp() throws Exception {
-    server =
-        new TestingServer(
-            new InstanceSpec(null, -1, -1, -1, true, 1, TICK_MILLIS, -1, null, "127.0.0.1"), true);
+    server = LoopbackZooKeeper.start(TICK_MILLIS);
     client =
         CuratorFrameworkFactory.builder()
             .connectString(server().getConnectString())

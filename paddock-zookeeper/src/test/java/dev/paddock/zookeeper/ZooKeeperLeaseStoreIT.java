@@ -25,7 +25,7 @@ final class ZooKeeperLeaseStoreIT extends LeaseStoreTck {
 
   @BeforeAll
   static void startServer() throws Exception {
-    server = new TestingServer();
+    server = LoopbackZooKeeper.start();
   }
 
   @AfterAll

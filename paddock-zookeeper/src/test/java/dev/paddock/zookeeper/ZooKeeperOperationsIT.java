@@ -24,7 +24,6 @@ import java.util.concurrent.ExecutionException;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
-import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingServer;
 import org.apache.curator.utils.DefaultZookeeperFactory;
 import org.apache.zookeeper.ZooDefs;
@@ -45,9 +44,7 @@ final class ZooKeeperOperationsIT {
 
   @BeforeAll
   static void start() throws Exception {
-    server =
-        new TestingServer(
-            new InstanceSpec(null, -1, -1, -1, true, 1, 10_000, -1, null, "127.0.0.1"), true);
+    server = LoopbackZooKeeper.start(10_000);
     admin = client(server.getPort()).build();
     admin.start();
   }
