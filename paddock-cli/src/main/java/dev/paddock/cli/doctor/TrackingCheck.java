@@ -19,7 +19,8 @@ final class TrackingCheck {
   private static final String EFFECT = "near caches cannot use client tracking: ";
   private static final String ADVICE =
       "set paddock.caches.<name>.near-tracking=false, which lets reads be stale for"
-          + " near-time-to-live (1s by default)";
+          + " near-time-to-live (1s by default). Code that reads a value, changes it and saves it"
+          + " can then lose updates";
 
   private TrackingCheck() {}
 

@@ -89,7 +89,8 @@ final class DoctorTrialIT {
         .contains(
             "lacks ~pdk:near:*",
             "near caches cannot use client tracking: NOPERM",
-            "near-tracking=false")
+            "near-tracking=false",
+            "lose updates")
         .doesNotContain("FAULT");
 
     assertThat(doctor(user(SERVER, features + ",tools", acl -> acl), "--for=" + features).out())

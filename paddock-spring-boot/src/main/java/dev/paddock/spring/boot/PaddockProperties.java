@@ -736,8 +736,8 @@ public final class PaddockProperties {
 
     /**
      * {@code otherwise}: What a caller gets after max-wait: fail, run-method or load-degraded,
-     * run-method by default (fail if you set max-wait). The value fail takes effect only if you set
-     * max-wait. Paddock's own manager does not support run-method, and fails instead.
+     * run-method by default (fail if you set max-wait). If max-wait is not set, fail is ignored.
+     * With Paddock's own cache manager, run-method behaves like fail.
      */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;
@@ -1035,7 +1035,8 @@ public final class PaddockProperties {
 
     /**
      * {@code near-tracking}: Whether Redis reports changed keys to the near cache, true by default.
-     * If false, reads can be stale for near-time-to-live.
+     * If false, reads can be stale for near-time-to-live, and code that saves what it has read can
+     * lose updates.
      */
     public @Nullable Boolean getNearTracking() {
       return nearTracking;

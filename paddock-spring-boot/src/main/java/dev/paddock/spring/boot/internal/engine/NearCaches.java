@@ -54,7 +54,9 @@ public final class NearCaches {
 
   /** Returns the setting that turns tracking off, and its price, for the end of a warning. */
   static String untrackedAdvice(String property) {
-    return property + "=false, which lets reads be stale for near-time-to-live (1s by default)";
+    return property
+        + "=false, which lets reads be stale for near-time-to-live (1s by default). Code that"
+        + " reads a value, changes it and saves it can then lose updates";
   }
 
   NearCopies add(String cache, long maxEntries, Duration timeToLive, boolean tracking) {
