@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Keeps a {@link TrackingSession} current. It starts the echoes, one at a time and only while reads
- * come, and opens a new session if the last one has ended.
+ * Checks regularly that client tracking still works, by sending a test write (an <em>echo</em>) and
+ * waiting for Redis to report it. Cache reads trigger the echoes, so an idle application sends
+ * none. Only one echo runs at a time. If the {@link TrackingSession} has ended, the next echo opens
+ * a new one.
  */
 final class EchoLoop {
   private static final Log log = Logs.of(NearCaches.class);

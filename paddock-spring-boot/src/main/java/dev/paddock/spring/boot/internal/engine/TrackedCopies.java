@@ -14,11 +14,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * A near cache whose copies are invalidated by Redis's client tracking.
  *
- * <p>A hit in Redis starts a watch of its key. The key then has three entries in turn: its watch
- * was sent, Redis confirmed the watch, and a read that began after that returned a value.
+ * <p>A value is copied only after Redis has begun to track its key, so that no change is missed:
  *
- * <p>A copy expires with the TTL that the watch returned. Until a write is reported, which takes a
- * second at most, a copy of the new value can therefore have the previous value's TTL.
+ * <ol>
+ *   <li>The first hit in Redis sends a <em>watch</em>, which is a PTTL on the tracking connection.
+ *   <li>The reply confirms that Redis tracks the key.
+ *   <li>The next read that starts after this reply keeps its value as the copy.
+ * </ol>
+ *
+ * <p>A copy expires no later than the TTL from step 2. If the key is overwritten before step 3, the
+ * copy has the new value but the old TTL. Redis's report of that write drops it within a second.
  */
 final class TrackedCopies extends NearCopies {
   private static final long PTTL_OF_MISSING_KEY = -2;
