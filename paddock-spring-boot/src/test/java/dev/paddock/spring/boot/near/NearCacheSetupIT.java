@@ -88,6 +88,11 @@ final class NearCacheSetupIT {
       }
       app.awaitIdle();
       assertThat(log).containsOnlyOnce("near-max-entries has no effect: " + reason);
+      if (app.context.getEnvironment().containsProperty("paddock.caches.books.near-max-entries")) {
+        assertThat(report(app)).contains("nearCacheNote=the near cache is off: " + reason);
+      } else {
+        assertThat(report(app)).doesNotContain("nearCacheNote");
+      }
       assertThat(redis.console().text("INFO", "clients")).contains("tracking_clients:0");
     }
   }
@@ -158,7 +163,9 @@ final class NearCacheSetupIT {
         start(redis.port(), context -> {}, UNTRACKED, "spring.data.redis.client-type=jedis")) {
       NearHits.await(redis, () -> app.library.find("1", () -> "old"));
 
-      assertThat(report(app)).contains("near-tracking=false", "near-time-to-live=PT1S");
+      assertThat(report(app))
+          .contains("near-tracking=false", "near-time-to-live=PT1S")
+          .doesNotContain("nearCacheNote");
       assertThat(log).doesNotContain("has no effect");
     }
   }
@@ -270,7 +277,7 @@ final class NearCacheSetupIT {
 
       assertThat(log)
           .containsOnlyOnce("Near caches are paused")
-          .contains("Redis refused CLIENT TRACKING (NOPERM", "near-tracking=false")
+          .contains("Redis refused CLIENT TRACKING (NOPERM", "near-tracking=false", "lose updates")
           .doesNotContain("s3cret");
     }
   }

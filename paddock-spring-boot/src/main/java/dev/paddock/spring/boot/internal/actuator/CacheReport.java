@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param instances the caches that this row adds up, such as one per connection factory or tenant
  * @param adopted false for one of Paddock's own caches
+ * @param nearCacheObstacle why the cache's near cache is off; null if it is on or not configured
  */
 record CacheReport(
     List<CacheInstance> instances,
@@ -31,6 +32,7 @@ record CacheReport(
     Map<String, Object> settings,
     ReportStats stats,
     List<NearCopies> nearCaches,
+    @Nullable String nearCacheObstacle,
     @Nullable TuningAdvice advice) {
 
   private static final int MIN_BYPASSING_READS_FOR_NOTE = 100;
@@ -57,14 +59,20 @@ record CacheReport(
         .filter(Objects::nonNull)
         .findFirst()
         .ifPresent(note -> notes.put("unseenDeleteNote", note));
-    nearCaches.stream()
+    nearCacheNote().ifPresent(note -> notes.put("nearCacheNote", note));
+    return notes;
+  }
+
+  private Optional<String> nearCacheNote() {
+    if (nearCacheObstacle != null) {
+      return Optional.of("the near cache is off: " + nearCacheObstacle);
+    }
+    return nearCaches.stream()
         .map(NearCopies::whyPaused)
         .filter(Objects::nonNull)
         .findFirst()
         .map(reason -> "the near cache is paused: " + reason)
-        .or(this::bypassedNearCacheNote)
-        .ifPresent(note -> notes.put("nearCacheNote", note));
-    return notes;
+        .or(this::bypassedNearCacheNote);
   }
 
   private Optional<String> bypassedNearCacheNote() {

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.actuator.CacheReport.CacheInstance;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.CacheUsage;
 import dev.paddock.spring.boot.internal.engine.NearCopies;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
@@ -40,7 +41,7 @@ final class ReportBuilder {
   private final List<CacheManager> managers;
   private final ProtectionSwitch protectionSwitch;
 
-  private record AdoptedInstance(Paddock paddock, AdoptedCache cache, Set<CacheUsage> usages) {}
+  private record AdoptedInstance(AdoptedStore store, AdoptedCache cache, Set<CacheUsage> usages) {}
 
   private ReportBuilder(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
@@ -97,9 +98,7 @@ final class ReportBuilder {
             store ->
                 store
                     .caches()
-                    .map(
-                        cache ->
-                            new AdoptedInstance(store.paddock(), cache, store.usagesOf(cache))))
+                    .map(cache -> new AdoptedInstance(store, cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
         .forEach(
             (name, group) ->
@@ -124,13 +123,16 @@ final class ReportBuilder {
         CacheOptions.effectiveSettings(config),
         stats,
         List.of(),
+        null,
         advice);
   }
 
   private CacheReport buildAdoptedReport(
       String name, List<AdoptedInstance> group, CacheExpiry.@Nullable ConfiguredExpiry expiry) {
     List<CacheInstance> parts =
-        group.stream().map(each -> new CacheInstance(each.paddock, each.cache.engine())).toList();
+        group.stream()
+            .map(each -> new CacheInstance(each.store.paddock(), each.cache.engine()))
+            .toList();
     ReportStats whileOn =
         parts.stream()
             .map(part -> part.engine().name())
@@ -163,8 +165,26 @@ final class ReportBuilder {
             expiry != null && expiry.supportsEarlyRefresh());
     List<NearCopies> near =
         group.stream().map(each -> each.cache.nearCopies()).filter(Objects::nonNull).toList();
+    boolean nearCacheIsOff =
+        cache.options().isNearCacheConfigured()
+            && group.stream().allMatch(each -> whyNoNearCache(each) != null);
+    String nearObstacle = nearCacheIsOff ? whyNoNearCache(group.get(0)) : null;
     return new CacheReport(
-        parts, true, mode, settings, stats, near, TuningAdvice.of(profile, basis));
+        parts, true, mode, settings, stats, near, nearObstacle, TuningAdvice.of(profile, basis));
+  }
+
+  /** Returns why a cache has no near cache, or null if it has one. */
+  private @Nullable String whyNoNearCache(AdoptedInstance adopted) {
+    AdoptedCache cache = adopted.cache;
+    String obstacle = cache.options().whyNoNearCache();
+    if (obstacle != null) {
+      return obstacle;
+    }
+    if (!adopted.usages.contains(CacheUsage.ADOPTED)) {
+      return "a coordinated cache or a cache-aside cannot have one";
+    }
+    obstacle = CacheExpiry.whyNoNearCache(managers, cache.name());
+    return obstacle != null ? obstacle : adopted.store.whyNoNearCache(cache.name());
   }
 
   private Map<String, Object> effectiveSettings(AdoptedInstance adopted) {
@@ -179,9 +199,7 @@ final class ReportBuilder {
             cache.engine().configuration(),
             adopted.usages.equals(Set.of(CacheUsage.COORDINATED)),
             mayRefresh,
-            cache.nearCopies() != null
-                && adopted.usages.contains(CacheUsage.ADOPTED)
-                && CacheExpiry.whyNoNearCache(managers, cache.name()) == null);
+            cache.nearCopies() != null && whyNoNearCache(adopted) == null);
   }
 
   private TuningAdvice.CacheProfile buildProfile(

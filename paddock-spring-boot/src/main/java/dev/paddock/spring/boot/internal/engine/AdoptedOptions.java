@@ -138,6 +138,11 @@ public final class AdoptedOptions {
     return part != null && part < 1;
   }
 
+  /** Returns whether {@code near-max-entries} is set for this cache, even to an invalid value. */
+  public boolean isNearCacheConfigured() {
+    return perCacheSetting(CacheSettings::getNearMaxEntries) != null;
+  }
+
   boolean hasNearCache() {
     return whyNoNearCache() == null;
   }
