@@ -20,7 +20,8 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 60 }}
     container:
-      # Debian 12 with git and Node.js. .ci/run installs everything else.
+      # Debian 12 with git and Node.js. The steps add the JDKs and micromamba, and .ci/run
+      # installs the rest.
       image: node:20-bookworm
       options: --init --shm-size=1g
     env:
@@ -49,6 +50,10 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
+      # .ci/run needs micromamba to install MySQL, Valkey 9 and Gradle.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .ci/run ${{ github.event_name == 'schedule' && '--full' || '' }}
         env:
           PADDOCK_JDK25: ${{ steps.jdk25.outputs.path }}
