@@ -57,7 +57,7 @@ import picocli.CommandLine.Spec;
       "  ./paddock demo --only cold-start",
       "  ./paddock demo --topology sentinel",
       "  ./paddock demo --topology cluster --only paddock-migrated,paddock-failover --repeat 5",
-      "  ./paddock demo --redis rediss://user:password@redis.example.org:6380",
+      "  ./paddock demo --redis rediss://redis.example.org:6380",
       "  ./paddock demo --redis redis-sentinel://sentinel1:26379,sentinel2:26379#mymaster",
       "  ./paddock demo --redis redis://node1:6379,node2:6379,node3:6379",
       "",
