@@ -19,8 +19,6 @@ public final class CallerContext {
   private static final ThreadLocal<@Nullable Runnable> PENDING_TASK = new ThreadLocal<>();
 
   private final @Nullable Runnable decoratedRunner;
-  private final Thread callerThread = Thread.currentThread();
-  private volatile @Nullable Thread threadInContext;
 
   private CallerContext(@Nullable Runnable decoratedRunner) {
     this.decoratedRunner = decoratedRunner;
@@ -63,38 +61,29 @@ public final class CallerContext {
     }
   }
 
-  /**
-   * Runs a task in this context and returns its result. If the thread already has the context, the
-   * task runs undecorated, because most decorators would clear the thread's context afterwards.
-   */
+  /** Runs a task in this context and returns its result. */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
-    Thread thread = Thread.currentThread();
-    if (decoratedRunner == null || thread.equals(callerThread) || thread.equals(threadInContext)) {
+    if (decoratedRunner == null) {
       return task.get();
     }
     AtomicReference<Supplier<T>> result = new AtomicReference<>();
-    threadInContext = thread;
-    try {
-      run(
-          () -> {
-            try {
-              T value = task.get();
-              result.set(() -> value);
-            } catch (RuntimeException e) {
-              result.set(
-                  () -> {
-                    throw e;
-                  });
-            }
-          },
-          notRun ->
-              result.set(
-                  () -> {
-                    throw toUncheckedException(notRun);
-                  }));
-    } finally {
-      threadInContext = null;
-    }
+    run(
+        () -> {
+          try {
+            T value = task.get();
+            result.set(() -> value);
+          } catch (RuntimeException e) {
+            result.set(
+                () -> {
+                  throw e;
+                });
+          }
+        },
+        notRun ->
+            result.set(
+                () -> {
+                  throw toUncheckedException(notRun);
+                }));
     return requireNonNull(result.get(), "the taskDecorator swallowed an error").get();
   }
 

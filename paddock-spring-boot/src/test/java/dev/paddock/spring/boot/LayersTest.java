@@ -61,6 +61,7 @@ final class LayersTest {
                   "engine",
                   "manager",
                   "load",
+                  "context",
                   "connection")),
           Map.entry("foreign", List.of("adoption", "writer", "engine", "load", "connection")),
           Map.entry("template", List.of("adoption", "writer", "engine", "load", "connection")),
@@ -68,8 +69,9 @@ final class LayersTest {
           Map.entry("writer", List.of("engine", "load", "lock", "connection")),
           Map.entry("engine", List.of("connection")),
           Map.entry("manager", List.of("load", "value")),
-          Map.entry("load", List.of()),
-          Map.entry("lock", List.of("connection")),
+          Map.entry("load", List.of("context")),
+          Map.entry("lock", List.of("context", "connection")),
+          Map.entry("context", List.of()),
           Map.entry("connection", List.of()),
           Map.entry("value", List.of()),
           Map.entry("settings", List.of()),
@@ -189,6 +191,17 @@ final class LayersTest {
         .should()
         .dependOnClassesThat()
         .areAssignableTo(Field.class)
+        .check(MAIN);
+  }
+
+  @Test
+  void kotlinTypes_areConfinedToCoroutineClasses() {
+    noClasses()
+        .that()
+        .haveNameNotMatching(".*\\.\\w*Coroutine[^.]*")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("kotlin..", "kotlinx..")
         .check(MAIN);
   }
 

@@ -8,7 +8,6 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElseGet;
 
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.client.ActiveLoad;
@@ -16,6 +15,7 @@ import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.foreign.ForeignCache;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -71,7 +71,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   private final ObservedLoad observedLoad = new ObservedLoad();
   private @Nullable Operation currentOperation;
   private @Nullable Caller caller;
-  private @Nullable CallerContext context;
+  private @Nullable CallerScope scope;
   private boolean hasNativeCache;
   private volatile @Nullable CommitRevocations pendingRevocations;
   private volatile @Nullable PlannedRefresh plannedRefresh;
@@ -161,14 +161,17 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     return caller;
   }
 
-  private CallerContext context() {
-    return context == null ? CallerContext.NONE : context;
+  private CallerScope scope() {
+    return scope == null ? CallerScope.NONE : scope;
   }
 
-  private void captureContext() {
-    if (context == null) {
+  private void captureScope() {
+    if (scope == null) {
       caller = caller();
-      context = interceptor.protection().captureContext();
+      scope = interceptor.protection().captureScope();
+      if (ReturnKind.of(method) == ReturnKind.SUSPENDING) {
+        scope = scope.withCoroutine(requireNonNull(args[args.length - 1]));
+      }
     }
   }
 
@@ -226,7 +229,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     reads.add(read);
     T found = observer.<@Nullable T>observe(lookup);
     if (async && observer.reachedWriter()) {
-      captureContext();
+      captureScope();
     }
     return found != null && observer.mayRefreshEarly() && !ActiveLoad.isDeeplyNested()
         ? missIfRefreshDue(read, found, async)
@@ -350,9 +353,9 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
     if (ReturnKind.of(method) != ReturnKind.BLOCKING) {
       entry.captureCallerContext();
-      captureContext();
+      captureScope();
     } else if (entry.loadsOnOtherThread()) {
-      captureContext();
+      captureScope();
     }
     hasNativeCache = true;
     loadTargets.add(new MethodLoad.Target(requireNonNull(currentOperation), cache, key, entry));
@@ -381,8 +384,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     }
     Function<byte[], Cache.@Nullable ValueWrapper> decoder =
         bytes ->
-            context()
-                .<Cache.@Nullable ValueWrapper>call(
+            scope()
+                .<Cache.@Nullable ValueWrapper>resume(
                     () ->
                         read.observer
                             .copyForReplay(bytes)
@@ -454,7 +457,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             subscriber ->
                 newMethodLoad(
                     asking.forSubscriber(subscriber),
-                    subscriber.getOrDefault(ActiveLoad.class, enclosingLoad)));
+                    subscriber.getOrDefault(ActiveLoad.class, enclosingLoad),
+                    scope().withSubscriber(subscriber)));
     return kind == ReturnKind.FUTURE
         ? adapter.loadAsFuture()
         : kind == ReturnKind.SUSPENDING
@@ -511,14 +515,15 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       }
     }
     Object result = runMethod();
-    newMethodLoad(caller(), enclosingLoad).storeWithoutLease(ObjectUtils.unwrapOptional(result));
+    newMethodLoad(caller(), enclosingLoad, scope())
+        .storeWithoutLease(ObjectUtils.unwrapOptional(result));
     return result;
   }
 
   private @Nullable Object loadBlocking() {
     AtomicReference<@Nullable Object> returned = new AtomicReference<>();
     Object value =
-        newMethodLoad(caller(), enclosingLoad)
+        newMethodLoad(caller(), enclosingLoad, scope())
             .getOrLoad(
                 () -> {
                   Object result = runMethod();
@@ -542,7 +547,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOverFromSpring = true;
     addAdoptedTargets();
-    MethodLoad load = newMethodLoad(caller(), enclosingLoad);
+    MethodLoad load = newMethodLoad(caller(), enclosingLoad, scope());
     return AsyncLoadAdapter.withUnwrappedFailure(
         load,
         load.getOrLoadAsync(innermost -> loader.get())
@@ -555,7 +560,8 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                 }));
   }
 
-  private MethodLoad newMethodLoad(Caller loadCaller, @Nullable ActiveLoad outerLoad) {
-    return new MethodLoad(interceptor, operations, loadTargets, loadCaller, outerLoad, context());
+  private MethodLoad newMethodLoad(
+      Caller loadCaller, @Nullable ActiveLoad outerLoad, CallerScope loadScope) {
+    return new MethodLoad(interceptor, operations, loadTargets, loadCaller, outerLoad, loadScope);
   }
 }

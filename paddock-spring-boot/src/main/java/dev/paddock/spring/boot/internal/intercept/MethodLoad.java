@@ -7,11 +7,11 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -45,7 +45,7 @@ final class MethodLoad {
   private final Caller caller;
   private final @Nullable ActiveLoad enclosingLoad;
   private final List<SharedLoad> sharedLoads = new CopyOnWriteArrayList<>();
-  private final CallerContext context;
+  private final CallerScope scope;
   private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
   private volatile boolean methodRan;
@@ -59,13 +59,13 @@ final class MethodLoad {
       List<Target> targets,
       Caller caller,
       @Nullable ActiveLoad enclosingLoad,
-      CallerContext context) {
+      CallerScope scope) {
     this.interceptor = interceptor;
     this.operations = operations;
     this.targets = targets;
     this.caller = caller;
     this.enclosingLoad = enclosingLoad;
-    this.context = context;
+    this.scope = scope;
   }
 
   /** Completes when the running method of a cancelled caller should stop. */
@@ -80,7 +80,10 @@ final class MethodLoad {
         : Coordinator.of(targets.get(0).entry.engine()).executor();
   }
 
-  /** Handles the caller's cancellation. Its waits end once its loads are no longer needed. */
+  /**
+   * Handles the caller's cancellation. If the caller has started a load that other callers wait for
+   * or that holds a permit, the cancellation takes effect only when that is no longer the case.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
   void cancel() {
     whenUnneeded().thenRun(() -> cancelled.complete(true));
@@ -98,7 +101,10 @@ final class MethodLoad {
   }
 
   @Nullable Object getOrLoad(Supplier<@Nullable Object> method) {
-    Object value = getOrLoad(0, enclosingLoad, method);
+    Object value =
+        scope.hasDecorator()
+            ? scope.<@Nullable Object>call(() -> getOrLoad(0, enclosingLoad, method))
+            : getOrLoad(0, enclosingLoad, method);
     if (wasAnyFillRefused().join()) {
       forEachUnprotectedCache(value, interceptor::evict);
     }
@@ -125,7 +131,7 @@ final class MethodLoad {
     try {
       return addSharedLoad(targets.get(index), outerLoad)
           .getOrLoad(
-              load -> context.<@Nullable Object>call(() -> getOrLoad(index + 1, load, method)));
+              load -> scope.<@Nullable Object>resume(() -> getOrLoad(index + 1, load, method)));
     } catch (ClaimLoop.SharedFailureException passed) {
       throw SharedLoad.unwrapSharedFailure(passed);
     }
@@ -142,9 +148,13 @@ final class MethodLoad {
 
   CompletableFuture<@Nullable Object> getOrLoadAsync(
       SharedLoad.MethodInvoker<CompletableFuture<@Nullable Object>> method) {
-    return getOrLoadAsync(0, enclosingLoad, method)
+    return scope
+        .call(() -> getOrLoadAsync(0, enclosingLoad, method))
         .thenCompose(
-            value -> methodRan ? evictIfFillRefused(value) : fillLocalCachesAfterWait(value));
+            value ->
+                methodRan
+                    ? evictIfFillRefused(value)
+                    : scope.call(() -> fillLocalCachesAfterWait(value)));
   }
 
   private CompletableFuture<@Nullable Object> getOrLoadAsync(
@@ -156,11 +166,10 @@ final class MethodLoad {
           targets.isEmpty()
               ? method.apply(outerLoad)
               : caller.trace().traceLoadAsync(cacheNameForTrace(), () -> method.apply(outerLoad));
-      return result.thenApply(this::onMethodResult);
+      return result.thenApply(value -> scope.<@Nullable Object>call(() -> onMethodResult(value)));
     }
     return addSharedLoad(targets.get(index), outerLoad)
-        .getOrLoadAsync(
-            load -> context.call(() -> getOrLoadAsync(index + 1, load, method)), cancelled);
+        .getOrLoadAsync(load -> getOrLoadAsync(index + 1, load, method), scope, cancelled);
   }
 
   private SharedLoad addSharedLoad(Target target, @Nullable ActiveLoad outerLoad) {
@@ -194,14 +203,16 @@ final class MethodLoad {
     return completedFuture(shared.key)
         .thenCompose(key -> requireNonNull(shared.cache.retrieve(key)))
         .<@Nullable Object>handleAsync(
-            (found, failure) -> {
-              correctLocalCaches(
-                  value,
-                  found == null || found instanceof Cache.ValueWrapper
-                      ? (Cache.ValueWrapper) found
-                      : new SimpleValueWrapper(found));
-              return value;
-            },
+            (found, failure) ->
+                scope.<@Nullable Object>call(
+                    () -> {
+                      correctLocalCaches(
+                          value,
+                          found == null || found instanceof Cache.ValueWrapper
+                              ? (Cache.ValueWrapper) found
+                              : new SimpleValueWrapper(found));
+                      return value;
+                    }),
             Coordinator.of(shared.entry.engine()).executor());
   }
 
@@ -248,12 +259,14 @@ final class MethodLoad {
   private CompletableFuture<@Nullable Object> evictIfFillRefused(@Nullable Object value) {
     return wasAnyFillRefused()
         .thenApply(
-            refused -> {
-              if (refused) {
-                forEachUnprotectedCache(value, interceptor::evict);
-              }
-              return value;
-            });
+            refused ->
+                scope.<@Nullable Object>call(
+                    () -> {
+                      if (refused) {
+                        forEachUnprotectedCache(value, interceptor::evict);
+                      }
+                      return value;
+                    }));
   }
 
   /**

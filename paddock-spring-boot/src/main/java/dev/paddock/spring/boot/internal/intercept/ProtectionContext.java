@@ -8,16 +8,16 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
-import dev.paddock.internal.async.CallerContext;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.ListenerBeans;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
+import dev.paddock.spring.boot.internal.context.CallerScope;
+import dev.paddock.spring.boot.internal.context.TaskDecorators;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.load.CallTrace;
-import dev.paddock.spring.boot.internal.load.TaskDecorators;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.manager.SpringKeyFormat;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;
@@ -160,8 +160,8 @@ public final class ProtectionContext implements SmartInitializingSingleton, Disp
     return properties.isProtectAll();
   }
 
-  CallerContext captureContext() {
-    return TaskDecorators.capture(taskDecorator.get().orElse(null));
+  CallerScope captureScope() {
+    return CallerScope.capture(taskDecorator.get().orElse(null));
   }
 
   /** Captures the calling thread's tracing context. Calls during startup are not traced. */

@@ -10,6 +10,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -110,7 +111,9 @@ public final class SharedLoad {
   }
 
   public CompletableFuture<@Nullable Object> getOrLoadAsync(
-      MethodInvoker<CompletableFuture<@Nullable Object>> method, CompletableFuture<?> cancelled) {
+      MethodInvoker<CompletableFuture<@Nullable Object>> method,
+      CallerScope scope,
+      CompletableFuture<?> cancelled) {
     ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
       return ThreadUtils.callOrFailedFuture(() -> method.apply(enclosingLoad))
@@ -119,19 +122,23 @@ public final class SharedLoad {
     return ThreadUtils.callOrFailedFuture(
         () ->
             entry.getOrLoadAsync(
-                load -> runAndStoreAsync(load, method),
+                load -> scope.resume(() -> runAndStoreAsync(load, method, scope)),
                 this::newClaimant,
                 enclosingLoad,
                 cancelled));
   }
 
   private CompletableFuture<@Nullable Object> runAndStoreAsync(
-      ActiveLoad load, MethodInvoker<CompletableFuture<@Nullable Object>> method) {
+      ActiveLoad load,
+      MethodInvoker<CompletableFuture<@Nullable Object>> method,
+      CallerScope scope) {
     ProtectedEntry.ResultStorer store = newResultStorer(load);
     CompletableFuture<@Nullable Object> result =
         ThreadUtils.callOrFailedFuture(() -> load.run(() -> method.apply(load)));
     return result
-        .handle((value, failure) -> finishAndStore(load, store, value, failure != null))
+        .handle(
+            (value, failure) ->
+                scope.call(() -> finishAndStore(load, store, value, failure != null)))
         .thenCompose(written -> written.thenCompose(done -> result));
   }
 

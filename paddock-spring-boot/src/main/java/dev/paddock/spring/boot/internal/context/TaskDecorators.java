@@ -2,22 +2,23 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.load;
+package dev.paddock.spring.boot.internal.context;
 
-import dev.paddock.internal.async.CallerContext;
-import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringFeatures;
 import java.util.List;
-import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.task.support.ContextPropagatingTaskDecorator;
 import org.springframework.util.ClassUtils;
 
-/** Carries a caller's thread-local state to a cached method that runs on another thread. */
+/** Finds the decorator that carries a caller's thread-locals to Paddock's executor. */
 public final class TaskDecorators {
-  private static final Log log = Logs.named("CallerContext");
+  /** Whether Micrometer's context-propagation is present, and Spring supports it (Boot 3.2+). */
+  static final boolean HAS_CONTEXT_PROPAGATION =
+      SpringFeatures.CACHES_ASYNC_RESULTS
+          && ClassUtils.isPresent(
+              "io.micrometer.context.ContextSnapshotFactory", TaskDecorator.class.getClassLoader());
 
   private TaskDecorators() {}
 
@@ -37,20 +38,6 @@ public final class TaskDecorators {
         return decorated;
       };
     }
-    return SpringFeatures.CACHES_ASYNC_RESULTS
-            && ClassUtils.isPresent(
-                "io.micrometer.context.ContextSnapshotFactory",
-                TaskDecorator.class.getClassLoader())
-        ? new ContextPropagatingTaskDecorator()
-        : null;
-  }
-
-  public static CallerContext capture(@Nullable TaskDecorator decorator) {
-    try {
-      return CallerContext.capture(decorator == null ? null : decorator::decorate);
-    } catch (RuntimeException e) {
-      log.debug("The TaskDecorator found no context to capture", e);
-      return CallerContext.NONE;
-    }
+    return HAS_CONTEXT_PROPAGATION ? new ContextPropagatingTaskDecorator() : null;
   }
 }

@@ -1,0 +1,106 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.context;
+
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
+import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.task.TaskDecorator;
+import reactor.util.context.ContextView;
+
+/**
+ * Runs the application's code with its caller's thread-locals, such as the tenant.
+ *
+ * <p>A subscriber's or a coroutine's context is safe to apply on any thread, because the thread
+ * gets its own values back afterwards. A {@link TaskDecorator} usually clears them instead, so it
+ * must never run on a thread of the application. Therefore, start asynchronous work in {@link
+ * #call}, and use {@link #resume} in its callback:
+ *
+ * <pre>{@code
+ * scope.call(() -> acquireAsync().thenApply(lease -> scope.resume(method)));
+ * }</pre>
+ */
+public final class CallerScope {
+  /** Sets thread-locals for the duration of a task, and then restores their previous values. */
+  interface Locals {
+    <T extends @Nullable Object> T callWith(Supplier<T> task);
+  }
+
+  public static final CallerScope NONE = new CallerScope(CallerContext.NONE, null);
+
+  private static final Log log = Logs.named("CallerContext");
+
+  /** The context of the innermost {@link #call} on this thread. */
+  private static final ScopedThreadLocal<CallerContext> ENTERED = new ScopedThreadLocal<>();
+
+  private final CallerContext decorated;
+  private final @Nullable Locals locals;
+
+  private CallerScope(CallerContext decorated, @Nullable Locals locals) {
+    this.decorated = decorated;
+    this.locals = locals;
+  }
+
+  /** Lets the decorator capture the context of the current thread, which must be the caller's. */
+  public static CallerScope capture(@Nullable TaskDecorator decorator) {
+    if (decorator == null) {
+      return NONE;
+    }
+    try {
+      return new CallerScope(CallerContext.capture(decorator::decorate), null);
+    } catch (RuntimeException e) {
+      log.debug("The TaskDecorator found no context to capture", e);
+      return NONE;
+    }
+  }
+
+  /** Adds the thread-locals of a coroutine, given the last argument of its suspend function. */
+  public CallerScope withCoroutine(Object continuation) {
+    return CoroutineLocals.addTo(this, continuation);
+  }
+
+  /** Adds the thread-locals in a subscriber's context, if Reactor propagates them automatically. */
+  public CallerScope withSubscriber(ContextView subscriber) {
+    return SubscriberLocals.addTo(this, subscriber);
+  }
+
+  /** Adds thread-locals, which take precedence over those that this scope already has. */
+  CallerScope with(Locals added) {
+    return new CallerScope(decorated, locals == null ? added : new NestedLocals(locals, added));
+  }
+
+  public boolean hasDecorator() {
+    return decorated != CallerContext.NONE;
+  }
+
+  /** Runs a task without the decorator. This is safe on any thread. */
+  public <T extends @Nullable Object> T call(Supplier<T> task) {
+    Locals all = locals;
+    Supplier<T> scoped = all == null ? task : () -> all.callWith(task);
+    return hasDecorator() ? ENTERED.callWith(decorated, scoped) : scoped.get();
+  }
+
+  /**
+   * Runs a callback on Paddock's executor, with the decorator. If the callback arrives inside
+   * {@link #call}, the work has not changed threads, and the decorator is left out.
+   */
+  public <T extends @Nullable Object> T resume(Supplier<T> task) {
+    if (this == NONE) {
+      // Save a stack frame, because each one reduces how deeply a cached method can recurse.
+      return task.get();
+    }
+    return ENTERED.get() == decorated ? call(task) : decorated.call(() -> call(task));
+  }
+
+  private record NestedLocals(Locals outer, Locals inner) implements Locals {
+    @Override
+    public <T extends @Nullable Object> T callWith(Supplier<T> task) {
+      return outer.callWith(() -> inner.callWith(task));
+    }
+  }
+}

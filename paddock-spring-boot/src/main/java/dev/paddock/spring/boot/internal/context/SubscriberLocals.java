@@ -1,0 +1,35 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.context;
+
+import io.micrometer.context.ContextSnapshot;
+import io.micrometer.context.ContextSnapshotFactory;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Hooks;
+import reactor.util.context.ContextView;
+
+/**
+ * The thread-locals in a Reactor context. Unlike Reactor, this class does not clear those that the
+ * context lacks, because a task decorator may have set them.
+ */
+record SubscriberLocals(ContextView subscriber) implements CallerScope.Locals {
+  static CallerScope addTo(CallerScope scope, ContextView subscriber) {
+    return !subscriber.isEmpty()
+            && TaskDecorators.HAS_CONTEXT_PROPAGATION
+            && Hooks.isAutomaticContextPropagationEnabled()
+        ? scope.with(new SubscriberLocals(subscriber))
+        : scope;
+  }
+
+  @Override
+  public <T extends @Nullable Object> T callWith(Supplier<T> task) {
+    ContextSnapshot.Scope applied =
+        ContextSnapshotFactory.builder().build().setThreadLocalsFrom(subscriber);
+    try (applied) {
+      return task.get();
+    }
+  }
+}

@@ -1,0 +1,14 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/**
+ * Runs the application's code with its caller's thread-locals, for both caches and locks.
+ *
+ * <p>{@code CallerScope} is the entry point. {@code SubscriberLocals} and {@code CoroutineLocals}
+ * use optional libraries, and are loaded only for asynchronous methods and suspend functions.
+ */
+@NullMarked
+package dev.paddock.spring.boot.internal.context;
+
+import org.jspecify.annotations.NullMarked;
