@@ -8,6 +8,8 @@ import dev.paddock.internal.async.CallerContext;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
 import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.task.TaskDecorator;
@@ -31,18 +33,22 @@ public final class CallerScope {
     <T extends @Nullable Object> T callWith(Supplier<T> task);
   }
 
-  public static final CallerScope NONE = new CallerScope(CallerContext.NONE, null);
+  public static final CallerScope NONE = new CallerScope(CallerContext.NONE, null, null);
 
   private static final Log log = Logs.named("CallerContext");
 
   /** The context of the innermost {@link #call} on this thread. */
   private static final ScopedThreadLocal<CallerContext> ENTERED = new ScopedThreadLocal<>();
 
+  /** The context of the innermost decorator that is running on this thread. */
+  private static final ScopedThreadLocal<CallerContext> APPLIED = new ScopedThreadLocal<>();
+
   private final CallerContext decorated;
+  private final @Nullable Thread callerThread;
   private final @Nullable Locals locals;
 
-  private CallerScope(CallerContext decorated, @Nullable Locals locals) {
-    this.decorated = decorated;
+  private CallerScope(CallerContext decorated, @Nullable Thread callerThread, @Nullable Locals locals) {
+    this.decorated = decorated; this.callerThread = callerThread;
     this.locals = locals;
   }
 
@@ -52,7 +58,7 @@ public final class CallerScope {
       return NONE;
     }
     try {
-      return new CallerScope(CallerContext.capture(decorator::decorate), null);
+      return new CallerScope(CallerContext.capture(decorator::decorate), Thread.currentThread(), null);
     } catch (RuntimeException e) {
       log.debug("The TaskDecorator found no context to capture", e);
       return NONE;
@@ -71,7 +77,7 @@ public final class CallerScope {
 
   /** Adds thread-locals, which take precedence over those that this scope already has. */
   CallerScope with(Locals added) {
-    return new CallerScope(decorated, locals == null ? added : new NestedLocals(locals, added));
+    return new CallerScope(decorated, callerThread, locals == null ? added : new NestedLocals(locals, added));
   }
 
   public boolean hasDecorator() {
@@ -85,6 +91,10 @@ public final class CallerScope {
     return hasDecorator() ? ENTERED.callWith(decorated, scoped) : scoped.get();
   }
 
+  public void run(Runnable task) {
+    call(() -> { task.run(); return true; });
+  }
+
   /**
    * Runs a callback on Paddock's executor, with the decorator. If the callback arrives inside
    * {@link #call}, the work has not changed threads, and the decorator is left out.
@@ -94,7 +104,19 @@ public final class CallerScope {
       // Save a stack frame, because each one reduces how deeply a cached method can recurse.
       return task.get();
     }
-    return ENTERED.get() == decorated ? call(task) : decorated.call(() -> call(task));
+    return !hasDecorator() || ENTERED.get() == decorated ? call(task) : decorated.call(() -> APPLIED.callWith(decorated, () -> call(task)));
+  }
+
+  /**
+   * Like {@link #resume}, for work that may start on a thread other than the caller's, such as a
+   * subscriber's. That thread lacks the context and must not be decorated, so the task moves to the
+   * executor.
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> resumeAsync(Supplier<CompletableFuture<T>> task, Executor executor) {
+    boolean hasContext = Thread.currentThread().equals(callerThread) || APPLIED.get() == decorated;
+    return ENTERED.get() == decorated && !hasContext
+        ? CompletableFuture.supplyAsync(() -> resume(task), executor).thenCompose(result -> result)
+        : resume(task);
   }
 
   private record NestedLocals(Locals outer, Locals inner) implements Locals {

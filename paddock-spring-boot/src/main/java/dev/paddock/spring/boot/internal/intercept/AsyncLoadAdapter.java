@@ -165,11 +165,13 @@ final class AsyncLoadAdapter {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     loadResult.whenComplete(
         (value, failure) -> {
-          int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
+// Spring runs the method's other cache operations when the result completes.
+Runnable completion = () -> load.scope().run(() -> complete(result, value, failure));
+int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
           if (depth < MAX_COMPLETION_DEPTH) {
-            COMPLETION_DEPTH.runWith(depth + 1, () -> complete(result, value, failure));
+            COMPLETION_DEPTH.runWith(depth + 1, completion);
           } else {
-            load.executor().execute(() -> complete(result, value, failure));
+            load.executor().execute(completion);
           }
         });
     return result;

@@ -71,7 +71,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
   private final ObservedLoad observedLoad = new ObservedLoad();
   private @Nullable Operation currentOperation;
   private @Nullable Caller caller;
-  private @Nullable CallerScope scope;
+  private volatile @Nullable CallerScope scope;
   private boolean hasNativeCache;
   private volatile @Nullable CommitRevocations pendingRevocations;
   private volatile @Nullable PlannedRefresh plannedRefresh;
@@ -404,16 +404,16 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             read.operation.isSync(),
             defersPut,
             decoder,
-            error ->
-                interceptor
-                    .getErrorHandler()
-                    .handleCachePutError(error, read.cache, read.key, null),
+error -> scope().run(() -> reportPutError(read, error)),
             refreshHit);
     if (!read.observer.isOnRedisThread()) {
       entry.allowCallerThreadLoad();
     }
     addTarget(read, entry);
   }
+
+  private void reportPutError(CacheRead read, RuntimeException error) {
+interceptor.getErrorHandler().handleCachePutError(error, read.cache, read.key, null); }
 
   private void addTarget(CacheRead read, ClaimableEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
@@ -449,16 +449,17 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
     if (kind == ReturnKind.BLOCKING) {
       return isTooDeepToProtect() ? callUnprotected() : loadBlocking();
     }
+CallerScope captured = scope();
     AsyncLoadAdapter adapter =
         new AsyncLoadAdapter(
             this::runMethod,
             method,
             hasNativeCache,
-            subscriber ->
-                newMethodLoad(
-                    asking.forSubscriber(subscriber),
-                    subscriber.getOrDefault(ActiveLoad.class, enclosingLoad),
-                    scope().withSubscriber(subscriber)));
+            subscriber -> {
+CallerScope subscribed = captured.withSubscriber(subscriber);
+// The targets use this field to decode another caller's value and to report errors.
+scope = subscribed;
+return newMethodLoad(asking.forSubscriber(subscriber), subscriber.getOrDefault(ActiveLoad.class, enclosingLoad), subscribed); });
     return kind == ReturnKind.FUTURE
         ? adapter.loadAsFuture()
         : kind == ReturnKind.SUSPENDING

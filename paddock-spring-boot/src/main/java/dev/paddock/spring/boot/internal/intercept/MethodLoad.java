@@ -74,6 +74,8 @@ final class MethodLoad {
     return cancelled.thenCompose(left -> whenUnneeded());
   }
 
+  CallerScope scope() { return scope; }
+
   Executor executor() {
     return targets.isEmpty()
         ? Runnable::run
@@ -203,16 +205,10 @@ final class MethodLoad {
     return completedFuture(shared.key)
         .thenCompose(key -> requireNonNull(shared.cache.retrieve(key)))
         .<@Nullable Object>handleAsync(
-            (found, failure) ->
-                scope.<@Nullable Object>call(
-                    () -> {
-                      correctLocalCaches(
-                          value,
-                          found == null || found instanceof Cache.ValueWrapper
-                              ? (Cache.ValueWrapper) found
-                              : new SimpleValueWrapper(found));
-                      return value;
-                    }),
+            (found, failure) -> {
+ Cache.ValueWrapper current = found == null || found instanceof Cache.ValueWrapper ? (Cache.ValueWrapper) found : new SimpleValueWrapper(found);
+ scope.run(() -> correctLocalCaches(value, current));
+ return value; },
             Coordinator.of(shared.entry.engine()).executor());
   }
 
@@ -259,14 +255,7 @@ final class MethodLoad {
   private CompletableFuture<@Nullable Object> evictIfFillRefused(@Nullable Object value) {
     return wasAnyFillRefused()
         .thenApply(
-            refused ->
-                scope.<@Nullable Object>call(
-                    () -> {
-                      if (refused) {
-                        forEachUnprotectedCache(value, interceptor::evict);
-                      }
-                      return value;
-                    }));
+          refused -> { if (refused) { scope.run(() -> forEachUnprotectedCache(value, interceptor::evict)); } return value; });
   }
 
   /**

@@ -7,6 +7,8 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
+import java.util.concurrent.Executor;
 import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
@@ -114,15 +116,16 @@ public final class SharedLoad {
       MethodInvoker<CompletableFuture<@Nullable Object>> method,
       CallerScope scope,
       CompletableFuture<?> cancelled) {
+ Executor executor = Coordinator.of(entry.engine()).executor();
     ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
-      return ThreadUtils.callOrFailedFuture(() -> method.apply(enclosingLoad))
+      return ThreadUtils.callOrFailedFuture(() -> scope.<@Nullable Object>resumeAsync(() -> method.apply(enclosingLoad), executor))
           .thenApply(value -> deferToOuterLoad(outer, value));
     }
     return ThreadUtils.callOrFailedFuture(
         () ->
             entry.getOrLoadAsync(
-                load -> scope.resume(() -> runAndStoreAsync(load, method, scope)),
+                load -> scope.<@Nullable Object>resumeAsync(() -> runAndStoreAsync(load, method, scope), executor),
                 this::newClaimant,
                 enclosingLoad,
                 cancelled));
