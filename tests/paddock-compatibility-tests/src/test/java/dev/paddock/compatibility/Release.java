@@ -38,7 +38,10 @@ enum Release {
   SEVENTH("da5fd19b536c6018cd519955106204b55fea3cdb"),
 
   /** Added no stored format. */
-  EIGHTH("3304f5a5453273c6669f0aedc7c4ac3ce3c048a8");
+  EIGHTH("3304f5a5453273c6669f0aedc7c4ac3ce3c048a8"),
+
+  /** Added no stored format. */
+  NINTH("67b43567fa7b3204fa3c504619dd1fe79a528e75");
 
   final String commit;
 

@@ -47,7 +47,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "SEVENTH, true",
   "SEVENTH, false",
   "EIGHTH, true",
-  "EIGHTH, false"
+  "EIGHTH, false",
+  "NINTH, true",
+  "NINTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
