@@ -9,6 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.exceptions.JedisConnectionException;
+import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.Pool;
 
 /** The application's pool. A connection has Paddock's timeout only while Paddock borrows it. */
@@ -43,9 +45,14 @@ final class ApplicationPool extends NodePool {
     return pool;
   }
 
+  /** Opens a connection with the pool's settings that never enters the pool. */
   @Override
   Connection openForPubSub() {
-    return pool.getResource();
+    try {
+      return pool.getFactory().makeObject().getObject();
+    } catch (Exception e) {
+      throw e instanceof JedisException failure ? failure : new JedisConnectionException(e);
+    }
   }
 
   @Override

@@ -83,7 +83,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         readAndDispatch();
       }
     } finally {
-      // Abort the connection, because it may still be subscribed and a pool must not reuse it.
+      // Abort the connection, because an orderly close could block on its output.
       closed.set(true);
       NonReconnectingConnection.abort(connection);
     }
@@ -171,6 +171,9 @@ final class JedisPubSubConnection implements PubSubConnection {
     } catch (JedisException e) {
       listener.onConnectionFailed(e);
     } finally {
+      if (closed.get()) {
+        NonReconnectingConnection.abort(connection); // Jedis may have reconnected for this write.
+      }
       writeLock.unlock();
     }
   }

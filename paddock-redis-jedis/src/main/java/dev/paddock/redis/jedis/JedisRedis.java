@@ -113,8 +113,8 @@ public final class JedisRedis {
   }
 
   /**
-   * Borrows connections from the application's client, which Paddock never closes. One of them is
-   * kept for pub/sub while there are subscriptions.
+   * Borrows connections from the application's client, which Paddock never closes. For pub/sub,
+   * Paddock opens one more connection with the same settings.
    *
    * @param client the client; a borrowed connection uses Paddock's command timeout
    */

@@ -20,6 +20,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -154,11 +155,7 @@ final class Pipeline {
     }
     // Sockets have no write timeout, so a timer aborts a large write that blocks for too long.
     Environment.Timer watchdog =
-        bytes <= SOCKET_BUFFER_BYTES
-            ? () -> {}
-            : environment.schedule(
-                () -> NonReconnectingConnection.abort(connection),
-                ConnectionPolicy.silenceLimitNanos(commandTimeoutNanos));
+        bytes <= SOCKET_BUFFER_BYTES ? () -> {} : startWatchdog(connection);
     try {
       for (Request<?> request : batch) {
         if (request.needsAsking) {
@@ -170,6 +167,28 @@ final class Pipeline {
     } finally {
       watchdog.cancel();
     }
+  }
+
+  /**
+   * Returns a timer whose {@code cancel} throws if it has fired. If it fired between two commands,
+   * an application's connection has reconnected without AUTH and SELECT, and must be destroyed.
+   */
+  private Environment.Timer startWatchdog(Connection connection) {
+    AtomicBoolean writing = new AtomicBoolean(true);
+    Environment.Timer timer =
+        environment.schedule(
+            () -> {
+              if (writing.getAndSet(false)) {
+                NonReconnectingConnection.abort(connection);
+              }
+            },
+            ConnectionPolicy.silenceLimitNanos(commandTimeoutNanos));
+    return () -> {
+      timer.cancel();
+      if (!writing.getAndSet(false)) {
+        throw new JedisConnectionException("a write was blocked for too long");
+      }
+    };
   }
 
   private void retryOrFail(List<Request<?>> requests, StoreException failure, Throwable cause) {

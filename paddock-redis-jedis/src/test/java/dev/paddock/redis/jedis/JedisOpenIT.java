@@ -7,18 +7,28 @@ package dev.paddock.redis.jedis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.spi.Environment;
 import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.URI;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -125,6 +135,67 @@ final class JedisOpenIT {
           .isInstanceOf(PaddockInterruptedException.class);
     } finally {
       assertThat(Thread.interrupted()).isTrue();
+    }
+  }
+
+  @Test
+  void applicationSuppliedJedisClient_lendsNoConnectionToASubscription() {
+    try (RedisClient client = RedisClient.create("127.0.0.1", server.port());
+        LeaseLock holder =
+            LeaseLock.newBuilder().store(JedisRedis.connect(server.uri()).leases()).build();
+        LeaseLock waiter =
+            LeaseLock.newBuilder().store(JedisRedis.using(client).leases()).build()) {
+      Duration minute = Duration.ofMinutes(1);
+      LeaseOptions options = LeaseOptions.defaults().leaseTime(minute).waitTime(minute);
+      var held = holder.tryAcquire("order", options).orElseThrow();
+      var waiting =
+          CompletableFuture.runAsync(
+              () -> waiter.tryAcquire("order", options).orElseThrow().close());
+
+      await()
+          .atMost(minute)
+          .until(() -> !server.console().text("CLIENT", "LIST", "TYPE", "pubsub").isBlank());
+      await().until(() -> client.getPool().getNumActive() == 0);
+      held.close();
+      waiting.join();
+    }
+  }
+
+  @Test
+  void applicationSuppliedJedisClient_getsNoConnectionBackThatTheWatchdogAborted() {
+    Duration timeout = Duration.ofMinutes(1);
+    RealTimeEnvironment real = RealTimeEnvironment.create();
+    AtomicBoolean fired = new AtomicBoolean();
+    InvocationHandler firesWatchdogEarly =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("schedule")
+              && arguments[1].equals(ConnectionPolicy.silenceLimitNanos(timeout.toNanos()))
+              && !fired.getAndSet(true)) {
+            ((Runnable) arguments[0]).run();
+          }
+          return method.invoke(real, arguments);
+        };
+    var environment =
+        (Environment)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Environment.class},
+                firesWatchdogEarly);
+    try (RedisClient client =
+            RedisClient.create(URI.create("redis://127.0.0.1:" + server.port() + "/3"));
+        Paddock paddock =
+            Paddock.newBuilder()
+                .store(JedisRedis.using(client))
+                .environment(environment)
+                .commandTimeout(timeout)
+                .build()) {
+      client.set("order", "paid");
+      paddock.<String, String>cache("large", Codecs.string()).build().put("k", "v".repeat(20_000));
+
+      assertThat(fired).isTrue();
+      assertThat(client.get("order")).isEqualTo("paid");
+    } finally {
+      real.close();
     }
   }
 
