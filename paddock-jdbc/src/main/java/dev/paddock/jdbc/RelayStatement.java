@@ -100,6 +100,20 @@ final class RelayStatement implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
+    try {
+      restoreConnection();
+    } catch (SQLException | RuntimeException e) {
+      // Destroy the connection, so that no later user gets it with our settings or transaction.
+      try {
+        connection.abort(Runnable::run);
+      } catch (SQLException | RuntimeException notAborted) {
+        e.addSuppressed(notAborted);
+      }
+      throw e;
+    }
+  }
+
+  private void restoreConnection() throws SQLException {
     if (statement != null) {
       statement.close();
     }
