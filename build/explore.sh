@@ -55,6 +55,7 @@ run_batch() { # NAME SEED
     threads) run_tests "$by_hand" tests/paddock-engine-tests FlightStressTest -Dpaddock.stress.seed="$seed" ;;
     near) run_tests "$by_hand" paddock-spring-boot NearCachesTest,NearCacheFaultsIT -Dpaddock.near.seed="$seed" ;;
     endings) run_tests "$by_hand" paddock-spring-boot EarlyEndingsIT -Dpaddock.endings.seed="$seed" ;;
+    bystander) run_tests "$by_hand" paddock-spring-boot BystanderIT -Dpaddock.bystander.seed="$seed" ;;
     patterns) run_tests "$by_hand" tests/paddock-engine-tests KeyRangeIT -Dpaddock.glob.seed="$seed" ;;
   esac
 }
@@ -79,7 +80,7 @@ esac
 trap 'exit 130' INT TERM
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 mkdir -p target
-batches=(simulation schedules stores threads patterns near endings)
+batches=(simulation schedules stores threads patterns near endings bystander)
 for ((count = 0; count < ${#batches[@]} || SECONDS < 10#$minutes * 60; count++)); do
   run_batch "${batches[count % ${#batches[@]}]}" $((RANDOM << 30 | RANDOM << 15 | RANDOM))
 done

@@ -116,13 +116,10 @@ final class JedisPools {
    * otherwise return it to the pool, and the borrower's own close would then disconnect it there.
    * Its next user would reconnect without AUTH and SELECT.
    */
-  static Iterator<byte[]> openCursor(
-      RedisConnection connection, @Nullable Object client, Supplier<Iterator<byte[]>> scan) {
+  static Iterator<byte[]> openCursor(@Nullable Object client, Supplier<Iterator<byte[]>> scan) {
     if (!(client instanceof Jedis jedis)) {
       return scan.get(); // The other clients borrow a connection for each command.
     }
-    // If SCAN is denied, fail before the cursor does, so that KEYS can still use the connection.
-    connection.execute("SCAN", new byte[] {'0'});
     Object pool = poolOf(jedis);
     return pool == null ? scan.get() : new GuardedCursor(jedis, pool, scan);
   }

@@ -24,6 +24,7 @@ import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
+import redis.clients.jedis.Jedis;
 
 /**
  * Lists the keys that match a pattern, through the application's connection factory.
@@ -42,6 +43,8 @@ public record KeyLister(int batchSize, boolean hasFallback) {
 
   public static final KeyLister SCAN_ONLY = new KeyLister(SCAN.batchSize, false);
 
+  private static final KeyLister KEYS_ONLY = new KeyLister(0, false);
+
   public boolean scans() {
     return batchSize > 0;
   }
@@ -54,7 +57,7 @@ public record KeyLister(int batchSize, boolean hasFallback) {
     if (!hasFallback || FactoryRoute.isOutage(failure) || !RedisError.isCommandRefused(failure)) {
       return null;
     }
-    return scans() ? new KeyLister(0, false) : SCAN_ONLY;
+    return scans() ? KEYS_ONLY : SCAN_ONLY;
   }
 
   /**
@@ -72,12 +75,25 @@ public record KeyLister(int batchSize, boolean hasFallback) {
     if (canScanDirectly(factory, plain, target)) {
       return new PrimaryScan(factory, target, pattern, batchSize);
     }
-    // Leave the cursor open, because closing it would close the connection.
+    return listByCursor(factory, connection, pattern);
+  }
+
+  /** Scans with Spring's cursor, and leaves it open, because it would close the connection too. */
+  private Iterator<byte[]> listByCursor(
+      RedisConnectionFactory factory, RedisConnection connection, byte[] pattern) {
     Supplier<Iterator<byte[]>> scan = () -> connection.keyCommands().scan(scanOptions(pattern));
     Object client = FactoryStores.nativeClientOrNull(connection);
-    return FactoryStores.isJedisClient(client)
-        ? JedisPools.openCursor(connection, client, scan)
-        : scan.get();
+    boolean jedis = FactoryStores.isJedisClient(client);
+    if (!jedis && FactoryStores.isJedis(factory)) {
+      // The wrapper hides its Jedis, so nothing could protect the pool from a failed page.
+      return KEYS_ONLY.list(factory, false, connection, pattern);
+    }
+    if (client != null
+        && (!FactoryStores.mayBeCluster(factory) || (jedis && client instanceof Jedis))) {
+      // If SCAN is denied, fail before the cursor does, so that KEYS can still use the connection.
+      PrimaryScan.send(factory, connection, null, new byte[][] {{'0'}});
+    }
+    return jedis ? JedisPools.openCursor(client, scan) : scan.get();
   }
 
   private static boolean canScanDirectly(

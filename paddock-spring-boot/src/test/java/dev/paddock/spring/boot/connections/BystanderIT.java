@@ -1,0 +1,178 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.connections;
+
+import static dev.paddock.spring.boot.fixture.Instance.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.paddock.spring.boot.fixture.Bystander;
+import dev.paddock.spring.boot.fixture.HeldQuery;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.spring.boot.fixture.Templates;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.testkit.RedisClusterProcess;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs a {@link Bystander} beside waits across instances, clears, interrupts and faults. */
+@Tag("ci")
+@Tag("any-jdk")
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class BystanderIT {
+  private static final long SEED = Long.getLong("paddock.bystander.seed", 1);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+  private static final int ROUNDS_AROUND_FAULT = 15;
+
+  @AutoClose private static final RedisServerProcess single = RedisServerProcess.start();
+
+  /** It never fails over, because that could lose the bystander's writes. */
+  @AutoClose
+  private static final RedisClusterProcess cluster =
+      RedisClusterProcess.start("--cluster-node-timeout", "600000");
+
+  private final Random random = new Random(SEED);
+  private final AtomicInteger rounds = new AtomicInteger();
+  private volatile boolean stopped;
+
+  @ParameterizedTest(name = "{0}, Cluster: {1}")
+  @CsvSource({"JEDIS, false", "JEDIS, true", "LETTUCE, false", "REDISSON, false"})
+  void applicationsCommands_afterABusyServer_getTheirOwnReplies(
+      PooledClient client, boolean sharded) {
+    run(client, sharded, Duration.ofMinutes(1), List.of(ServerFault.BUSY));
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "{0}, Cluster: {1}")
+  @CsvSource({
+    "JEDIS, false",
+    "JEDIS, true",
+    "LETTUCE, false",
+    "LETTUCE, true",
+    "REDISSON, false",
+    "REDISSON, true"
+  })
+  void applicationsCommands_afterEveryFault_getTheirOwnReplies(
+      PooledClient client, boolean sharded) {
+    List<ServerFault> faults = new ArrayList<>(List.of(ServerFault.values()));
+    Collections.shuffle(faults, random);
+    // Dropped connections come last, so that they cannot excuse a failure after another fault.
+    faults.sort(Comparator.comparing(ServerFault::dropsConnections));
+    run(client, sharded, SHORT_TIMEOUT, faults);
+  }
+
+  private void run(
+      PooledClient client, boolean sharded, Duration timeout, List<ServerFault> faults) {
+    List<RedisServerProcess> primaries = sharded ? cluster.masters() : List.of(single);
+    (sharded ? cluster.nodes() : primaries).forEach(ServerFault::addUser);
+    primaries.forEach(server -> ServerFault.send(server, "FLUSHALL"));
+    int port = primaries.get(0).port();
+    try (Instance loading = client.start(port, sharded, timeout);
+        Instance waiting = client.start(port, sharded, timeout);
+        Bystander bystander = new Bystander(waiting)) {
+      var traffic = Library.later(() -> waitClearAndInterrupt(loading, waiting));
+      try {
+        awaitRounds();
+        for (ServerFault fault : faults) {
+          endWaitDuring(fault, primaries, loading, waiting);
+          if (fault != ServerFault.NONE) {
+            bystander.awaitRecovery();
+          }
+          awaitRounds();
+          RuntimeException failure = bystander.failureAfterMoreRounds();
+          if (failure != null && !alsoHappensWithoutPaddock(failure, fault)) {
+            throw new AssertionError("a command failed after " + fault + ", seed " + SEED, failure);
+          }
+        }
+      } finally {
+        stopped = true;
+        traffic.join();
+      }
+      assertThat(waiting.waits()).isGreaterThan(faults.size());
+    }
+  }
+
+  /** A pool notices a dropped connection only when it next lends it, which can be much later. */
+  private static boolean alsoHappensWithoutPaddock(RuntimeException failure, ServerFault fault) {
+    return fault.dropsConnections() && FactoryRoute.isOutage(failure);
+  }
+
+  private void awaitRounds() {
+    for (int i = 0; i < ROUNDS_AROUND_FAULT; i++) {
+      int before = rounds.get();
+      eventually(() -> rounds.get() > before);
+    }
+  }
+
+  private static void endWaitDuring(
+      ServerFault fault, List<RedisServerProcess> primaries, Instance loading, Instance waiting) {
+    String id = UUID.randomUUID().toString();
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var load = Library.later(() -> loading.library.find(id, query));
+    query.awaitRuns(1);
+    int waits = waiting.waits();
+    Thread waiter = startRead(waiting, id);
+    eventually(() -> waiting.waits() > waits);
+    primaries.forEach(fault::start);
+    try {
+      waiter.interrupt();
+      query.release();
+      long end =
+          System.nanoTime() + (fault.causesTimeouts() ? SHORT_TIMEOUT.toNanos() : 0) + 500_000_000;
+      eventually(() -> System.nanoTime() - end > 0);
+    } finally {
+      primaries.forEach(fault::end);
+    }
+    eventually(() -> load.isDone() && !waiter.isAlive());
+  }
+
+  private boolean waitClearAndInterrupt(Instance loading, Instance waiting) {
+    var aside = Templates.aside(waiting, Templates.plain(waiting));
+    while (!stopped) {
+      String id = UUID.randomUUID().toString();
+      List<Thread> readers = List.of(startRead(loading, id), startRead(waiting, id));
+      LockSupport.parkNanos(random.nextInt(20_000_000));
+      switch (random.nextInt(8)) {
+        case 0 -> ignoreFailure(() -> waiting.cache("lists").clear());
+        case 1 -> ignoreFailure(() -> aside.deleteMatching("drafts::*"));
+        case 2 -> readers.get(1).interrupt();
+        default -> {}
+      }
+      eventually(() -> readers.stream().noneMatch(Thread::isAlive));
+      rounds.incrementAndGet();
+    }
+    return true;
+  }
+
+  private static Thread startRead(Instance app, String id) {
+    Library.Query slow =
+        () -> {
+          LockSupport.parkNanos(20_000_000);
+          return "Tides";
+        };
+    Thread reader = new Thread(() -> ignoreFailure(() -> app.library.find(id, slow)));
+    reader.start();
+    return reader;
+  }
+
+  /** Other tests check what Paddock's own calls do during a fault. */
+  private static void ignoreFailure(Runnable call) {
+    var unused = catchThrowable(call::run);
+  }
+}
