@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.Lease;
+import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseInspection.Verdict;
 import dev.paddock.LeaseLock;
@@ -31,6 +32,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -401,15 +403,17 @@ public abstract class LeaseStoreTck {
   /** A {@link LeaseLock} whose timers run in virtual time, independently of the store's clock. */
   private final class VirtualTimeClient {
     final VirtualEnvironment clock = new VirtualEnvironment(random.nextLong());
+    final List<LeaseEvent> events = new CopyOnWriteArrayList<>();
+    final LeaseStore own = open();
     final LeaseLock lock;
 
     VirtualTimeClient() {
-      LeaseStore own = open();
       lock =
           LeaseLock.newBuilder()
               .environment(clock)
               .commandTimeout(Duration.ofMinutes(10))
               .store((environment, options) -> own)
+              .listener(events::add)
               .build();
     }
 
@@ -431,6 +435,18 @@ public abstract class LeaseStoreTck {
       Lease lease = await(acquire(LeaseOptions.defaults().holdAtLeast(hold))).orElseThrow();
       assertThat(await(lease.releaseAsync())).isEqualTo(LeaseOutcome.RELEASED);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 60})
+  final void release_leaseIsGoneFromTheStore_reportsOneLoss(int delaySeconds) {
+    VirtualTimeClient holder = new VirtualTimeClient();
+    Lease lease = holder.await(holder.acquire(LeaseOptions.defaults())).orElseThrow();
+    assertThat(release(holder.own, lease.uniqueId())).isTrue();
+
+    assertThat(holder.await(lease.releaseAfter(Duration.ofSeconds(delaySeconds))))
+        .isEqualTo(LeaseOutcome.LOST);
+    assertThat(holder.events).filteredOn(LeaseEvent.Lost.class::isInstance).hasSize(1);
   }
 
   /**

@@ -19,19 +19,26 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Tracks whether the reactive transaction that a leased call began can still commit. Spring
- * continues a commit after its subscriber has cancelled, so the lock must outlast the subscription.
+ * Keeps a cancelled {@code @Leased} call from releasing its lock while its reactive transaction can
+ * still commit. Spring finishes a commit even if the subscriber cancels, and the next holder must
+ * not start before that commit.
  *
  * <p>The call puts its watch into the Reactor context, where {@link CommitWatchAdvisor} finds it
- * from inside the transaction. The transaction is <i>settled</i> once it has completed, or a
- * cancellation has reached the method's own publisher, which happens only if Spring rolls back.
- * Waiting for that rollback would make an immediate retry find the lock taken.
+ * from inside the transaction. The transaction is <i>settled</i>, and the lock can be released, in
+ * three cases:
  *
- * <p>An error of that publisher settles the transaction too, because Spring 5.3 never reports the
- * end of a rollback that is cancelled. If Spring commits despite the error, the watch starts again.
+ * <ul>
+ *   <li>The transaction has completed.
+ *   <li>The method's publisher was cancelled, which means that Spring rolls back. The lock does not
+ *       wait for the rollback, because an immediate retry would then find it taken.
+ *   <li>The method's publisher failed. The lock does not wait for this rollback either, because
+ *       Spring 5.3 never reports its end after a cancellation. If Spring commits despite the error,
+ *       the watch starts again.
+ * </ul>
  *
- * <p>A statement that another thread is just sending can follow the rollback, and is then committed
- * on its own. Nothing reports the end of that statement, so the lock cannot wait for it.
+ * <p>If another thread is sending a statement during the cancellation, the database may receive it
+ * after the rollback and auto-commit it. Nothing reports the end of that statement, so the lock
+ * cannot wait for it.
  */
 final class CommitWatch {
   private volatile @Nullable Set<TransactionSynchronization> callersTransaction;
