@@ -30,11 +30,10 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 
 /** Calls a {@code @Cacheable} method on a RedisCacheManager, with or without Paddock. */
 final class AnnotatedReader implements StoringReader {
-  private static final String CACHE = "annotated";
+  static final String CACHE = "annotated";
   static final String KEY_PREFIX = CACHE + "::";
 
-  private final AnnotationConfigApplicationContext context =
-      new AnnotationConfigApplicationContext();
+  private final AnnotationConfigApplicationContext context;
   private final Service service;
   private final @Nullable MinimalWriter minimalWriter;
 
@@ -104,6 +103,24 @@ final class AnnotatedReader implements StoringReader {
 
   private AnnotatedReader(
       String uri, Duration ttl, Map<String, String> options, List<Class<?>> beans) {
+    context =
+        start(
+            uri,
+            RedisCacheConfiguration.defaultCacheConfig().entryTtl(ttl),
+            options,
+            Service.class,
+            beans);
+    service = context.getBean(Service.class);
+    minimalWriter = context.getBeanProvider(MinimalWriter.class).getIfAvailable();
+  }
+
+  static AnnotationConfigApplicationContext start(
+      String uri,
+      RedisCacheConfiguration defaults,
+      Map<String, String> options,
+      Class<?> service,
+      List<Class<?>> beans) {
+    var context = new AnnotationConfigApplicationContext();
     RedisURI address = RedisURI.create(uri);
     Map<String, Object> properties = new HashMap<>();
     options.forEach((name, value) -> properties.put("paddock.caches." + CACHE + "." + name, value));
@@ -114,14 +131,11 @@ final class AnnotatedReader implements StoringReader {
     context.registerBean(
         LettuceConnectionFactory.class,
         () -> new LettuceConnectionFactory(address.getHost(), address.getPort()));
-    context.registerBean(
-        RedisCacheConfiguration.class,
-        () -> RedisCacheConfiguration.defaultCacheConfig().entryTtl(ttl));
-    context.register(Application.class, Service.class);
+    context.registerBean(RedisCacheConfiguration.class, () -> defaults);
+    context.register(Application.class, service);
     beans.forEach(context::register);
     context.refresh();
-    service = context.getBean(Service.class);
-    minimalWriter = context.getBeanProvider(MinimalWriter.class).getIfAvailable();
+    return context;
   }
 
   @Override

@@ -41,6 +41,10 @@ enum Contender {
   ADOPTED_NEAR,
   /** Like {@link #ADOPTED_NEAR}, with {@code near-tracking=false}. */
   ADOPTED_NEAR_UNTRACKED,
+  /** Like {@link #ADOPTED_NEAR}, with a 5 kB JSON object as the value. */
+  ADOPTED_NEAR_JSON,
+  /** Like {@link #PLAIN_SPRING}, with a 5 kB JSON object as the value. */
+  PLAIN_SPRING_JSON,
   /** Like {@link #ADOPTED}, with {@code protection=observe}. */
   OBSERVED,
   /** Like {@link #ADOPTED}, with {@code protection=off}. */

@@ -28,6 +28,8 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.NEAR_HIT, "Spring with a near cache: hits, 16 threads"),
           new HeadlineResult(
               Rows.UNTRACKED_NEAR_HIT, "Spring with a near cache: hits without tracking"),
+          new HeadlineResult(
+              Rows.NEAR_JSON_HIT, "Spring with a near cache: hits of a 5 kB JSON object"),
           new HeadlineResult(Rows.NEAR_MIX, "Spring with a near cache: the mix limited by CPU"),
           new HeadlineResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
           new HeadlineResult(Rows.MISS_VS_MINIMAL, "Spring: misses, against the minimal writer"),

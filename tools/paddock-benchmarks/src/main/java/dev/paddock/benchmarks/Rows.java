@@ -143,6 +143,8 @@ final class Rows {
       registerRow(Benchmark.SPRING_NEAR, "hit, 16 threads", "/s", ratioAtLeast(6));
   static final Row UNTRACKED_NEAR_HIT =
       registerRow(Benchmark.SPRING_NEAR, "hit, without tracking", "/s", ratioAtLeast(6));
+  static final Row NEAR_JSON_HIT =
+      registerRow(Benchmark.SPRING_NEAR, "hit, 5 kB of JSON", "/s", null);
   static final Row NEAR_MIX =
       registerRow(Benchmark.SPRING_NEAR, "CPU-bound, kept warm", "/s", ratioAtLeast(1.1));
   static final Row OBSERVED_HIT =

@@ -45,21 +45,26 @@ final class SpringMix {
       throws IOException, InterruptedException {
     try (WorkerProcess worker = testbed.startWorker()) {
       SpringMix run = new SpringMix(testbed, worker);
-      Pairs hits = run.compareHits(Contender.ADOPTED_NEAR);
+      Pairs hits = run.compareHits(Contender.ADOPTED_NEAR, Contender.PLAIN_SPRING);
       run.resetCache();
       run.compareKeptWarm(3 * testbed.scale().fillPairs());
       Pairs mix = run.compareKeptWarm(testbed.scale().samples() * testbed.scale().fillPairs());
-      Pairs untrackedHits = run.compareHits(Contender.ADOPTED_NEAR_UNTRACKED);
+      Pairs untrackedHits =
+          run.compareHits(Contender.ADOPTED_NEAR_UNTRACKED, Contender.PLAIN_SPRING);
+      Pairs jsonHits = run.compareHits(Contender.ADOPTED_NEAR_JSON, Contender.PLAIN_SPRING_JSON);
       return List.of(
-          Rows.NEAR_HIT.of(hits), Rows.UNTRACKED_NEAR_HIT.of(untrackedHits), Rows.NEAR_MIX.of(mix));
+          Rows.NEAR_HIT.of(hits),
+          Rows.UNTRACKED_NEAR_HIT.of(untrackedHits),
+          Rows.NEAR_JSON_HIT.of(jsonHits),
+          Rows.NEAR_MIX.of(mix));
     } finally {
       testbed.server().console().command("FLUSHALL");
     }
   }
 
-  private Pairs compareHits(Contender contender) throws InterruptedException {
-    SpringAdoption.warmUp(testbed, worker, contender);
-    return Throughput.compare(testbed, worker, contender, Contender.PLAIN_SPRING, 16, false);
+  private Pairs compareHits(Contender contender, Contender baseline) throws InterruptedException {
+    Throughput.warmUp(worker, contender, baseline, 2 * testbed.scale().warmUpMillis());
+    return Throughput.compare(testbed, worker, contender, baseline, 16, false);
   }
 
   /**

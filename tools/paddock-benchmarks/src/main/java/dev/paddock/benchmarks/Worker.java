@@ -110,6 +110,8 @@ final class Worker implements AutoCloseable {
               true,
               Duration.ofMillis(LuaScript.TTL_MILLIS),
               Map.of("near-max-entries", "10000", "near-tracking", "false"));
+      case ADOPTED_NEAR_JSON -> new OrderReader(uri, true);
+      case PLAIN_SPRING_JSON -> new OrderReader(uri, false);
       case OBSERVED -> AnnotatedReader.withOption(uri, "protection", "observe");
       case UNPROTECTED -> AnnotatedReader.withOption(uri, "protection", "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);

@@ -207,7 +207,12 @@ final class BenchmarkIT {
   void springNearCacheBenchmark_reportsRatiosForHitsAndACpuBoundWorkload() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_NEAR));
 
-    for (String row : List.of("hit, 16 threads", "hit, without tracking", "CPU-bound, kept warm")) {
+    for (String row :
+        List.of(
+            "hit, 16 threads",
+            "hit, without tracking",
+            "hit, 5 kB of JSON",
+            "CPU-bound, kept warm")) {
       assertThat(line(report, "spring-near", row).get("ratio").asDouble()).isPositive().isFinite();
     }
   }
