@@ -57,9 +57,9 @@ enum Invariant {
   I41("no caller that has missed gets the value that a transaction loaded for a key in doubt"),
   I42("shared loads of a key in doubt are confirmed"),
   I43("a key in doubt gets cached although read-write transactions keep coming"),
-  I44("while the source is down, a load limit holds calls for only a few of its timeouts"),
+  I44("while the source is down, calls wait for a permit for only a few of its timeouts"),
   I45("unless loads keep timing out, a call gets no permit only at max-wait or from a full queue"),
-  I46("under a load limit, healthy keys load beside keys that always time out"),
+  I46("under a load limit, healthy keys get a chance to load beside keys that always time out"),
   I47("a call that gets no permit takes only the timeout of a load with equal arguments");
 
   private final String text;

@@ -13,42 +13,42 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the load limit in the {@code permits} world.
  *
- * <p>As a duration, a <i>timeout</i> is the source's query timeout, but at least 1 s. A
- * <i>round</i> is the time in which each process gets a permit: one timeout, or proportionally more
- * with more processes than permits. The processes must have <i>noticed</i> an incident after three
- * rounds and two timeouts.
+ * <p>As a duration, a <i>timeout</i> is the source's query timeout, but at least 1 s.
  *
  * <ul>
  *   <li>I19: No more loads run than the limit allows, until the first Redis fault and again after
  *       recovery.
- *   <li>I44: Once an outage is noticed, no call in progress is older than five timeouts, whether it
- *       is queued itself or waits for another process's queued load. No more calls are in progress
- *       than arrived in the last three timeouts. The start of an outage is not checked, and with
- *       ten processes and one or two permits, the run ends before it must be noticed.
+ *   <li>I44: While a process's own loads keep timing out, its calls wait for a queued load for only
+ *       one timeout. A call can do so twice: for another caller's load, and then for its own.
  *   <li>I45: A call fails for lack of a permit only at {@code max-wait}, if the queue is full, or
  *       if its process has had repeated timeouts, in at least one of 20 loads. This last reason
  *       expires three timeouts after the latest timed-out load, or after ten if the process has not
  *       loaded a value since.
- *   <li>I46: Once slow keys are noticed, four in five calls for healthy keys succeed if there are
- *       two permits per process, and half of them if there is one. This is checked only with a
- *       queue and at least four permits. With more processes than permits, healthy keys do fail.
+ *   <li>I46: Unless the queue is full, a call waits for at least one timeout if its key has not
+ *       timed out in its process.
  * </ul>
  *
- * <p>If several caches share the limit, I44 allows nine and five timeouts instead of five and
- * three. I45 counts each cache separately, and accepts the timeouts of other caches as a reason
- * once a call has waited for three timeouts.
+ * <p>If several caches share the limit, I44 and I45 count each cache's timeouts separately. Those
+ * of the other caches end a wait after three timeouts instead of one.
+ *
+ * <p>I44 and I46 apply to an {@link Incident}. No rule says how soon a process gets to load, or how
+ * many calls succeed; {@link TypicalBounds} covers those.
  */
 final class LimitRules {
-  private static final int LONGEST_CALL_TIMEOUTS = 5;
-  private static final int IN_PROGRESS_TIMEOUTS = 3;
+  /** How many timeouts a call waits if only the other caches on its limit keep timing out. */
+  private static final int SHARED_WAIT_TIMEOUTS = 3;
 
-  /** The additional wait that is allowed if several caches share the limit, in query timeouts. */
-  private static final int SHARED_EXTRA_TIMEOUTS = 2;
+  /** The longest time between two polls of another process's load, including jitter. */
+  private static final long POLL_NANOS = SECOND * 5 / 4 + TOLERANCE_NANOS;
+
+  /** The longest time between two checks of the callers of a process's own queued load. */
+  private static final long QUEUE_CHECK_NANOS = SECOND / 10 + TOLERANCE_NANOS;
 
   /** Timeouts count as rare if fewer than one in this many loads of a process times out. */
   private static final int LOADS_PER_RARE_TIMEOUT = 20;
@@ -67,12 +67,7 @@ final class LimitRules {
   private final TrafficLimit limit;
   private final @Nullable Incident incident;
   private final List<TrafficCall> loads;
-
-  /** The source's query timeout, but at least 1 s, because waiters in other processes poll. */
   private final long timeoutNanos;
-
-  /** The time allowed for every process to get permits and see its own loads time out. */
-  private final long detectionNanos;
 
   LimitRules(TrafficWorld world, TrafficLimit limit) {
     this.world = world;
@@ -80,9 +75,12 @@ final class LimitRules {
     this.limit = limit;
     this.incident = world.shape.incident;
     this.loads = history.calls.stream().filter(TrafficCall::ranLoad).toList();
-    this.timeoutNanos = Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
-    long round = Math.max(timeoutNanos, timeoutNanos * world.shape.processes / limit.permits());
-    this.detectionNanos = 2 * timeoutNanos + 3 * round;
+    this.timeoutNanos = timeoutNanos(world);
+  }
+
+  /** Returns the source's query timeout. Paddock rounds a shorter one up to a second. */
+  static long timeoutNanos(TrafficWorld world) {
+    return Math.max(SECOND, world.shape.timeoutMillis * 1_000_000L);
   }
 
   void check() {
@@ -90,11 +88,15 @@ final class LimitRules {
         .filter(load -> history.isFaultFree(load.loadStart))
         .forEach(this::checkConcurrentLoads);
     history.calls.stream().filter(TrafficCall::isRejected).forEach(this::checkRejected);
-    if (incident != null && incident.stallMillis() > 0) {
-      checkOutage(world.source.stalledFrom + detectionNanos, world.source.stalledUntil);
-    }
-    if (incident != null && incident.hasSlowKeys() && !world.plannedCalls().isEmpty()) {
-      checkHealthyKeys(world.plannedCalls().get(0).start + detectionNanos);
+    if (incident != null) {
+      for (TrafficCall call : world.plannedCalls()) {
+        checkLeavesQueue(call, load -> sharesCache(load, call), timeoutNanos);
+        checkLeavesQueue(call, call::sharesProcess, SHARED_WAIT_TIMEOUTS * timeoutNanos);
+        if (call.isRejected()) {
+          checkHealthyKeyWaited(call);
+        }
+      }
+      new TypicalBounds(world, limit, incident).check();
     }
   }
 
@@ -109,24 +111,67 @@ final class LimitRules {
     }
   }
 
-  /** Checks that calls do not pile up (I44). Without Paddock, each would end after one timeout. */
-  private void checkOutage(long noticed, long end) {
-    long extra = limit.caches() > 1 ? SHARED_EXTRA_TIMEOUTS * timeoutNanos : 0;
-    // Add the extra wait twice, since a call may queue for another caller's load and then its own.
-    long longest = LONGEST_CALL_TIMEOUTS * timeoutNanos + 2 * extra;
-    for (TrafficCall call : history.calls) {
-      long now = call.start;
-      if (Math.min(call.answeredAt, end) > Math.max(noticed, now + longest)) {
-        world.reportViolation(Invariant.I44, call + " took " + millis(call.answeredAt - now));
-      } else if (noticed <= now && now < end) {
-        long inProgress = history.inProgressAt(now);
-        long since = now - IN_PROGRESS_TIMEOUTS * timeoutNanos - extra;
-        if (inProgress > count(other -> since < other.start && other.start <= now)) {
-          world.reportViolation(
-              Invariant.I44, inProgress + " calls were in progress at " + millis(now));
-        }
+  /**
+   * Checks that a call leaves the queue while the selected loads keep timing out (I44). The check
+   * starts at the call's miss, and again whenever a load ends, because that can make the rule
+   * apply.
+   */
+  private void checkLeavesQueue(TrafficCall call, Predicate<TrafficCall> selected, long waitNanos) {
+    long[] starts =
+        LongStream.concat(
+                LongStream.of(call.missedAt), loads.stream().mapToLong(load -> load.loadEnd))
+            .filter(call::waitsAt)
+            .toArray();
+    for (long from : starts) {
+      long firstWaitEnd = Math.max(from, call.missedAt + waitNanos) + POLL_NANOS;
+      long deadline = firstWaitEnd + waitNanos + QUEUE_CHECK_NANOS;
+      if (call.waitEnd() > deadline
+          && staysQueued(call, from, deadline)
+          && knowsOfOutage(selected, from, deadline)) {
+        world.reportViolation(
+            Invariant.I44,
+            call + " was queued from " + millis(from) + " until after " + millis(deadline));
       }
     }
+  }
+
+  /**
+   * Returns whether a waiting call had only a queued load to wait for. A lease that has just been
+   * granted does not count, because it looks like a running load until its holder marks it as
+   * queued.
+   */
+  private boolean staysQueued(TrafficCall call, long from, long to) {
+    String key = call.arrival.key();
+    return history.forKey(key).otherLoads(call, from, to).findAny().isEmpty()
+        && !history.wasLeaseGranted(key, from + TOLERANCE_NANOS, to);
+  }
+
+  /**
+   * Returns whether the selected loads show an outage throughout the interval. That takes a series
+   * of timed-out loads, with no other outcome or long pause, that added up to two timeouts before
+   * the interval began.
+   */
+  private boolean knowsOfOutage(Predicate<TrafficCall> selected, long from, long to) {
+    List<TrafficCall> ended = loadsEndedBy(to, selected);
+    long timedOutNanos = 0;
+    long next = to;
+    for (int i = ended.size() - 1; i >= 0; i--) {
+      TrafficCall load = ended.get(i);
+      if (load.loadStatus != LoadStatus.TIMED_OUT
+          || next - load.loadEnd > IDLE_TIMEOUTS * timeoutNanos - TOLERANCE_NANOS) {
+        break;
+      }
+      timedOutNanos += load.loadEnd <= from ? load.loadNanos() : 0;
+      next = load.loadEnd;
+    }
+    return timedOutNanos >= 2 * timeoutNanos;
+  }
+
+  private List<TrafficCall> loadsEndedBy(long time, Predicate<TrafficCall> selected) {
+    return loads.stream()
+        .filter(load -> selected.test(load) && load.loadEnd <= time)
+        .sorted(Comparator.comparingLong(load -> load.loadEnd))
+        .toList();
   }
 
   private void checkRejected(TrafficCall call) {
@@ -163,9 +208,7 @@ final class LimitRules {
                     && !other.equals(call)
                     && other.missedAt <= now
                     && Math.max(other.missedAt, other.waitEnd())
-                            + (other.awaitedResult()
-                                ? TOLERANCE_NANOS
-                                : SECOND / 10 + TOLERANCE_NANOS)
+                            + (other.awaitedResult() ? TOLERANCE_NANOS : QUEUE_CHECK_NANOS)
                         >= now);
   }
 
@@ -175,18 +218,13 @@ final class LimitRules {
   }
 
   private boolean waitedThroughOtherCachesTimeouts(TrafficCall call) {
-    return call.answeredAt - call.missedAt
-            >= (1 + SHARED_EXTRA_TIMEOUTS) * timeoutNanos - TOLERANCE_NANOS
+    return call.answeredAt - call.missedAt >= SHARED_WAIT_TIMEOUTS * timeoutNanos - TOLERANCE_NANOS
         && keepsTimingOut(call, call::sharesProcess);
   }
 
   /** Returns whether, at the call's end, the selected loads had timed out often and recently. */
   private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
-    List<TrafficCall> own =
-        loads.stream()
-            .filter(load -> selected.test(load) && load.loadEnd <= call.answeredAt)
-            .sorted(Comparator.comparingLong(load -> load.loadEnd))
-            .toList();
+    List<TrafficCall> own = loadsEndedBy(call.answeredAt, selected);
     int[] timeouts =
         IntStream.range(0, own.size())
             .filter(i -> own.get(i).loadStatus == LoadStatus.TIMED_OUT)
@@ -212,27 +250,18 @@ final class LimitRules {
                 back -> timeouts[last] - timeouts[last - back] > back * LOADS_PER_RARE_TIMEOUT);
   }
 
-  /**
-   * Checks that most calls for healthy keys succeed while other keys are slow (I46). Skips limits
-   * with no queue, or with fewer permits than processes. Also skips very small limits, under which
-   * the run ends before each slow key has timed out once.
-   */
-  private void checkHealthyKeys(long noticed) {
-    if (limit.maxQueued() == 0
-        || limit.permits() < Math.max(TrafficLimit.ADVISED.permits(), world.shape.processes)) {
-      return;
-    }
-    List<TrafficCall> healthy =
-        world.plannedCalls().stream()
-            .filter(call -> call.start >= noticed && !Incident.hangs(call.arrival))
-            .toList();
-    long failed = healthy.stream().filter(TrafficCall::isRejected).count();
-    // Let half of the calls fail, instead of a fifth, if there are fewer than two permits per
-    // process. A process then often has to wait for one of its own slow loads.
-    int oneIn = limit.permits() >= 2 * world.shape.processes ? 5 : 2;
-    if (oneIn * failed > healthy.size()) {
+  /** Checks that a rejected call has waited for a timeout, unless its own key is slow (I46). */
+  private void checkHealthyKeyWaited(TrafficCall call) {
+    long waited = call.answeredAt - call.missedAt;
+    boolean keyHasTimedOut =
+        history.forKey(call.arrival.key()).loads().stream()
+            .filter(load -> load.sharesProcess(call) && load.loadEnd <= call.answeredAt)
+            .anyMatch(load -> load.loadStatus == LoadStatus.TIMED_OUT);
+    if (waited < timeoutNanos - TOLERANCE_NANOS
+        && !keyHasTimedOut
+        && !mayHaveFoundQueueFull(call)) {
       world.reportViolation(
-          Invariant.I46, failed + " of " + healthy.size() + " healthy keys failed");
+          Invariant.I46, call + " for a healthy key failed after " + millis(waited));
     }
   }
 
@@ -240,7 +269,7 @@ final class LimitRules {
     return history.calls.stream().filter(test).count();
   }
 
-  private static String millis(long nanos) {
+  static String millis(long nanos) {
     return nanos / 1_000_000L + " ms";
   }
 }

@@ -103,6 +103,7 @@ final class TrafficHistory {
   boolean redisAlwaysAnswered = true;
 
   private long firstFaultAt = NEVER;
+  private final Map<String, List<Long>> leaseGrants = new HashMap<>();
   private final Map<String, List<Write>> writes = new HashMap<>();
   private final Map<String, List<Delete>> deletes = new HashMap<>();
   private final Map<String, List<Long>> revocations = new HashMap<>();
@@ -147,6 +148,14 @@ final class TrafficHistory {
 
   List<String> keys() {
     return calls.stream().map(call -> call.arrival.key()).distinct().sorted().toList();
+  }
+
+  void recordLeaseGrant(String key, long now) {
+    leaseGrants.computeIfAbsent(key, any -> new ArrayList<>()).add(now);
+  }
+
+  boolean wasLeaseGranted(String key, long from, long to) {
+    return leaseGrants.getOrDefault(key, List.of()).stream().anyMatch(at -> from < at && at <= to);
   }
 
   KeyHistory forKey(String key) {

@@ -132,6 +132,10 @@ final class TrafficReport {
   final UpdateCounts updatesOfControl = new UpdateCounts();
   private final Map<Regression, Seeds> regressions = new TreeMap<>();
   private long runs;
+  private long incidents;
+
+  /** The incidents that exceeded the {@link TypicalBounds}. */
+  private Seeds atypical = new Seeds(0, Long.MAX_VALUE);
 
   boolean isEmpty() {
     return runs == 0;
@@ -139,6 +143,12 @@ final class TrafficReport {
 
   void add(TrafficWorld run, TrafficWorld without) {
     runs++;
+    if (run.shape.incident != null) {
+      incidents++;
+    }
+    if (run.exceededTypicalBounds) {
+      atypical = atypical.plus(new Seeds(1, run.seed));
+    }
     paddock.add(run.plannedCalls());
     control.add(without.plannedCalls());
     if (run.shape.ordinaryTraffic) {
@@ -228,6 +238,14 @@ final class TrafficReport {
                     seeds.count,
                     seeds.first,
                     kind.cause.text)));
+    if (incidents > 0) {
+      lines.add(
+          "Incidents beyond a load limit's typical bounds: %s of %s%s"
+              .formatted(
+                  atypical.count,
+                  incidents,
+                  atypical.count == 0 ? "" : ", first with seed " + atypical.first));
+    }
     if (!oldKeys.isEmpty()) {
       lines.addAll(oldKeys.comparisonLines(oldKeysOfControl));
     }
@@ -256,8 +274,12 @@ final class TrafficReport {
         oldKeys.isEmpty() ? "" : ",\"oldKeys\":" + oldKeys.comparisonJson(oldKeysOfControl);
     String updated =
         updates.isEmpty() ? "" : ",\"updates\":" + updates.comparisonJson(updatesOfControl);
-    return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s}"
-        .formatted(runs, paddock.format(side), control.format(side), kinds, old, updated);
+    String limits =
+        incidents == 0
+            ? ""
+            : ",\"incidents\":{\"runs\":%s,\"atypical\":%s}".formatted(incidents, atypical.count);
+    return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s%s}"
+        .formatted(runs, paddock.format(side), control.format(side), kinds, old, updated, limits);
   }
 
   private static String label(Enum<?> name) {

@@ -62,6 +62,8 @@ final class TrafficWorld extends FleetWorld {
   /** Whether every warm-up call ran its method. A load limit without a queue may reject some. */
   boolean isWarm;
 
+  boolean exceededTypicalBounds;
+
   private final WorldType kind;
   private final Map<String, TrafficApp> apps = new HashMap<>();
   private final Map<String, HedgeRules> hedgeRules = new HashMap<>();
@@ -404,6 +406,9 @@ final class TrafficWorld extends FleetWorld {
       }
       if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
         app.lastLeaseRequests.put(key, scheduler.now());
+        if (RedisText.words(reply).contains("GRANTED")) {
+          history.recordLeaseGrant(key, scheduler.now());
+        }
       }
     }
   }

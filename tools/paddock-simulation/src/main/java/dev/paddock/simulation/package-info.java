@@ -26,9 +26,9 @@
  *       ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
  *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code DoubtChecks} and
  *       {@code UpdateCounts}.
- *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}.
- *       {@code PermitShortages} lists the relaxed invariants, and {@code AdvisedLimitTest} has the
- *       workloads for the recommended limit.
+ *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}
+ *       and {@code TypicalBounds}. {@code PermitShortages} lists the relaxed invariants, and {@code
+ *       AdvisedLimitTest} has the workloads for the recommended limit.
  * </ul>
  *
  * <p>I1, I2 and so on are constants of {@code Invariant}. A <i>plain delete</i> is a DEL from a

@@ -62,6 +62,35 @@ final class SimulationTest {
     run(List.of(kind), 1 + QUICK, FIXED / cost(kind), 100_000);
   }
 
+  /** The unchanged code must keep the bounds, or they would catch every mutation. */
+  @Tag("full")
+  @Tag("any-jdk")
+  @Test
+  void loadLimit_fixedSeeds_keepsTheTypicalBounds() {
+    run(List.of(WorldType.PERMITS), 1, TypicalBounds.FIXED_SEEDS, 100_000);
+  }
+
+  /** Slow keys that never repeat cannot be told from healthy ones, so most healthy calls fail. */
+  @Tag("full")
+  @Tag("any-jdk")
+  @Test
+  void loadLimit_beyondTheTypicalBounds_failsAFixedSeedAndIsCountedOnOthers() {
+    var slow = new Incident.Calls(0, 10_000, 200, Incident.NEW_KEYS, Incident.Timeouts.ALL);
+    var healthy = new Incident.Calls(0, 10_000, 30, Incident.NEW_KEYS, Incident.Timeouts.NONE);
+    Incident incident = new Incident(1, 100, 1_000, 64, 0, false, List.of(slow, healthy));
+    TrafficWorld fixed = TrafficWorld.of(1, incident, TrafficLimit.ADVISED);
+    TrafficWorld fresh =
+        TrafficWorld.of(TypicalBounds.FIXED_SEEDS + 1, incident, TrafficLimit.ADVISED);
+
+    assertThat(Simulator.run(fixed).violation()).asString().contains("I46", "typical bounds");
+    assertThat(Simulator.run(fresh).violation()).isNull();
+    TrafficReport report = new TrafficReport();
+    report.add(fresh, fresh.runControl());
+    assertThat(report.json()).contains("\"incidents\":{\"runs\":1,\"atypical\":1}");
+    assertThat(report.lines())
+        .anyMatch(line -> line.endsWith("1 of 1, first with seed " + fresh.seed));
+  }
+
   @Tag("full")
   @Tag("any-jdk")
   @Test
@@ -118,6 +147,8 @@ final class SimulationTest {
     "UPDATES, 8102806, 087b68b4, a commit's revocation removes the mark of an unconfirmed value",
     "PERMITS, 1005461, 51615af3, a caller that left during its read is in a full queue",
     "PERMITS, 1609131356315, d044d3ad, a load stays queued while an invalidated one runs",
+    "PERMITS, 249711844823, 0788d7db, calls queue twice under a limit that twelve caches share",
+    "PERMITS, 337636538333, 0201d710, a process runs no load for the first half of an outage",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
     "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
     "ADOPTED, 883178590927, e859c574, the replay queue overflows",
