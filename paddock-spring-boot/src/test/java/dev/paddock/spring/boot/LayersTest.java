@@ -46,11 +46,12 @@ final class LayersTest {
           Map.entry(
               "config",
               List.of("actuator", "outbox", "intercept", "manager", "lock", "connection")),
-          Map.entry("actuator", List.of("outbox", "intercept", "adoption", "engine")),
+          Map.entry("actuator", List.of("outbox", "intercept", "adoption", "engine", "near")),
           Map.entry("aot", List.of("manager", "load", "connection")),
           Map.entry(
               "outbox",
-              List.of("intercept", "adoption", "writer", "engine", "manager", "connection")),
+              List.of(
+                  "intercept", "adoption", "writer", "engine", "near", "manager", "connection")),
           Map.entry(
               "intercept",
               List.of(
@@ -64,10 +65,12 @@ final class LayersTest {
                   "context",
                   "connection")),
           Map.entry("foreign", List.of("adoption", "writer", "engine", "load", "connection")),
-          Map.entry("template", List.of("adoption", "writer", "engine", "load", "connection")),
+          Map.entry(
+              "template", List.of("adoption", "writer", "engine", "near", "load", "connection")),
           Map.entry("adoption", List.of("writer", "engine", "connection")),
-          Map.entry("writer", List.of("engine", "load", "lock", "connection")),
-          Map.entry("engine", List.of("connection")),
+          Map.entry("writer", List.of("engine", "near", "load", "lock", "connection")),
+          Map.entry("engine", List.of("near", "connection")),
+          Map.entry("near", List.of("connection")),
           Map.entry("manager", List.of("load", "value")),
           Map.entry("load", List.of("context")),
           Map.entry("lock", List.of("context", "connection")),

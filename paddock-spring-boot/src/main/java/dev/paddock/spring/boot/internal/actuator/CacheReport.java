@@ -9,7 +9,7 @@ import dev.paddock.Paddock;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.SpringFeatures;
-import dev.paddock.spring.boot.internal.engine.NearCopies;
+import dev.paddock.spring.boot.internal.near.NearCopies;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

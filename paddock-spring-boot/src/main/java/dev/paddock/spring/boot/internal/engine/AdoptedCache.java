@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.engine;
 import dev.paddock.internal.claim.BypassMode;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.spring.boot.internal.near.NearCopies;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -12,6 +12,7 @@ import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.PaddockProperties.Otherwise;
+import dev.paddock.spring.boot.internal.near.NearCopies;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;

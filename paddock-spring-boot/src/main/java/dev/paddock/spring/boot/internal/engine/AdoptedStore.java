@@ -17,6 +17,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.KeyTracker;
 import dev.paddock.spring.boot.internal.connection.ReplicaReads;
+import dev.paddock.spring.boot.internal.near.NearCaches;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;

@@ -10,8 +10,6 @@
  * reads only after a call has survived a failed read in the current outage. The breaker probes with
  * EXISTS, because repeating a large read could keep a slow connection busy for good.
  *
- * <p>{@code NearCaches} states the rules by which an adopted cache answers hits from memory.
- *
  * <p>{@code ProtectionSwitch} tells each engine whether its cache is protected, observed or off.
  * {@code CacheAliases} lets properties, the switch and the report follow the name in an annotation.
  */

@@ -7,10 +7,10 @@ package dev.paddock.spring.boot.internal.writer;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.LoadDepth;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
-import dev.paddock.spring.boot.internal.engine.NearCopies;
-import dev.paddock.spring.boot.internal.engine.NearEntry;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.lock.LeaseStack;
+import dev.paddock.spring.boot.internal.near.NearCopies;
+import dev.paddock.spring.boot.internal.near.NearEntry;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import org.jspecify.annotations.Nullable;
 

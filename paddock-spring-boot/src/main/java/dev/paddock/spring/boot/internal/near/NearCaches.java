@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.engine;
+package dev.paddock.spring.boot.internal.near;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -35,7 +35,8 @@ public final class NearCaches {
   private static final long SWEEP_INTERVAL_NANOS = SECONDS.toNanos(1);
 
   /** What is left of the 5% of the heap that all copies in this JVM share. */
-  static final AtomicLong FREE_HEAP_BYTES = new AtomicLong(Runtime.getRuntime().maxMemory() / 20);
+  public static final AtomicLong FREE_HEAP_BYTES =
+      new AtomicLong(Runtime.getRuntime().maxMemory() / 20);
 
   private final Environment environment;
   private final AtomicLong freeBytes;
@@ -45,7 +46,7 @@ public final class NearCaches {
   private volatile boolean paused;
   private volatile boolean closed;
 
-  NearCaches(Supplier<KeyTracker> trackers, Environment environment, AtomicLong freeBytes) {
+  public NearCaches(Supplier<KeyTracker> trackers, Environment environment, AtomicLong freeBytes) {
     this.environment = environment;
     this.freeBytes = freeBytes;
     this.echoes = new EchoLoop(trackers, environment, this::dropTracked, this::isStopped);
@@ -53,13 +54,13 @@ public final class NearCaches {
   }
 
   /** Returns the setting that turns tracking off, and its price, for the end of a warning. */
-  static String untrackedAdvice(String property) {
+  public static String untrackedAdvice(String property) {
     return property
         + "=false, which lets reads be stale for near-time-to-live (1s by default). Code that"
         + " reads a value, changes it and saves it can then lose updates";
   }
 
-  NearCopies add(String cache, long maxEntries, Duration timeToLive, boolean tracking) {
+  public NearCopies add(String cache, long maxEntries, Duration timeToLive, boolean tracking) {
     NearMap map = new NearMap(maxEntries, freeBytes, environment, this::sweepIfDue);
     NearCopies copies =
         tracking
@@ -93,7 +94,7 @@ public final class NearCaches {
     }
   }
 
-  void dropCache(String cache) {
+  public void dropCache(String cache) {
     caches.stream()
         .filter(each -> each.isFor(cache))
         .forEach(each -> each.entries.drop(KeyRange.ALL));
@@ -128,12 +129,12 @@ public final class NearCaches {
   }
 
   /** Gives up the connection while the application is stopped, as a JVM checkpoint requires. */
-  void setPaused(boolean pause) {
+  public void setPaused(boolean pause) {
     paused = pause;
     releaseIfStopped();
   }
 
-  void close() {
+  public void close() {
     closed = true;
     releaseIfStopped();
   }

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.engine;
+package dev.paddock.spring.boot.internal.near;
 
 import dev.paddock.internal.claim.KeyRange;
 import java.util.Arrays;
