@@ -80,9 +80,12 @@ public non-sealed interface Grant extends Claim.Answer {
   CompletableFuture<?> giveUp();
 
   /**
-   * Completes once a caller that has left may stop this load: when no other caller in this process
-   * waits for it. Under a load limit, the load is needed until {@code maxLoadTime}, because
-   * stopping it would free its permit while the source may still be working.
+   * Returns a future that completes when this load may be cancelled. Call it after the loading
+   * caller has timed out or cancelled, because other callers in this process may still be waiting
+   * for the value.
+   *
+   * <p>Under a load limit, the future completes only when the load ends or reaches {@code
+   * maxLoadTime}. Cancelling sooner would free the permit while the source may still be working.
    */
   CompletableFuture<?> whenUnneeded();
 

@@ -372,8 +372,9 @@ public final class Flight<K, V> {
   }
 
   /**
-   * Keeps a flight without callers in the table for a while, so that hits start no new refresh. A
-   * flight that is no refresh ends instead.
+   * Delays the next refresh of a key whose callers have all left. The flight stays in the table for
+   * {@code millis}, which keeps hits from starting another refresh. If the flight was loading a
+   * missing key rather than refreshing a value, it ends immediately.
    */
   void backOff(long millis) {
     if (backgroundLoad != null) {

@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,15 @@ final class FlightCallers<K, V> {
 
   boolean isEmpty() {
     return earlyArrivals.isEmpty() && lateArrivals.isEmpty();
+  }
+
+  /** Returns whether at least this many callers are waiting. */
+  boolean hasWaiters(int count) {
+    return Stream.concat(earlyArrivals.stream(), lateArrivals.stream())
+            .filter(call -> !call.chosenToLoad && !call.hasEnded())
+            .limit(count)
+            .count()
+        == count;
   }
 
   List<Call<K, V>> earlyArrivals() {

@@ -108,11 +108,18 @@ public final class FlightTable<K, V> {
     return flightsById.values();
   }
 
-  /** Returns whether the key's joinable flight is waiting for another load to store a value. */
-  boolean isWaitingForStore(StoreKey key) {
-    Flight<K, V> flight = joinableFlights.get(key);
-    FlightState state = flight == null ? FlightState.DONE : flight.state();
-    return state == FlightState.WAITING || state == FlightState.ACQUIRING;
+  /** Returns whether the flight's key has newer flights, and no older one that is still loading. */
+  boolean isOldestOfSeveral(Flight<K, V> flight) {
+    List<Flight<K, V>> all = new ArrayList<>();
+    flightsByKey.computeIfPresent(
+        flight.key(),
+        (key, flights) -> {
+          all.addAll(flights);
+          return flights;
+        });
+    return all.stream().anyMatch(other -> other.id > flight.id)
+        && all.stream()
+            .noneMatch(other -> other.id < flight.id && other.state() == FlightState.LOADING);
   }
 
   /** Returns whether a read would most likely find nothing and join a flight. */

@@ -254,7 +254,9 @@ final class Hedging<K, V> {
     return other == null || takeoverRefused || call.hasEnded()
         ? WaitPolicy.NEVER_NANOS
         : WaitPolicy.hedgeDelayNanos(
-                other.status, call.claimant().holdsDbConnection(), call.claimant().isTimed())
+                other.status,
+                call.claimant().holdsDbConnection(),
+                WaitPolicy.hedgesEarly(call, other.status, other.loadStartNanos, callers))
             - (engine.env().nanoTime() - other.loadStartNanos);
   }
 
@@ -325,17 +327,21 @@ final class Hedging<K, V> {
 
   private long nanosUntilOverdue(Call<K, V> waiter) {
     LoadStatus running = requireNonNull(loadStatus);
-    // A waiter that holds a database connection hedges sooner. If this load owns the lease, such a
-    // waiter may exist in another process. Use the shorter delay for all local waiters too, so that
-    // they are already watching the store when the other process starts its hedge.
+    // Some waiters hedge sooner than others. If this load owns the lease, such a waiter may exist
+    // in another process. Use the shorter delay for local waiters too, so that they are already
+    // watching the store when the other process starts its hedge.
     boolean early =
+        ownedLease != null
+            ? waiter.claimant().isTimed()
+            : WaitPolicy.hedgesEarly(waiter, running, runningSinceNanos, callers);
+    boolean holdsConnection =
         ownedLease != null
             ? policy.waitersMayHoldDbConnections()
             : waiter.claimant().holdsDbConnection();
     long hedgeDelay =
         mayBeNestedCall(waiter)
             ? WaitPolicy.nestedHedgeDelayNanos(running, nestedLoadCount)
-            : WaitPolicy.hedgeDelayNanos(running, early, waiter.claimant().isTimed());
+            : WaitPolicy.hedgeDelayNanos(running, holdsConnection, early);
     return hedgeDelay - (engine.env().nanoTime() - runningSinceNanos);
   }
 
@@ -398,6 +404,11 @@ final class Hedging<K, V> {
     formerWaiters.add(new FormerWaiter<>(call, callers.arrivedEarly(call)));
     callers.remove(call);
     callers.endWait(call, WaitEnd.ANSWERED);
+  }
+
+  /** Returns whether this load started because an earlier hedge was overdue too. */
+  boolean isRepeatedHedge() {
+    return hedgeCount > 1;
   }
 
   boolean hasWaitersBesides(Call<K, V> loadingCall) {

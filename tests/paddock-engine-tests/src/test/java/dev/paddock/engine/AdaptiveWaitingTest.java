@@ -182,6 +182,38 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
+  void earlyHedge_byANewCallerInAnotherProcess_answersTheStuckLoadsOnlyWaiter() {
+    Node a = node();
+    Node b = node();
+    start(a, HUNG, TIMED);
+    Answer waiter = get(a, "k", "waiter", TIMED);
+    fleet.advance(ofMillis(400));
+
+    get(b, "k", "new caller", TIMED);
+    fleet.advance(ofSeconds(1));
+
+    assertThat(loaders).containsExactly("first", "new caller");
+    assertAnswered(List.of(waiter), "v1", ofMillis(650));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void earlyHedge_withoutANewCaller_needsFiveWaiters(boolean getsLease) {
+    Node a = node();
+    fleet.redis.setReadOnly(!getsLease);
+    for (int waiters : List.of(4, 5)) {
+      fleet.source.takes = ofMillis(800);
+      loaders.clear();
+      for (int i = 0; i <= waiters; i++) {
+        get(a, "k" + waiters, "caller", TIMED);
+      }
+      fleet.advance(ofSeconds(2));
+
+      assertThat(loaders).hasSize(waiters == 5 ? 2 : 1);
+    }
+  }
+
+  @Test
   void slowSource_withTimedWaiters_getsOnlyItsFirstHedgeEarly() {
     start(node(), HUNG, TIMED);
     fleet.source.takes = HUNG;

@@ -20,7 +20,6 @@ import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -157,20 +156,22 @@ final class ClaimTest {
   }
 
   @Test
-  void whenUnneeded_afterAHedge_alsoCountsWaitersThatArriveLater() {
+  void whenUnneeded_afterAHedge_keepsOnlyTheOldestLoadForLaterWaiters() {
     AdoptedNode a = new AdoptedNode(fleet, "a", ClaimTest::adaptive);
     Grant slow = a.grant("k");
     Claim hedge = a.claim("k");
     fleet.advance(Duration.ofSeconds(6));
     Claim later = a.claim("k");
-    var unneeded = List.of(slow.whenUnneeded(), a.granted(hedge).whenUnneeded());
+    var unneeded = slow.whenUnneeded();
+    assertThat(a.granted(hedge).whenUnneeded()).isDone();
     fleet.advance(SECOND);
-    assertThat(unneeded).noneMatch(each -> each.isDone());
+    assertThat(unneeded).isNotDone();
 
     later.answer().cancel(false);
+    a.await(a.granted(hedge).giveUp());
     fleet.advance(SECOND);
 
-    assertThat(unneeded).allMatch(each -> each.isDone());
+    assertThat(unneeded).isDone();
   }
 
   @Test
