@@ -73,7 +73,7 @@ public final class EngineContext {
             store,
             deadlines,
             new CircuitBreaker(env, events, store, deadlines),
-            problems,
+            new StoreHealth(store, problems, closed::get),
             events,
             wording,
             Checks.millisRoundedUp(options.commandTimeout()));

@@ -55,7 +55,7 @@ public final class StoreGateway {
       FillStore store,
       DeadlineTimer deadlines,
       CircuitBreaker breaker,
-      ProblemTracker problems,
+      StoreHealth health,
       EventDispatcher<CacheEvent> events,
       OptionWording wording,
       long timeoutMillis) {
@@ -63,7 +63,7 @@ public final class StoreGateway {
     this.store = store;
     this.deadlines = deadlines;
     this.breaker = breaker;
-    this.health = new StoreHealth(store, problems);
+    this.health = health;
     this.events = events;
     this.wording = wording;
     this.timeoutMillis = timeoutMillis;

@@ -12,21 +12,25 @@ import dev.paddock.spi.FillStore;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the outcomes of store commands into problems and recoveries. */
 final class StoreHealth {
   private final FillStore store;
   private final ProblemTracker problems;
+  private final BooleanSupplier closing;
 
-  StoreHealth(FillStore store, ProblemTracker problems) {
+  StoreHealth(FillStore store, ProblemTracker problems, BooleanSupplier closing) {
     this.store = store;
     this.problems = problems;
+    this.closing = closing;
   }
 
   void recordFailure(
       String cache, String operation, StoreKey key, StoreException error, boolean timedOut) {
-    if (error.getCause() instanceof PendingInvalidations.ReplayFailure) {
+    // At shutdown, the application may close its connections first, although Redis is healthy.
+    if (closing.getAsBoolean() || error.getCause() instanceof PendingInvalidations.ReplayFailure) {
       return;
     }
     boolean read = operation.equals("GET") || operation.equals("MGET");

@@ -165,7 +165,7 @@ public final class ConnectErrors {
           + options.connectTimeout().toMillis()
           + " ms: check that the server runs"
           + (usesTls ? ", that its port speaks TLS, as rediss:// says," : "")
-          + " and that no firewall is in between";
+          + " and that no firewall is in between. If this JVM is short of CPU, raise the timeout";
     }
     if (Causes.firstOfType(chain, ConnectException.class) != null) {
       return "the connection was refused: check that the server runs, listens on this address and"

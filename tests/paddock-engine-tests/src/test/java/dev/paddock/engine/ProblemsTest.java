@@ -105,6 +105,18 @@ final class ProblemsTest {
   }
 
   @Test
+  void leaseReleaseThatFailsWhileClosing_isNotBlamedOnRedis() {
+    Node a = fleet.node("a");
+    a.get("k");
+    fleet.advance(Fleet.LOAD.dividedBy(2));
+    fleet.redis.setReadOnly(true);
+
+    a.close();
+
+    assertThat(log).isEmpty();
+  }
+
+  @Test
   void redisOutOfMemory_isLoggedOnce() {
     Node a = fleet.node("a");
     fleet.advance(ofSeconds(1));
