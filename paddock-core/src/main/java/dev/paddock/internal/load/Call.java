@@ -79,6 +79,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether the call's loader has been chosen to run. Written by {@link LoadAttempt}. */
   volatile boolean chosenToLoad;
 
+  /** Whether the call got its value from a flight that it had left because of a hedge. */
+  volatile boolean answeredByFormerFlight;
+
   public Call(
       K key,
       StoreKey storeKey,
@@ -110,6 +113,14 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
       events.onLoadAvoided(storeKey, waited);
     }
     return claims || missed || waited;
+  }
+
+  /** Ends the call's wait in its current flight. Safe on any thread. */
+  void endWait() {
+    Runnable end = onCallerLeft;
+    if (end != null) {
+      end.run();
+    }
   }
 
   public Claimant claimant() {

@@ -93,10 +93,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** Ends the caller's wait without a value or a lease. */
   public void stopWaiting() {
     if (answer().complete(new NotGranted(null)) || answer().isCancelled()) {
-      Runnable endWait = onCallerLeft;
-      if (endWait != null) {
-        endWait.run();
-      }
+      endWait();
     }
   }
 

@@ -148,16 +148,19 @@ final class FlightCallers<K, V> {
 
   void startWaits(@Nullable Call<K, V> leader) {
     for (Call<K, V> call : all()) {
-      if (call != leader) {
+      if (call != leader && !call.hasEnded() && !call.answeredByFormerFlight) {
         startWait(call);
       }
     }
   }
 
-  /** Starts a caller's wait if it has not begun. {@code maxWait} counts from the call's start. */
+  /**
+   * Starts a caller's wait, or continues it after a hedge. {@code maxWait} counts from the call's
+   * start.
+   */
   void startWait(Call<K, V> call) {
     Timers timers = call.timers();
-    if (timers.waitingSinceNanos != NOT_WAITING) {
+    if (timers.maxWait != null) {
       return;
     }
     call.waited = true;
@@ -165,12 +168,14 @@ final class FlightCallers<K, V> {
     call.onWaitStarted();
     call.registerWaitWithOtherLimits(limiter);
     long now = engine.env().nanoTime();
-    timers.waitingSinceNanos = now;
-    waitCounter.onStart();
-    WaitObserver observer =
-        call.loader instanceof WaitObserver own ? own : call.claimant().observer();
-    if (observer != null) {
-      engine.events().invokeListener(observer, () -> timers.onWaitEnd = observer.waitBegins());
+    if (timers.waitingSinceNanos == NOT_WAITING) {
+      timers.waitingSinceNanos = now;
+      waitCounter.onStart();
+      WaitObserver observer =
+          call.loader instanceof WaitObserver own ? own : call.claimant().observer();
+      if (observer != null) {
+        engine.events().invokeListener(observer, () -> timers.onWaitEnd = observer.waitBegins());
+      }
     }
     long left =
         call.isFromBulkLoader()
@@ -225,7 +230,8 @@ final class FlightCallers<K, V> {
     }
   }
 
-  void endWait(Call<K, V> call, WaitEnd end) {
+  /** Cancels a caller's timeouts and its registrations with load limits, but not its wait. */
+  void stopTimers(Call<K, V> call) {
     Timers timers = call.timers();
     call.unregisterWaits();
     cancelLoadTimer(call);
@@ -233,9 +239,15 @@ final class FlightCallers<K, V> {
       timers.maxWait.cancel();
       timers.maxWait = null;
     }
+  }
+
+  void endWait(Call<K, V> call, WaitEnd reason) {
+    stopTimers(call);
+    Timers timers = call.timers();
     if (timers.waitingSinceNanos == NOT_WAITING) {
       return;
     }
+    WaitEnd end = call.answeredByFormerFlight ? WaitEnd.ANSWERED : reason;
     long nanos = engine.env().nanoTime() - timers.waitingSinceNanos;
     timers.waitingSinceNanos = NOT_WAITING;
     waitCounter.onEnd();

@@ -323,11 +323,27 @@ public final class FlightTable<K, V> {
   }
 
   void shareValue(Call<K, V> call, LoadedValue<V> loaded) {
-    shareValue(call, loaded, () -> loadAlone(call, FlightMode.UNCACHED));
+    shareValue(call, loaded, () -> {}, () -> loadAlone(call, FlightMode.UNCACHED));
   }
 
-  void shareValue(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
+  /**
+   * Answers a call that waits in another flight now. It stays there if the value cannot be copied.
+   */
+  void shareWithFormerWaiter(Call<K, V> call, LoadedValue<V> loaded) {
+    Runnable endWait =
+        () -> {
+          call.answeredByFormerFlight = true;
+          call.endWait();
+        };
+    if (!call.hasEnded()) {
+      shareValue(call, loaded, endWait, () -> {});
+    }
+  }
+
+  private void shareValue(
+      Call<K, V> call, LoadedValue<V> loaded, Runnable beforeAnswer, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
+      beforeAnswer.run();
       call.reportAvoidedLoad(cache.events());
       call.answer(LoadedValue.toLookup(loaded.value()));
       return;
@@ -339,6 +355,7 @@ public final class FlightTable<K, V> {
           if (copy == null && cache.coder().requiresCopies) {
             ifNotCopied.run();
           } else {
+            beforeAnswer.run();
             call.reportAvoidedLoad(cache.events());
             call.answerInline(LoadedValue.toLookup(copy != null ? copy : loaded.value()));
           }

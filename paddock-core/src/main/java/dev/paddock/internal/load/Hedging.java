@@ -6,7 +6,6 @@ package dev.paddock.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.internal.SerialExecutor;
 import dev.paddock.internal.load.LoadStatus.Phase;
 import dev.paddock.internal.store.EngineContext;
@@ -403,7 +402,7 @@ final class Hedging<K, V> {
   private void removeWaiter(Call<K, V> call) {
     formerWaiters.add(new FormerWaiter<>(call, callers.arrivedEarly(call)));
     callers.remove(call);
-    callers.endWait(call, WaitEnd.ANSWERED);
+    callers.stopTimers(call); // The wait itself continues in the next flight.
   }
 
   /** Returns whether this load started because an earlier hedge was overdue too. */

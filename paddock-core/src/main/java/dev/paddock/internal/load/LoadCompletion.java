@@ -176,7 +176,7 @@ final class LoadCompletion<K, V> {
     }
     former.stream()
         .filter(load::mayShareWith)
-        .forEach(call -> table.shareValue(call, load.result(), () -> {}));
+        .forEach(call -> table.shareWithFormerWaiter(call, load.result()));
     for (Call<K, V> call : again) {
       if (load.storeCondition == StoreCondition.FAILED) {
         call.attemptFlags.onStoreFailed();

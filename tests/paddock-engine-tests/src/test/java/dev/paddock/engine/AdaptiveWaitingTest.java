@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.AsyncLoader;
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent.ExtraLoad;
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.CacheEvent.WaitEnded;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadContext;
 import dev.paddock.engine.Fleet.Answer;
@@ -24,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The waiting policy. A usual load takes 200 ms, so hedging starts after 1.1 s. */
@@ -211,6 +214,28 @@ final class AdaptiveWaitingTest {
 
       assertThat(loaders).hasSize(waiters == 5 ? 2 : 1);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, true", "1, false"})
+  void slowLoad_hedgedTwice_reportsOneWholeWaitForEachCall(int processes, boolean getsLease) {
+    for (int i = 0; i < processes; i++) {
+      node();
+    }
+    fleet.redis.setReadOnly(!getsLease);
+    fleet.source.takes = ofMillis(4_500);
+    get(nodes.get(0), "k", "first", PLAIN);
+    List<WaitEnd> observed = new ArrayList<>();
+    int waiters = herd(PLAIN.observedBy(() -> observed::add)).size();
+    fleet.assertAtRest();
+
+    assertThat(loaders).hasSize(3);
+    assertThat(observed).hasSize(waiters).containsOnly(WaitEnd.ANSWERED);
+    assertThat(nodes.stream().flatMap(node -> node.events(WaitEnded.class).stream()))
+        .hasSize(waiters)
+        .allMatch(wait -> wait.end() == WaitEnd.ANSWERED)
+        .filteredOn(wait -> wait.duration().equals(ofMillis(4_500)))
+        .hasSize(waiters - 2);
   }
 
   @Test
