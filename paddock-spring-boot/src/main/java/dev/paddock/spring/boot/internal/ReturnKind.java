@@ -38,9 +38,8 @@ public enum ReturnKind {
     Class<?> type = method.getReturnType();
     if (KotlinDetector.isSuspendingFunction(method)) {
       Type continuation = method.getGenericParameterTypes()[method.getParameterCount() - 1];
-      return continuation.getTypeName().contains("kotlinx.coroutines.flow.Flow<")
-          ? UNSUPPORTED
-          : SUSPENDING;
+      boolean returnsFlow = continuation.getTypeName().contains("kotlinx.coroutines.flow.Flow<");
+      return SpringFeatures.ADAPTS_SUSPEND_FUNCTIONS && !returnsFlow ? SUSPENDING : UNSUPPORTED;
     }
     if (type == CompletableFuture.class) {
       return FUTURE;

@@ -30,6 +30,10 @@ public final class SpringFeatures {
   /** Whether Spring caches the results of futures and publishers (Spring Boot 3.2+). */
   public static final boolean CACHES_ASYNC_RESULTS = declaresMethod(Cache.class, "retrieve");
 
+  /** Whether Spring's proxies present a Kotlin suspend function to interceptors as a publisher. */
+  public static final boolean ADAPTS_SUSPEND_FUNCTIONS =
+      CACHES_ASYNC_RESULTS && isClassPresent("kotlinx.coroutines.reactor.MonoKt");
+
   /** Whether Spring's cache interceptor has {@code doRetrieve} and the like (Spring Boot 3.4+). */
   public static final boolean HAS_LOOKUP_HOOKS =
       declaresMethod(CacheAspectSupport.class, "doRetrieve");

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.core.KotlinDetector;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import reactor.util.context.Context;
@@ -113,7 +114,7 @@ public final class Caller {
   public Claimant toClaimant() {
     return new Claimant(
         method instanceof Method ? method : null,
-        Arrays.asList(args),
+        Arrays.asList(declaredArguments()),
         holdsDbConnection,
         System.nanoTime() - startNanos,
         false,
@@ -123,6 +124,15 @@ public final class Caller {
         hasDeferredPuts,
         isTimed,
         null);
+  }
+
+  /**
+   * Leaves out a suspend function's continuation, which would make all its calls look different.
+   */
+  private @Nullable Object[] declaredArguments() {
+    return method instanceof Method cached && KotlinDetector.isSuspendingFunction(cached)
+        ? Arrays.copyOf(args, args.length - 1)
+        : args;
   }
 
   public CallTrace trace() {
