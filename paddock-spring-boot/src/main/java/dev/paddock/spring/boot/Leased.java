@@ -49,10 +49,14 @@ import org.springframework.aot.hint.annotation.Reflective;
  * see its changes. Paddock warns of that once per method. Move this annotation to the method that
  * begins the transaction, or use {@code Propagation.REQUIRES_NEW}.
  *
- * <p>Cancelling a publisher or a coroutine releases the lock. If the method returns a {@code Mono}
- * or {@code Flux} and its own {@code @Transactional} commit has begun, the release waits for that
- * commit, for at most {@link #leaseTime}. It does not wait for any other work that continues, so
- * return a {@code CompletableFuture} if the work must finish under the lock.
+ * <p>A cancelled {@code suspend} function keeps the lock until its coroutine has ended. New calls
+ * in this application wait for that, for at most its {@link #leaseTime}, or for their own {@link
+ * #waitTime} if that is above zero.
+ *
+ * <p>Cancelling a publisher releases the lock. If the method returns a {@code Mono} or {@code Flux}
+ * and its own {@code @Transactional} commit has begun, the release waits for that commit, for at
+ * most {@link #leaseTime}. It does not wait for any other work that continues, so return a {@code
+ * CompletableFuture} if the work must finish under the lock.
  *
  * <p>A lease can be lost while the method is still running, which is logged as a warning. If a
  * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so

@@ -6,6 +6,7 @@ package dev.paddock.kotlin
 
 import dev.paddock.Lease
 import dev.paddock.spring.boot.Leased
+import dev.paddock.spring.boot.internal.lock.LeasedInterceptor
 import dev.paddock.testkit.RedisServerProcess
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineStart
@@ -21,8 +22,10 @@ import kotlinx.coroutines.reactor.ReactorContext
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.withContext
 import org.junit.jupiter.api.Assertions.assertEquals
+import org.junit.jupiter.api.Assertions.assertFalse
 import org.junit.jupiter.api.Assertions.assertNull
 import org.junit.jupiter.api.Test
+import org.springframework.aop.PointcutAdvisor
 import org.springframework.boot.SpringApplication
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration
 
@@ -51,6 +54,10 @@ class LeasedSuspendIT {
         val settings = arrayOf("--spring.data.redis.url=${server.uri()}", "--paddock.command-timeout=30s")
         SpringApplication.run(Jobs::class.java, *settings).use { context ->
             val jobs = context.getBean(Jobs::class.java)
+            // The JVM lists methods in no fixed order, so the startup may not have reached this one.
+            val generated = Jobs::class.java.declaredMethods.single { it.name == "run\$suspendImpl" }
+            val pointcut = context.getBean(LeasedInterceptor.ADVISOR_NAME, PointcutAdvisor::class.java).pointcut
+            assertFalse(pointcut.methodMatcher.matches(generated, Jobs::class.java))
             runBlocking {
                 val entered = CompletableDeferred<Unit>()
                 val finish = CompletableDeferred<Unit>()

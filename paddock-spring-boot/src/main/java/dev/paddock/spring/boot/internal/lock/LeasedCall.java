@@ -57,6 +57,11 @@ final class LeasedCall {
     this.invocation = invocation;
   }
 
+  /** Returns this call's own copy of the arguments. Changes to it reach the method. */
+  @Nullable Object[] arguments() {
+    return invocation.getArguments();
+  }
+
   @Nullable Object invokeMethod() throws Throwable {
     if (CacheTransaction.isReadWrite()) {
       warnIfJoinsTransaction();

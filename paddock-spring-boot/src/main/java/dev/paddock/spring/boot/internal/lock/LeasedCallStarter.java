@@ -10,9 +10,10 @@ import dev.paddock.internal.lease.DirectLeaseOps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -24,7 +25,7 @@ final class LeasedCallStarter {
   private final MethodInvocation invocation;
   private final LeaseLock lock;
   private final List<SharedLease> enclosingLeases;
-  private final Set<LeasedCall> runningCalls;
+  private final RunningCalls runningCalls;
 
   LeasedCallStarter(
       LeasedMethod method,
@@ -32,7 +33,7 @@ final class LeasedCallStarter {
       MethodInvocation invocation,
       LeaseLock lock,
       List<SharedLease> enclosingLeases,
-      Set<LeasedCall> runningCalls) {
+      RunningCalls runningCalls) {
     this.method = method;
     this.lockName = lockName;
     this.invocation = invocation;
@@ -46,7 +47,7 @@ final class LeasedCallStarter {
     if (nested != null) {
       return nested.runAndRelease();
     }
-    Optional<Lease> lease = newAcquisition().acquire();
+    Optional<Lease> lease = acquire();
     if (lease.isPresent()) {
       return beginCall(lease.get()).runAndRelease();
     }
@@ -90,8 +91,72 @@ final class LeasedCallStarter {
     return result;
   }
 
+  private Optional<Lease> acquire() {
+    CompletableFuture<?> cleanup = cleanupToAwait();
+    if (cleanup != null) {
+      try {
+        cleanup.get();
+      } catch (InterruptedException e) {
+        // Leave the interrupt to the lock, which handles it as for any other call.
+        Thread.currentThread().interrupt();
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e.getCause());
+      }
+    }
+    return newAcquisition().acquire();
+  }
+
+  /** Acquires without holding a thread. Cancelling the future stops the wait. */
   CompletableFuture<Optional<Lease>> acquireAsync() {
-    return newAcquisition().acquireAsync();
+    CompletableFuture<?> cleanup = cleanupToAwait();
+    if (cleanup == null) {
+      return newAcquisition().acquireAsync();
+    }
+    CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
+    var unused =
+        cleanup
+            // The cleanup is shared, so a plain callback could run on another caller's thread.
+            .thenComposeAsync(ended -> result.isDone() ? result : acquireUntilDone(result))
+            .whenComplete(
+                (lease, error) -> {
+                  if (error != null) {
+                    result.completeExceptionally(error);
+                  } else if (!result.complete(lease)) {
+                    lease.ifPresent(DirectLeaseOps::releaseUnused);
+                  }
+                });
+    return result;
+  }
+
+  private CompletableFuture<Optional<Lease>> acquireUntilDone(CompletableFuture<?> caller) {
+    CompletableFuture<Optional<Lease>> acquiring = newAcquisition().acquireAsync();
+    var unused = caller.whenComplete((value, error) -> acquiring.cancel(false));
+    return acquiring;
+  }
+
+  /** Returns null for a call with a wait time, which waits for the lock itself, and no longer. */
+  private @Nullable CompletableFuture<?> cleanupToAwait() {
+    return method.options.waitTime().isZero() ? runningCalls.pendingCleanup(lockName) : null;
+  }
+
+  /**
+   * Makes new calls for this lock wait until a cancelled call has ended, for at most its lease
+   * time. Otherwise, a retry after a timeout would find the lock taken and be skipped.
+   */
+  void delayNewCallsUntilEndOf(LeasedCall cancelled) {
+    runningCalls.addCleanup(
+        lockName,
+        cancelled
+            .ended
+            .copy()
+            .completeOnTimeout(false, method.options.leaseTime().toNanos(), TimeUnit.NANOSECONDS)
+            .thenAcceptAsync(
+                ended -> {
+                  if (!ended) {
+                    method.warnOfUnfinishedCoroutine();
+                  }
+                },
+                DirectLeaseOps.executor(cancelled.lease)));
   }
 
   private RetryingAcquisition newAcquisition() {
@@ -135,7 +200,6 @@ final class LeasedCallStarter {
                 ? proxied.invocableClone()
                 : invocation);
     runningCalls.add(call);
-    var unused = call.ended.thenRun(() -> runningCalls.remove(call));
     return call;
   }
 }

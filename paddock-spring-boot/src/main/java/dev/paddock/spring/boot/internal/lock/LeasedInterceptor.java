@@ -9,11 +9,11 @@ import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -37,7 +37,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   private final Supplier<@Nullable LazyLeaseLock> defaultLock;
   private final Supplier<PaddockProperties> properties;
   private final UnaryOperator<@Nullable String> placeholderResolver;
-  private final Set<LeasedCall> runningCalls = ConcurrentHashMap.newKeySet();
+  private final RunningCalls runningCalls = new RunningCalls();
   private final Map<MethodClassKey, Optional<LeasedMethod>> parsedMethods =
       new ConcurrentHashMap<>();
 
@@ -60,7 +60,9 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
 
   @Override
   public boolean matches(Method method, Class<?> targetClass) {
-    return find(method, targetClass).isPresent();
+    // Kotlin copies the annotation to a static $suspendImpl method, which has no parameter names.
+    boolean generated = method.isSynthetic() && Modifier.isStatic(method.getModifiers());
+    return !generated && find(method, targetClass).isPresent();
   }
 
   boolean matchesReactive(Method method, Class<?> targetClass) {
@@ -118,8 +120,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   }
 
   CompletableFuture<?> whenCallsEnd() {
-    return CompletableFuture.allOf(
-        runningCalls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+    return runningCalls.whenAllEnd();
   }
 
   @Override
@@ -127,6 +128,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
     Object target = Objects.requireNonNull(invocation.getThis(), "target");
     LeasedMethod method =
         find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
+    method.requireSupported();
     String name = method.lockName(target, invocation.getArguments());
     Function<List<SharedLease>, LeasedCallStarter> starterFactory =
         enclosing ->

@@ -10,6 +10,7 @@ import dev.paddock.internal.lease.LossWarning;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -26,14 +27,17 @@ import org.springframework.core.ReactiveAdapterRegistry;
 
 public final class LeasedMethod {
   private static final Log log = Logs.of(Leased.class);
+  private static final String SUSPEND_UNSUPPORTED =
+      "every call fails, because locking a suspend function needs Spring Boot 3.2 or later and"
+          + " kotlinx-coroutines-reactor";
 
   final Class<?> returnType;
+  final boolean isSuspendFunction;
   final boolean emitsMultipleValues;
   final @Nullable ReactiveAdapter reactiveAdapter;
   final LeaseOptions options;
   final JoinedTransactionWarning transactionWarning;
   private final Method method;
-  private final boolean isSuspendFunction;
   private final String baseLockName;
   private final @Nullable LockKeyExpression key;
   private final boolean failWhenHeld;
@@ -103,6 +107,20 @@ public final class LeasedMethod {
       chosen = chosen.renewFor(renewFor);
     }
     options = leased.interruptOnLoss() ? chosen.interruptOnLoss() : chosen;
+    if (!isSupported()) {
+      // Let the application start, because it may never call this function.
+      log.error(messagePrefix(method) + SUSPEND_UNSUPPORTED);
+    }
+  }
+
+  private boolean isSupported() {
+    return !isSuspendFunction || SpringFeatures.ADAPTS_SUSPEND_FUNCTIONS;
+  }
+
+  void requireSupported() {
+    if (!isSupported()) {
+      throw new IllegalStateException(messagePrefix(method) + SUSPEND_UNSUPPORTED);
+    }
   }
 
   public static LeaseOptions optionsThatLogLeaseLoss() {
@@ -167,6 +185,13 @@ public final class LeasedMethod {
         messagePrefix(method)
             + "a cancelled call's transaction has not ended within leaseTime. Its lock is released,"
             + " so the next holder may not see its changes.");
+  }
+
+  void warnOfUnfinishedCoroutine() {
+    log.warn(
+        messagePrefix(method)
+            + "a cancelled call has not ended within leaseTime. It keeps its lock until it ends, or"
+            + " until renewFor runs out.");
   }
 
   LeaseTimeoutException newTimeoutException(String name) {

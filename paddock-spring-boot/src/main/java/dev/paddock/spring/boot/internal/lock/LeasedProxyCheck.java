@@ -155,8 +155,9 @@ public final class LeasedProxyCheck
             LeasedMethod.messagePrefix(method)
                 + "the bean was created too early to be proxied; inject it lazily into post-processors");
       }
-      // Matching also validates the method. Spring stops at a bean's first match, and so leaves its
-      // other methods unchecked.
+      // This call also throws if the annotation is invalid. Without it, only one @Leased method of
+      // each bean would be validated at startup, because Spring stops looking once it has found
+      // one.
       if (interceptor.matchesReactive(method, type)) {
         CommitWatchAdvisor.addIfTransactional(bean, interceptor);
       }

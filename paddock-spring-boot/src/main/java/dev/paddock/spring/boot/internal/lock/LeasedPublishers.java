@@ -50,7 +50,7 @@ final class LeasedPublishers {
   private static Flux<Object> runUnderLease(LeasedMethod method, LeasedCallStarter starter) {
     LeasedCall nested = starter.tryBeginNestedCall();
     if (nested != null) {
-      return runAndRelease(method, nested);
+      return runAndRelease(method, starter, nested);
     }
     Optional<SharedLease> former = starter.releasedEnclosingLease();
     if (former.isEmpty()) {
@@ -79,7 +79,7 @@ final class LeasedPublishers {
               }
               return claimed.getAndSet(true)
                   ? Flux.empty()
-                  : runAndRelease(method, starter.beginCall(lease.get()));
+                  : runAndRelease(method, starter, starter.beginCall(lease.get()));
             })
         .doFinally(
             signal -> {
@@ -93,10 +93,13 @@ final class LeasedPublishers {
   }
 
   /** Avoids {@code usingWhen}, which skips its cleanup if cancelled before it has its resource. */
-  private static Flux<Object> runAndRelease(LeasedMethod method, LeasedCall call) {
+  private static Flux<Object> runAndRelease(
+      LeasedMethod method, LeasedCallStarter starter, LeasedCall call) {
     // cache() prevents a second release if the subscriber cancels during the first.
     Mono<Object> release = Mono.create(sink -> call.releaseThen(sink::success)).cache();
     CommitWatch commit = new CommitWatch();
+    Mono<Void> coroutinesEnded =
+        method.isSuspendFunction ? CoroutineWatch.install(call.arguments()) : Mono.empty();
     return invokeAsFlux(method, call)
         .contextWrite(commit::addTo)
         .onErrorResume(error -> release.then(Mono.error(error)))
@@ -104,7 +107,10 @@ final class LeasedPublishers {
         .doFinally(
             signal -> {
               if (signal == SignalType.CANCEL) {
-                releaseAfterCommit(method, commit, release);
+                if (method.isSuspendFunction) {
+                  starter.delayNewCallsUntilEndOf(call);
+                }
+                releaseAfterCommit(method, commit, coroutinesEnded.then(release));
               }
             });
   }

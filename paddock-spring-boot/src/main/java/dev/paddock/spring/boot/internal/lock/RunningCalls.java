@@ -1,0 +1,38 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The {@code @Leased} calls of one application context that hold a lock. Thread-safe. */
+final class RunningCalls {
+  private final Set<LeasedCall> calls = ConcurrentHashMap.newKeySet();
+  private final Map<String, CompletableFuture<?>> cleanupsByLock = new ConcurrentHashMap<>();
+
+  void add(LeasedCall call) {
+    calls.add(call);
+    var unused = call.ended.thenRun(() -> calls.remove(call));
+  }
+
+  CompletableFuture<?> whenAllEnd() {
+    return CompletableFuture.allOf(
+        calls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Records that a cancelled call is still cleaning up under its lock. */
+  void addCleanup(String lockName, CompletableFuture<?> cleanup) {
+    // Nested calls share a lock, so it can have several cleanups.
+    CompletableFuture<?> all = cleanupsByLock.merge(lockName, cleanup, CompletableFuture::allOf);
+    var unused = all.whenComplete((value, error) -> cleanupsByLock.remove(lockName, all));
+  }
+
+  @Nullable CompletableFuture<?> pendingCleanup(String lockName) {
+    return cleanupsByLock.get(lockName);
+  }
+}
