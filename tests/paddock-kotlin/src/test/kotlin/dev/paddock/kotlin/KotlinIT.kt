@@ -5,23 +5,22 @@
 package dev.paddock.kotlin
 
 import dev.paddock.Cache
-import dev.paddock.Loader
 import dev.paddock.Paddock
 import dev.paddock.internal.claim.Coordinator
 import dev.paddock.jackson.JacksonCodec
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext
+import dev.paddock.spring.boot.internal.load.CallTrace
+import dev.paddock.spring.boot.internal.load.Caller
 import dev.paddock.testkit.RedisServerProcess
 import java.time.Duration
 import java.util.concurrent.atomic.AtomicInteger
+import kotlin.coroutines.Continuation
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.async
 import kotlinx.coroutines.awaitAll
 import kotlinx.coroutines.channels.Channel
-import kotlinx.coroutines.coroutineScope
-import kotlinx.coroutines.future.await
-import kotlinx.coroutines.future.future
 import kotlinx.coroutines.runBlocking
 import org.junit.jupiter.api.AfterAll
 import org.junit.jupiter.api.Assertions.assertEquals
@@ -127,13 +126,9 @@ class KotlinIT {
     @Test
     fun suspendingLoader_ofManyCoroutines_loadsOnce() = withPosts("suspending") { posts ->
         val database = Database()
-
-        suspend fun find(id: Long): Post? = coroutineScope {
-            posts.getAsync(id, Loader.async { key -> future { database.findPostLater(key) } }).await()
-        }
-
+        val recipe = AsyncRecipe(posts, database)
         val found = runBlocking(Dispatchers.Default) {
-            val asked = List(20) { async { find(42) } }
+            val asked = List(20) { async { recipe.find(42) } }
             database.open.complete(Unit)
             asked.awaitAll()
         }
@@ -161,6 +156,15 @@ class KotlinIT {
             }
             assertThrows<IllegalArgumentException> { runBlocking { titles.find(0) } }
         }
+    }
+
+    /** During an overload, only callers with equal arguments share a load's failure. */
+    @Test
+    fun suspendCalls_areComparedWithoutTheirContinuations() {
+        val method = Posts::class.java.getMethod("find", Long::class.java, Continuation::class.java)
+        val arguments = arrayOf<Any?>(42L, Continuation<Post?>(Dispatchers.Default) {})
+        val caller = Caller(Posts(Database()), method, arguments, CallTrace.NONE)
+        assertEquals(listOf(42L), caller.toClaimant().arguments())
     }
 
     @Test
