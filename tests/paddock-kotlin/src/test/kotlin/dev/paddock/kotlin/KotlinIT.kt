@@ -38,7 +38,7 @@ import org.springframework.stereotype.Service
 
 data class Post(val id: Long, val title: String)
 
-/** A source that counts, and can be held up. */
+/** Counts its queries. Suspending queries wait until `open` completes. */
 class Database {
     val queries = AtomicInteger()
     val arrivals = Channel<Long>(Channel.UNLIMITED)
@@ -90,7 +90,7 @@ open class Application {
     open fun database() = Database()
 }
 
-/** What the page on Kotlin shows. */
+/** Runs the examples in the Kotlin guide. */
 class KotlinIT {
     companion object {
         private val server = RedisServerProcess.start()
