@@ -40,11 +40,14 @@ import org.junit.jupiter.params.ParameterizedTest
 import org.junit.jupiter.params.provider.EnumSource
 import org.springframework.boot.SpringApplication
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration
+import org.springframework.cache.annotation.Cacheable
+import org.springframework.cache.annotation.EnableCaching
 
 /** When a cancelled suspend function releases its lock, and who waits for that. */
 @Timeout(60)
 class CancelledLeasedSuspendIT {
     @EnableAutoConfiguration
+    @EnableCaching
     open class Orders {
         // The long lease keeps a timeout from rescuing a call that is stuck.
         @Leased("order", key = "#p0", leaseTime = "1h")
@@ -64,6 +67,10 @@ class CancelledLeasedSuspendIT {
 
         @Leased("order", key = "#p0")
         open fun payBlocking(id: Int): String? = "paid"
+
+        @Leased("order", key = "#p0", leaseTime = "1h")
+        @Cacheable("receipts", key = "#p0")
+        open suspend fun receipt(id: Int, work: suspend () -> Unit): String? = pay(id, work)
 
         /** Like any function behind a proxy, this runs in a coroutine that is not its caller's child. */
         open suspend fun unlocked(work: suspend () -> Unit) = work()
@@ -147,6 +154,14 @@ class CancelledLeasedSuspendIT {
         val caller = launch { orders.unlocked { orders.pay(id) { cancellableWork() } } }
         began.await()
         caller.cancel()
+        assertEquals("paid", orders.pay(id))
+    }
+
+    @Test
+    fun cachedFunction_thatTheCacheLetsFinish_keepsTheLock() = runBlocking {
+        cancelOnceBegun { orders.receipt(id) { shieldedWork() } }
+        assertTrue(lockIsTaken())
+        finishWork()
         assertEquals("paid", orders.pay(id))
     }
 

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import kotlin.Unit;
 import kotlin.coroutines.AbstractCoroutineContextElement;
 import kotlin.coroutines.Continuation;
@@ -33,6 +34,9 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
     implements ThreadContextElement<Unit> {
   private final Set<Job> jobs = ConcurrentHashMap.newKeySet();
 
+  /** The function's own coroutine, which is the first to run. */
+  private final AtomicReference<@Nullable Job> functionJob = new AtomicReference<>();
+
   private CoroutineWatch() {
     // Give each watch its own key, or the watch of a nested call would replace this one.
     super(new CoroutineContext.Key<CoroutineWatch>() {});
@@ -41,28 +45,31 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   /**
    * Starts watching a call, by replacing the continuation in its arguments.
    *
-   * @return a publisher that completes once none of the call's cancelled coroutines is running
+   * @return a publisher that completes once the cancelled call's coroutines have ended
    */
   static Mono<Void> install(@Nullable Object[] arguments) {
     int last = arguments.length - 1;
     Continuation<?> caller = (Continuation<?>) requireNonNull(arguments[last]);
     CoroutineWatch watch = new CoroutineWatch();
     arguments[last] = new WatchedContinuation(caller, caller.getContext().plus(watch));
-    return watch.whenCancelledJobsEnd();
+    return watch.whenJobsEnd();
   }
 
   /** Checks again after each wait, because cleanup code can start and cancel more coroutines. */
-  private Mono<Void> whenCancelledJobsEnd() {
+  private Mono<Void> whenJobsEnd() {
     return Flux.fromIterable(jobs)
-        .filter(CoroutineWatch::isStopping)
+        .filter(this::needsLock)
         .concatMap(job -> Mono.create(sink -> onCompletion(job, sink::success)))
-        .repeat(() -> jobs.stream().anyMatch(CoroutineWatch::isStopping))
+        .repeat(() -> jobs.stream().anyMatch(this::needsLock))
         .then();
   }
 
-  /** Ignores a job that the cancellation did not reach, which may be meant to outlive the call. */
-  private static boolean isStopping(Job job) {
-    return job.isCancelled() && !job.isCompleted();
+  /**
+   * Ignores a job that the cancellation did not reach, which may be meant to outlive the call. The
+   * function itself always counts, because a cache can let it finish for other callers.
+   */
+  private boolean needsLock(Job job) {
+    return (job.isCancelled() || job.equals(functionJob.get())) && !job.isCompleted();
   }
 
   private static void onCompletion(Job job, Runnable action) {
@@ -77,6 +84,7 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   public Unit updateThreadContext(CoroutineContext context) {
     Job job = context.get(Job.Key);
     if (job != null && jobs.add(job)) {
+      functionJob.compareAndSet(null, job);
       onCompletion(job, () -> jobs.remove(job));
     }
     return Unit.INSTANCE;
