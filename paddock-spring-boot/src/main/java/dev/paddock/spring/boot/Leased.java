@@ -31,6 +31,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  * orTimeout} completes its future. If a plain {@code Future} is cancelled, its work may still be
  * running, so the lock is left to expire.
  *
+ * <p>A method that returns a {@code CompletionStage} starts on Paddock's executor. Once all
+ * singletons exist, the application's {@code TaskDecorator} beans carry the caller's thread-locals
+ * there. With {@code @Async}, the method stays on the thread that Spring chose instead.
+ *
  * <p>The lock is reentrant. A nested call runs under its caller's lease, which is released when
  * both have ended. The nested call's durations and {@link #whenHeld} do not apply, and it fails
  * with an {@link IllegalStateException} if that lease was lost. The caller may hold the lock

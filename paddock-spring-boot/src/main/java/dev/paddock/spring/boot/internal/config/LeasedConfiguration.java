@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
+import org.springframework.core.task.TaskDecorator;
 import org.springframework.core.type.AnnotationMetadata;
 
 /** Registers the advice for {@link Leased} methods. */
@@ -44,12 +45,14 @@ public final class LeasedConfiguration {
       ObjectProvider<LeaseLock> lock,
       ObjectProvider<LazyLeaseLock> defaultLock,
       ObjectProvider<PaddockProperties> properties,
+      ObjectProvider<TaskDecorator> decorators,
       ConfigurableBeanFactory beans) {
     LeasedInterceptor interceptor =
         new LeasedInterceptor(
             lock::getObject,
             defaultLock::getIfAvailable,
             properties::getObject,
+            decorators,
             new EmbeddedValueResolver(beans)::resolveStringValue);
     DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(interceptor, interceptor);
     // Run before the transaction advice, which is last by default, to hold the lock around it.

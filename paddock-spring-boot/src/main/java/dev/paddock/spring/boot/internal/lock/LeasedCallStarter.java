@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.lock;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +15,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.Pointcuts;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 
 /** Obtains the lease for one call of a leased method, from an enclosing call or from the store. */
 final class LeasedCallStarter {
@@ -56,20 +64,50 @@ final class LeasedCallStarter {
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
 
-  /** Runs a {@code CompletionStage} method, without blocking this thread to wait for the lease. */
-  CompletableFuture<@Nullable Object> runAsync() {
+  /** Runs a {@code CompletionStage} method with its caller's thread-locals. */
+  CompletableFuture<@Nullable Object> runAsync(@Nullable TaskDecorator decorator) {
     LeasedCall nested;
     try {
       nested = tryBeginNestedCall();
     } catch (IllegalStateException lost) {
       return CompletableFuture.failedFuture(lost);
     }
-    // copy() wraps a nested call's failure in a CompletionException, as acquireAndRun() does.
-    return nested == null ? acquireAndRun() : nested.runAndReleaseAsync().copy();
+    if (nested != null) {
+      // copy() wraps a failure in a CompletionException, as runWhenAcquired() does.
+      return nested.runAndReleaseAsync().copy();
+    }
+    if (isInsideAsyncAdvice()) {
+      // Spring blocks this thread for the result anyway. Stay on it, because its executor may have
+      // set thread-locals with a decorator that is not a bean.
+      return runWhenAcquired(
+          CompletableFuture.supplyAsync(this::acquire, Runnable::run), CallerScope.NONE);
+    }
+    CallerScope scope = CallerScope.capture(decorator);
+    return scope.call(() -> runWhenAcquired(acquireAsync(), scope));
   }
 
-  private CompletableFuture<@Nullable Object> acquireAndRun() {
-    CompletableFuture<Optional<Lease>> acquiring = acquireAsync();
+  /**
+   * Returns whether {@code @Async} has moved this call to an executor. The annotation alone does
+   * not prove that: without {@code @EnableAsync}, this thread could be an event loop.
+   */
+  private boolean isInsideAsyncAdvice() {
+    if (invocation instanceof ProxyMethodInvocation call
+        && call.getProxy() instanceof Advised proxy) {
+      for (Advisor advisor : proxy.getAdvisors()) {
+        if (advisor.getAdvice() instanceof LeasedInterceptor) {
+          break;
+        }
+        if (advisor instanceof AsyncAnnotationAdvisor async) {
+          Class<?> target = AopUtils.getTargetClass(proxy);
+          return Pointcuts.matches(async.getPointcut(), call.getMethod(), target);
+        }
+      }
+    }
+    return false;
+  }
+
+  private CompletableFuture<@Nullable Object> runWhenAcquired(
+      CompletableFuture<Optional<Lease>> acquiring, CallerScope scope) {
     // Return a separate future, not the stage below. Cancelling that stage could skip the callback
     // that releases a lease granted after the cancellation.
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
@@ -80,7 +118,7 @@ final class LeasedCallStarter {
                   if (result.isDone()) {
                     lease.ifPresent(DirectLeaseOps::releaseUnused);
                   } else if (lease.isPresent()) {
-                    return beginCall(lease.get()).runAndReleaseAsync();
+                    return runInScope(lease.get(), scope);
                   } else {
                     method.failOrLogSkip(lockName);
                   }
@@ -89,6 +127,22 @@ final class LeasedCallStarter {
             .whenComplete((value, error) -> LeasedCall.complete(result, value, error));
     var unusedEnd = result.whenComplete((value, error) -> acquiring.cancel(false));
     return result;
+  }
+
+  private CompletableFuture<@Nullable Object> runInScope(Lease lease, CallerScope scope) {
+    AtomicBoolean began = new AtomicBoolean();
+    try {
+      return scope.resume(
+          () -> {
+            began.set(true);
+            return beginCall(lease).runAndReleaseAsync();
+          });
+    } finally {
+      if (!began.get()) {
+        // The decorator failed before it ran the method.
+        DirectLeaseOps.releaseUnused(lease);
+      }
+    }
   }
 
   private Optional<Lease> acquire() {

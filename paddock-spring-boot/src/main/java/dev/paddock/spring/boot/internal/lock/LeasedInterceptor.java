@@ -8,6 +8,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.context.TaskDecorators;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -24,8 +25,10 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.task.TaskDecorator;
 
 /** The pointcut and interceptor for {@link Leased} methods. Matching also validates them. */
 public final class LeasedInterceptor extends StaticMethodMatcherPointcut
@@ -36,6 +39,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   private final Supplier<LeaseLock> lockBean;
   private final Supplier<@Nullable LazyLeaseLock> defaultLock;
   private final Supplier<PaddockProperties> properties;
+  private final ObjectProvider<TaskDecorator> decorators;
   private final UnaryOperator<@Nullable String> placeholderResolver;
   private final RunningCalls runningCalls = new RunningCalls();
   private final Map<MethodClassKey, Optional<LeasedMethod>> parsedMethods =
@@ -45,16 +49,19 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   private volatile @Nullable LazyLeaseLock startupLock;
 
   private volatile boolean startupFinished;
+  private volatile @Nullable TaskDecorator taskDecorator;
 
   public LeasedInterceptor(
       Supplier<LeaseLock> lock,
       Supplier<@Nullable LazyLeaseLock> defaultLock,
       Supplier<PaddockProperties> properties,
+      ObjectProvider<TaskDecorator> decorators,
       UnaryOperator<@Nullable String> placeholderResolver) {
     // Memoize the beans, because lookups fail while the context shuts down.
     this.lockBean = Beans.memoize(lock);
     this.defaultLock = defaultLock;
     this.properties = Beans.memoize(properties);
+    this.decorators = decorators;
     this.placeholderResolver = placeholderResolver;
   }
 
@@ -73,6 +80,7 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
   public void finishStartup() {
     if (parsedMethods.values().stream().anyMatch(Optional::isPresent)) {
       var unused = lockBean.get();
+      resolveDecorator();
     }
     startupFinished = true;
   }
@@ -84,6 +92,18 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
           LazyLeaseLock found = startupFinished ? null : defaultLock.get();
           startupLock = found;
           return found == null ? lockBean.get() : found;
+        });
+    if (startupFinished && taskDecorator == null) {
+      // The bean is lazy, so finishStartup() may have seen no leased method.
+      resolveDecorator();
+    }
+  }
+
+  private void resolveDecorator() {
+    Beans.tryCreateEagerly(
+        () -> {
+          taskDecorator = TaskDecorators.find(decorators);
+          return true;
         });
   }
 
@@ -137,6 +157,6 @@ public final class LeasedInterceptor extends StaticMethodMatcherPointcut
       return LeasedPublishers.newLeasedPublisher(method, starterFactory);
     }
     LeasedCallStarter starter = starterFactory.apply(LeaseStack.heldLeases());
-    return method.returnsCompletionStage() ? starter.runAsync() : starter.run();
+    return method.returnsCompletionStage() ? starter.runAsync(taskDecorator) : starter.run();
   }
 }
