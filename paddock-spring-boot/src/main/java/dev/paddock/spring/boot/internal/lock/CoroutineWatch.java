@@ -32,14 +32,16 @@ import reactor.core.publisher.Mono;
  */
 final class CoroutineWatch extends AbstractCoroutineContextElement
     implements ThreadContextElement<Unit> {
+  private final @Nullable Job callerJob;
   private final Set<Job> jobs = ConcurrentHashMap.newKeySet();
 
   /** The function's own coroutine, which is the first to run. */
   private final AtomicReference<@Nullable Job> functionJob = new AtomicReference<>();
 
-  private CoroutineWatch() {
+  private CoroutineWatch(@Nullable Job callerJob) {
     // Give each watch its own key, or the watch of a nested call would replace this one.
     super(new CoroutineContext.Key<CoroutineWatch>() {});
+    this.callerJob = callerJob;
   }
 
   /**
@@ -50,7 +52,7 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   static Mono<Void> install(@Nullable Object[] arguments) {
     int last = arguments.length - 1;
     Continuation<?> caller = (Continuation<?>) requireNonNull(arguments[last]);
-    CoroutineWatch watch = new CoroutineWatch();
+    CoroutineWatch watch = new CoroutineWatch(caller.getContext().get(Job.Key));
     arguments[last] = new WatchedContinuation(caller, caller.getContext().plus(watch));
     return watch.whenJobsEnd();
   }
@@ -83,7 +85,8 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   @Override
   public Unit updateThreadContext(CoroutineContext context) {
     Job job = context.get(Job.Key);
-    if (job != null && jobs.add(job)) {
+    // CallerScope also applies this context, with the caller's job still in it.
+    if (job != null && !job.equals(callerJob) && jobs.add(job)) {
       functionJob.compareAndSet(null, job);
       onCompletion(job, () -> jobs.remove(job));
     }
