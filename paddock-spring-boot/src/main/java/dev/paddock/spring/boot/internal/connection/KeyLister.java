@@ -130,13 +130,13 @@ public record KeyLister(int batchSize, boolean hasFallback) {
 
     /**
      * Lists keys without blocking the caller. A reactive connection cannot choose among several
-     * servers, so a scan or a fallback then uses a blocking connection on the route's thread pool.
+     * servers, so a scan or a fallback then uses a blocking connection on the route's scan threads.
      */
     public static Flux<byte[]> list(
         KeyLister lister, FactoryRoute route, ReactiveKeyCommands redis, byte[] pattern) {
       RedisConnectionFactory factory = route.factory();
       if (isLettuceWithSeveralServers(factory) && (lister.scans() || !lister.hasFallback)) {
-        Scheduler pool = Schedulers.fromExecutor(route.workers);
+        Scheduler pool = Schedulers.fromExecutor(route.scanWorkers);
         return Flux.using(
                 factory::getConnection,
                 connection -> toFlux(lister.list(factory, true, connection, pattern)),

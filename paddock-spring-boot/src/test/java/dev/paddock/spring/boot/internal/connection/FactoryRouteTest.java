@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,15 @@ final class FactoryRouteTest {
 
   private CompletableFuture<String> sendOffShard() {
     return route.sendUnordered(true, redis -> "reply", () -> redis -> Mono.empty());
+  }
+
+  @Test
+  void scans_thatHoldTheirThreads_delayNoOtherCommand() {
+    for (int i = 0; i < 100; i++) {
+      assertThat(route.<String>sendScan(redis -> "reply", () -> redis -> Mono.empty())).isNotDone();
+    }
+
+    assertThat(route.submitTask(() -> {})).succeedsWithin(Duration.ofSeconds(30));
   }
 
   @Test
