@@ -117,7 +117,23 @@ final class DefaultWriteSequencer implements WriteSequencer {
       throw e;
     }
     write.succeeded();
+    if (change.range().isPattern()) {
+      replayIfIncomplete(change, sender);
+    }
     return result;
+  }
+
+  private void replayIfIncomplete(Change clear, Sender sender) {
+    var unused =
+        clear
+            .deleter()
+            .checkAfterClear()
+            .whenComplete(
+                (complete, failure) -> {
+                  if (failure != null && sender.allowsReplay()) {
+                    begin(clear).recordFailure(failure);
+                  }
+                });
   }
 
   @Override

@@ -64,6 +64,11 @@ public interface Deleter {
   /** Checks the store with a cheap command, and fails if a clear could not succeed now. */
   CompletionStage<?> checkBeforeClear(KeyRange pattern);
 
+  /** Fails if a clear that has just succeeded may have skipped a server. */
+  default CompletionStage<?> checkAfterClear() {
+    return CompletableFuture.completedFuture(true);
+  }
+
   /** Deletes the lease records of some keys, in one command if possible. */
   default CompletionStage<?> revoke(List<KeyRange> keys) {
     return CompletableFuture.completedFuture(true);

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.connection;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.spring.boot.internal.Logs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,30 @@ public final class ClusterPrimaries {
                     nodes.stream()
                         .map(node -> route.sendUnordered(true, redis -> check(redis, node), null))
                         .toArray(CompletableFuture[]::new)));
+  }
+
+  /**
+   * Fails if a clear may have skipped a primary. With Jedis, Spring's KEYS leaves out a dead
+   * primary without an error.
+   */
+  public static CompletableFuture<?> checkNoneSkipped(FactoryRoute route) {
+    if (!route.hasPlainFactory() || !FactoryStores.isJedis(route.factory())) {
+      return completedFuture(true);
+    }
+    return checkAll(route)
+        .whenComplete(
+            (up, failure) -> {
+              if (failure == null) {
+                route.warnedOfSkippedPrimary.set(false);
+              } else if (!FactoryStores.isStopped(route.factory())
+                  && !route.warnedOfSkippedPrimary.getAndSet(true)) {
+                Logs.of(ClusterPrimaries.class)
+                    .warn(
+                        "A Cluster primary does not answer, so a clear may have skipped its keys."
+                            + " Paddock replays the clear of a cache. Call deleteMatching again"
+                            + " yourself, unless return-when-queued is set.");
+              }
+            });
   }
 
   private static boolean check(RedisConnection connection, RedisClusterNode node) {

@@ -51,6 +51,11 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
+  public CompletionStage<?> checkAfterClear() {
+    return ClusterPrimaries.checkNoneSkipped(route);
+  }
+
+  @Override
   public boolean usesSignalKeys() {
     return route.hasSignalledLoads();
   }

@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
+import dev.paddock.spring.boot.internal.connection.ClusterPrimaries;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -117,6 +118,10 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
             writers.newDeleter(store.route(), cacheName),
             () -> findIntactKeys(writes, store.route()));
       }
+    }
+    if (range.isPattern()) {
+      // Keep the row if a shard was skipped, because a replay in memory would not survive a crash.
+      ClusterPrimaries.checkNoneSkipped(store.route()).join();
     }
   }
 
