@@ -89,7 +89,8 @@ public final class FactoryStores {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, false);
     return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
-            RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
+            RedisLeaseStore.open(
+                FactoryTransport.forLocks(target, environment), environment, options)
         : OwnLettuceStores.leaseStoreFactory(requireReadableLettuce(target));
   }
 

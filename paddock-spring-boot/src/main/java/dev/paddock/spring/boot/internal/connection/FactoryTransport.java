@@ -54,6 +54,18 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private final boolean forcesScriptsToPrimary;
   private final AnyShardReader anyShardReader;
   private volatile boolean timeScriptDenied;
+  private volatile @Nullable LettuceDisconnects disconnects;
+
+  /**
+   * Returns a transport that reports reconnects, so that a resent release is not seen as a loss.
+   */
+  static FactoryTransport forLocks(RedisConnectionFactory factory, Environment environment) {
+    FactoryTransport transport = new FactoryTransport(factory, environment);
+    if (FactoryStores.isLettuce(factory)) {
+      transport.disconnects = new LettuceDisconnects(factory);
+    }
+    return transport;
+  }
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
     this(FactoryRoute.newAddressFollowingRoute(factory, true), true);
@@ -184,7 +196,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   @Override
   public Object nodeOf(byte[] key) {
-    return this;
+    return disconnects == null ? this : "RedisConnectionFactory#" + disconnects.count();
   }
 
   @Override
@@ -204,6 +216,9 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   @Override
   public void close() {
+    if (disconnects != null) {
+      disconnects.close();
+    }
     if (ownsRoute) {
       route.close();
     }

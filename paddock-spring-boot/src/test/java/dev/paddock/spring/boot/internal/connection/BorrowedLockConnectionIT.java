@@ -1,0 +1,73 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseEvent;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseOutcome;
+import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/** Locks on the application's own Lettuce connection, which Paddock uses before Lettuce 6.6. */
+@Tag("ci")
+@Timeout(120)
+final class BorrowedLockConnectionIT {
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final LeaseOptions HOUR = LeaseOptions.defaults().leaseTime(Duration.ofHours(1));
+
+  @Test
+  void release_resentByLettuce_isNoLoss_butALaterLossIsReported() {
+    List<LeaseEvent> events = new CopyOnWriteArrayList<>();
+    try (RedisServerProcess server = RedisServerProcess.start();
+        FaultProxy proxy = FaultProxy.to(server.port())) {
+      var factory = new LettuceConnectionFactory("127.0.0.1", proxy.port());
+      factory.afterPropertiesSet();
+      try (LeaseLock lock =
+          LeaseLock.newBuilder()
+              .connectTimeout(LIMIT)
+              .commandTimeout(LIMIT)
+              .store(
+                  (env, options) ->
+                      RedisLeaseStore.open(FactoryTransport.forLocks(factory, env), env, options))
+              .listener(events::add)
+              .build()) {
+        lock.tryAcquire("loads the scripts", HOUR).orElseThrow().close();
+        Lease lease = lock.tryAcquire("job", HOUR).orElseThrow();
+        assertThat(hasJobLock(server)).isTrue();
+        proxy.blackHoleDown(true);
+        var release = lease.releaseAsync();
+        await().atMost(LIMIT).until(() -> !hasJobLock(server));
+        proxy.healByCut();
+
+        assertThat(release.join()).isEqualTo(LeaseOutcome.UNKNOWN);
+        assertThat(events).noneMatch(LeaseEvent.Lost.class::isInstance);
+
+        Lease flushed = lock.tryAcquire("flushed", HOUR).orElseThrow();
+        server.console().command("FLUSHALL");
+        assertThat(flushed.release()).isEqualTo(LeaseOutcome.LOST);
+        assertThat(events).filteredOn(LeaseEvent.Lost.class::isInstance).hasSize(1);
+      } finally {
+        factory.destroy();
+      }
+    }
+  }
+
+  private static boolean hasJobLock(RedisServerProcess server) {
+    return !List.of().equals(server.console().command("KEYS", "pdk:lease:*job"));
+  }
+}
