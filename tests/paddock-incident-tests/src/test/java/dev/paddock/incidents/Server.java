@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -172,7 +173,18 @@ interface Server {
   final class ZooKeeper implements Server {
     private final TestingServer server =
         new TestingServer(
-            new InstanceSpec(null, -1, -1, -1, true, 1, 2_000, -1, null, "127.0.0.1"), true);
+            new InstanceSpec(
+                null,
+                -1,
+                -1,
+                -1,
+                true,
+                1,
+                2_000,
+                -1,
+                Map.of("clientPortAddress", "127.0.0.1"),
+                "127.0.0.1"),
+            true);
 
     ZooKeeper() throws Exception {}
 
