@@ -89,6 +89,11 @@ public final class SpringInternals {
       return ReflectionUtils.getField(field, owner);
     }
 
+    /** Writes a field that is known not to be final. */
+    public void replace(@Nullable Object value) {
+      ReflectionUtils.setField(field, owner, value);
+    }
+
     public void set(Object value) throws IllegalAccessException {
       if (field.getType().isInstance(value)) {
         field.set(owner, value);
@@ -212,12 +217,14 @@ public final class SpringInternals {
   }
 
   /** Returns the field in which a borrowed {@code Jedis} remembers its pool. */
-  public static @Nullable Field jedisPoolField(Object jedis) {
-    return findFieldOrWarn(
-        jedis,
-        "dataSource",
-        Object.class,
-        "waiters poll, and a failed scan through a wrapper closes its connection twice");
+  public static @Nullable FieldReference jedisPoolField(Object jedis) {
+    Field field =
+        findFieldOrWarn(
+            jedis,
+            "dataSource",
+            Object.class,
+            "waiters poll, and a failed scan through a wrapper closes its connection twice");
+    return field == null ? null : new FieldReference(jedis, field);
   }
 
   /** Reads a field that leads from a Jedis client to its pool. */

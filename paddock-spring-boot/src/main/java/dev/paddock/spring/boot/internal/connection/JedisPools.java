@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.connection;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
-import java.lang.reflect.Field;
+import dev.paddock.spring.boot.internal.SpringInternals.FieldReference;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.RedisConnectionFailureException;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.jedis.JedisConnection;
-import org.springframework.util.ReflectionUtils;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisCluster;
@@ -80,8 +79,8 @@ final class JedisPools {
   }
 
   private static @Nullable Object poolOf(Jedis jedis) {
-    Field field = SpringInternals.jedisPoolField(jedis);
-    return field == null ? null : ReflectionUtils.getField(field, jedis);
+    FieldReference field = SpringInternals.jedisPoolField(jedis);
+    return field == null ? null : field.get();
   }
 
   @SuppressWarnings("deprecation") // Spring Data Redis uses JedisCluster before 4.1.
@@ -127,7 +126,7 @@ final class JedisPools {
   private static final class GuardedCursor implements Iterator<byte[]> {
     private final Jedis jedis;
     private final Pool<Jedis> pool;
-    private final Field poolField;
+    private final FieldReference poolField;
     private final Iterator<byte[]> cursor;
 
     @SuppressWarnings("unchecked") // It is the pool that lent this Jedis.
@@ -149,12 +148,12 @@ final class JedisPools {
     }
 
     private <T> T withPoolHidden(Supplier<T> step) {
-      ReflectionUtils.setField(poolField, jedis, null);
+      poolField.replace(null);
       try {
         return step.get();
       } finally {
         if (jedis.isConnected()) {
-          ReflectionUtils.setField(poolField, jedis, pool);
+          poolField.replace(pool);
         } else {
           pool.returnBrokenResource(jedis);
         }
