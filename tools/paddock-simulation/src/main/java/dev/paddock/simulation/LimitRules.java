@@ -113,13 +113,14 @@ final class LimitRules {
 
   /**
    * Checks that a call leaves the queue while the selected loads keep timing out (I44). The check
-   * starts at the call's miss, and again whenever a load ends, because that can make the rule
+   * starts at the call's miss, and again whenever a load fails, because that can make the rule
    * apply.
    */
   private void checkLeavesQueue(TrafficCall call, Predicate<TrafficCall> selected, long waitNanos) {
     long[] starts =
         LongStream.concat(
-                LongStream.of(call.missedAt), loads.stream().mapToLong(load -> load.loadEnd))
+                LongStream.of(call.missedAt),
+                loads.stream().filter(TrafficCall::hasFailed).mapToLong(load -> load.loadEnd))
             .filter(call::waitsAt)
             .toArray();
     for (long from : starts) {
@@ -142,7 +143,8 @@ final class LimitRules {
    */
   private boolean staysQueued(TrafficCall call, long from, long to) {
     String key = call.arrival.key();
-    return history.forKey(key).otherLoads(call, from, to).findAny().isEmpty()
+    return loads.stream()
+            .noneMatch(load -> load.runsWithin(from, to) && load.arrival.key().equals(key))
         && !history.wasLeaseGranted(key, from + TOLERANCE_NANOS, to);
   }
 

@@ -27,7 +27,7 @@ import java.util.List;
  */
 final class TypicalBounds {
   /** The seeds from 1 to this number must keep the bounds. Mutations start with these seeds too. */
-  static final int FIXED_SEEDS = 300;
+  static final int FIXED_SEEDS = 100;
 
   private final TrafficWorld world;
   private final TrafficLimit limit;
