@@ -335,7 +335,7 @@ public final class LeaseLock implements AutoCloseable {
 
     /**
      * Sets the clocks, timers, executor and source of randomness, for example to test in virtual
-     * time. The default uses the system clocks, and virtual threads if the JVM has them.
+     * time. The default uses the system clocks, and virtual threads from Java 24.
      *
      * @param env the environment, which is closed with the lock
      * @throws IllegalStateException if it was set before

@@ -20,6 +20,12 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class SystemEnvironment implements Environment {
   private static final int MAX_WORKERS = 1024;
 
+  /**
+   * Before Java 24, a virtual thread that waits inside a monitor pins its carrier. Callers that
+   * wait for Paddock could then pin every carrier, and leave none for the tasks that they wait for.
+   */
+  private static final boolean USES_VIRTUAL_THREADS = Runtime.version().feature() >= 24;
+
   private final SecureRandom random = new SecureRandom();
   private final ScheduledThreadPoolExecutor timerExecutor;
   private final ExecutorService threadPool;
@@ -43,11 +49,20 @@ public final class SystemEnvironment implements Environment {
   }
 
   private static ExecutorService newExecutor() {
+    if (!USES_VIRTUAL_THREADS) {
+      return Executors.newCachedThreadPool(newDaemonFactory("paddock-worker"));
+    }
     try {
+      Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+      Class<?> type = Class.forName("java.lang.Thread$Builder");
+      type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
+      Object factory = type.getMethod("factory").invoke(builder);
       return (ExecutorService)
-          Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+          Executors.class
+              .getMethod("newThreadPerTaskExecutor", ThreadFactory.class)
+              .invoke(null, factory);
     } catch (ReflectiveOperationException e) {
-      // Use platform threads on Java 17 to 20, which have no virtual threads.
+      // A native image may lack the reflection metadata.
       return Executors.newCachedThreadPool(newDaemonFactory("paddock-worker"));
     }
   }
@@ -55,7 +70,8 @@ public final class SystemEnvironment implements Environment {
   private static ThreadFactory newDaemonFactory(String name) {
     AtomicLong count = new AtomicLong();
     return task -> {
-      Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
+      // Inherit no thread-locals, because the thread goes on to serve other callers.
+      Thread thread = new Thread(null, task, name + "-" + count.incrementAndGet(), 0, false);
       thread.setDaemon(true);
       return thread;
     };

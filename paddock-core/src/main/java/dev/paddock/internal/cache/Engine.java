@@ -220,11 +220,14 @@ public final class Engine {
   public void addShutdownHook() {
     Thread thread =
         new Thread(
+            null,
             () -> {
               awaitWithCloseTimeout(drainLoadsAndWrites(false));
               caches.values().forEach(cache -> cache.writePath.invalidations.logUnconfirmed());
             },
-            "paddock-shutdown");
+            "paddock-shutdown",
+            0,
+            false);
     shutdownHook.set(thread);
     Runtime.getRuntime().addShutdownHook(thread);
   }

@@ -25,7 +25,8 @@ final class JedisExecutor {
 
   private static final class Worker extends Thread {
     Worker(Runnable task, String name) {
-      super(task, name);
+      // Inherit no thread-locals, because the thread goes on to serve other callers.
+      super(null, task, name, 0, false);
       setDaemon(true);
     }
   }
