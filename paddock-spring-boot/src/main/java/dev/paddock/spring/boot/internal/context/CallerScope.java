@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.context;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;
-import java.util.function.Supplier;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.task.TaskDecorator;
@@ -47,8 +47,10 @@ public final class CallerScope {
   private final @Nullable Thread callerThread;
   private final @Nullable Locals locals;
 
-  private CallerScope(CallerContext decorated, @Nullable Thread callerThread, @Nullable Locals locals) {
-    this.decorated = decorated; this.callerThread = callerThread;
+  private CallerScope(
+      CallerContext decorated, @Nullable Thread callerThread, @Nullable Locals locals) {
+    this.decorated = decorated;
+    this.callerThread = callerThread;
     this.locals = locals;
   }
 
@@ -58,7 +60,8 @@ public final class CallerScope {
       return NONE;
     }
     try {
-      return new CallerScope(CallerContext.capture(decorator::decorate), Thread.currentThread(), null);
+      return new CallerScope(
+          CallerContext.capture(decorator::decorate), Thread.currentThread(), null);
     } catch (RuntimeException e) {
       log.debug("The TaskDecorator found no context to capture", e);
       return NONE;
@@ -77,7 +80,8 @@ public final class CallerScope {
 
   /** Adds thread-locals, which take precedence over those that this scope already has. */
   CallerScope with(Locals added) {
-    return new CallerScope(decorated, callerThread, locals == null ? added : new NestedLocals(locals, added));
+    return new CallerScope(
+        decorated, callerThread, locals == null ? added : new NestedLocals(locals, added));
   }
 
   public boolean hasDecorator() {
@@ -92,7 +96,11 @@ public final class CallerScope {
   }
 
   public void run(Runnable task) {
-    call(() -> { task.run(); return true; });
+    call(
+        () -> {
+          task.run();
+          return true;
+        });
   }
 
   /**
@@ -104,7 +112,9 @@ public final class CallerScope {
       // Save a stack frame, because each one reduces how deeply a cached method can recurse.
       return task.get();
     }
-    return !hasDecorator() || ENTERED.get() == decorated ? call(task) : decorated.call(() -> APPLIED.callWith(decorated, () -> call(task)));
+    return !hasDecorator() || ENTERED.get() == decorated
+        ? call(task)
+        : decorated.call(() -> APPLIED.callWith(decorated, () -> call(task)));
   }
 
   /**
@@ -112,10 +122,11 @@ public final class CallerScope {
    * subscriber's. That thread lacks the context and must not be decorated, so the task moves to the
    * executor.
    */
-  public <T extends @Nullable Object> CompletableFuture<T> resumeAsync(Supplier<CompletableFuture<T>> task, Executor executor) {
+  public <T extends @Nullable Object> CompletableFuture<T> resumeAsync(
+      Supplier<CompletableFuture<T>> task, Executor executor) {
     boolean hasContext = Thread.currentThread().equals(callerThread) || APPLIED.get() == decorated;
     return ENTERED.get() == decorated && !hasContext
-        ? CompletableFuture.supplyAsync(() -> resume(task), executor).thenCompose(result -> result)
+        ? CompletableFuture.completedFuture(task).thenComposeAsync(this::resume, executor)
         : resume(task);
   }
 

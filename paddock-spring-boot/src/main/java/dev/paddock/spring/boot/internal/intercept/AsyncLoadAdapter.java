@@ -165,9 +165,9 @@ final class AsyncLoadAdapter {
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     loadResult.whenComplete(
         (value, failure) -> {
-// Spring runs the method's other cache operations when the result completes.
-Runnable completion = () -> load.scope().run(() -> complete(result, value, failure));
-int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
+          // Spring runs the method's other cache operations when the result completes.
+          Runnable completion = () -> load.scope().run(() -> complete(result, value, failure));
+          int depth = requireNonNullElse(COMPLETION_DEPTH.get(), 0);
           if (depth < MAX_COMPLETION_DEPTH) {
             COMPLETION_DEPTH.runWith(depth + 1, completion);
           } else {

@@ -404,7 +404,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             read.operation.isSync(),
             defersPut,
             decoder,
-error -> scope().run(() -> reportPutError(read, error)),
+            error -> scope().run(() -> reportPutError(read, error)),
             refreshHit);
     if (!read.observer.isOnRedisThread()) {
       entry.allowCallerThreadLoad();
@@ -413,7 +413,8 @@ error -> scope().run(() -> reportPutError(read, error)),
   }
 
   private void reportPutError(CacheRead read, RuntimeException error) {
-interceptor.getErrorHandler().handleCachePutError(error, read.cache, read.key, null); }
+    interceptor.getErrorHandler().handleCachePutError(error, read.cache, read.key, null);
+  }
 
   private void addTarget(CacheRead read, ClaimableEntry entry) {
     if (entry.storesAtCommit() && DeferredWrites.contains(read.cache, read.key)) {
@@ -449,17 +450,25 @@ interceptor.getErrorHandler().handleCachePutError(error, read.cache, read.key, n
     if (kind == ReturnKind.BLOCKING) {
       return isTooDeepToProtect() ? callUnprotected() : loadBlocking();
     }
-CallerScope captured = scope();
+    if (kind == ReturnKind.SUSPENDING) {
+      // Spring looks up a suspend function's key with a blocking read, which captures no scope.
+      captureScope();
+    }
+    CallerScope captured = scope();
     AsyncLoadAdapter adapter =
         new AsyncLoadAdapter(
             this::runMethod,
             method,
             hasNativeCache,
             subscriber -> {
-CallerScope subscribed = captured.withSubscriber(subscriber);
-// The targets use this field to decode another caller's value and to report errors.
-scope = subscribed;
-return newMethodLoad(asking.forSubscriber(subscriber), subscriber.getOrDefault(ActiveLoad.class, enclosingLoad), subscribed); });
+              CallerScope subscribed = captured.withSubscriber(subscriber);
+              // The targets use this field to decode another caller's value and to report errors.
+              scope = subscribed;
+              return newMethodLoad(
+                  asking.forSubscriber(subscriber),
+                  subscriber.getOrDefault(ActiveLoad.class, enclosingLoad),
+                  subscribed);
+            });
     return kind == ReturnKind.FUTURE
         ? adapter.loadAsFuture()
         : kind == ReturnKind.SUSPENDING

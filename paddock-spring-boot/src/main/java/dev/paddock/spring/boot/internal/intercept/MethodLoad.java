@@ -74,7 +74,9 @@ final class MethodLoad {
     return cancelled.thenCompose(left -> whenUnneeded());
   }
 
-  CallerScope scope() { return scope; }
+  CallerScope scope() {
+    return scope;
+  }
 
   Executor executor() {
     return targets.isEmpty()
@@ -206,9 +208,13 @@ final class MethodLoad {
         .thenCompose(key -> requireNonNull(shared.cache.retrieve(key)))
         .<@Nullable Object>handleAsync(
             (found, failure) -> {
- Cache.ValueWrapper current = found == null || found instanceof Cache.ValueWrapper ? (Cache.ValueWrapper) found : new SimpleValueWrapper(found);
- scope.run(() -> correctLocalCaches(value, current));
- return value; },
+              Cache.ValueWrapper current =
+                  found == null || found instanceof Cache.ValueWrapper
+                      ? (Cache.ValueWrapper) found
+                      : new SimpleValueWrapper(found);
+              scope.run(() -> correctLocalCaches(value, current));
+              return value;
+            },
             Coordinator.of(shared.entry.engine()).executor());
   }
 
@@ -255,7 +261,12 @@ final class MethodLoad {
   private CompletableFuture<@Nullable Object> evictIfFillRefused(@Nullable Object value) {
     return wasAnyFillRefused()
         .thenApply(
-          refused -> { if (refused) { scope.run(() -> forEachUnprotectedCache(value, interceptor::evict)); } return value; });
+            refused -> {
+              if (refused) {
+                scope.run(() -> forEachUnprotectedCache(value, interceptor::evict));
+              }
+              return value;
+            });
   }
 
   /**

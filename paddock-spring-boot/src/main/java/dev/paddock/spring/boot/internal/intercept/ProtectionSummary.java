@@ -263,7 +263,8 @@ public final class ProtectionSummary {
     if (ReturnKind.of(method) == ReturnKind.UNSUPPORTED) {
       return Verdict.unprotected(
           SpringFeatures.CACHES_ASYNC_RESULTS
-              ? "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux"
+              ? "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux,"
+                  + " or a suspend function with kotlinx-coroutines-reactor"
               : "Spring caches the results of futures and publishers only from Spring Boot 3.2",
           true);
     }

@@ -8,13 +8,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
-import java.util.concurrent.Executor;
 import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -116,16 +116,20 @@ public final class SharedLoad {
       MethodInvoker<CompletableFuture<@Nullable Object>> method,
       CallerScope scope,
       CompletableFuture<?> cancelled) {
- Executor executor = Coordinator.of(entry.engine()).executor();
+    Executor executor = Coordinator.of(entry.engine()).executor();
     ActiveLoad outer = ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad);
     if (outer != null) {
-      return ThreadUtils.callOrFailedFuture(() -> scope.<@Nullable Object>resumeAsync(() -> method.apply(enclosingLoad), executor))
+      return ThreadUtils.callOrFailedFuture(
+              () ->
+                  scope.<@Nullable Object>resumeAsync(() -> method.apply(enclosingLoad), executor))
           .thenApply(value -> deferToOuterLoad(outer, value));
     }
     return ThreadUtils.callOrFailedFuture(
         () ->
             entry.getOrLoadAsync(
-                load -> scope.<@Nullable Object>resumeAsync(() -> runAndStoreAsync(load, method, scope), executor),
+                load ->
+                    scope.<@Nullable Object>resumeAsync(
+                        () -> runAndStoreAsync(load, method, scope), executor),
                 this::newClaimant,
                 enclosingLoad,
                 cancelled));
