@@ -62,6 +62,9 @@ class CancelledLeasedSuspendIT {
         @Leased("order", key = "#p0", waitTime = "200ms")
         open suspend fun payWithShortWait(id: Int): String? = "paid"
 
+        @Leased("order", key = "#p0", waitTime = "30s")
+        open suspend fun payWithLongWait(id: Int): String? = "paid"
+
         @Leased("order", key = "#p0")
         open fun payLater(id: Int): CompletableFuture<String?> = CompletableFuture.completedFuture("paid")
 
@@ -162,12 +165,14 @@ class CancelledLeasedSuspendIT {
         cancelOnceBegun { orders.receipt(id) { shieldedWork() } }
         assertTrue(lockIsTaken())
         finishWork()
-        assertEquals("paid", orders.pay(id))
+        // The cache can start the function before it accepts a cancellation, so only a wait time is reliable.
+        assertEquals("paid", orders.payWithLongWait(id))
     }
 
     @Test
     fun futureMethod_waitsForTheCancelledCall() = runBlocking {
         cancelOnceBegun { orders.pay(id) { shieldedWork() } }
+        assertTrue(lockIsTaken())
         val retry = orders.payLater(id)
         assertTrue(lockIsTaken())
         finishWork()
