@@ -108,8 +108,8 @@ public final class FlightTable<K, V> {
     return flightsById.values();
   }
 
-  /** Returns whether the flight's key has newer flights, and no older one that is still loading. */
-  boolean isOldestOfSeveral(Flight<K, V> flight) {
+  /** Returns whether the key has a newer flight, and this one runs its oldest or newest load. */
+  boolean mayServeNewerFlights(Flight<K, V> flight) {
     List<Flight<K, V>> all = new ArrayList<>();
     flightsByKey.computeIfPresent(
         flight.key(),
@@ -117,9 +117,11 @@ public final class FlightTable<K, V> {
           all.addAll(flights);
           return flights;
         });
-    return all.stream().anyMatch(other -> other.id > flight.id)
-        && all.stream()
-            .noneMatch(other -> other.id < flight.id && other.state() == FlightState.LOADING);
+    boolean hasNewerFlight = all.stream().anyMatch(other -> other.id > flight.id);
+    all.removeIf(other -> other.state() != FlightState.LOADING);
+    return hasNewerFlight
+        && (all.stream().noneMatch(other -> other.id < flight.id)
+            || all.stream().noneMatch(other -> other.id > flight.id));
   }
 
   /** Returns whether a read would most likely find nothing and join a flight. */

@@ -20,6 +20,7 @@ import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -156,22 +157,21 @@ final class ClaimTest {
   }
 
   @Test
-  void whenUnneeded_afterAHedge_keepsOnlyTheOldestLoadForLaterWaiters() {
+  void whenUnneeded_afterAHedge_alsoCountsWaitersThatArriveLater() {
     AdoptedNode a = new AdoptedNode(fleet, "a", ClaimTest::adaptive);
     Grant slow = a.grant("k");
     Claim hedge = a.claim("k");
     fleet.advance(Duration.ofSeconds(6));
     Claim later = a.claim("k");
-    var unneeded = slow.whenUnneeded();
-    assertThat(a.granted(hedge).whenUnneeded()).isDone();
+    var unneeded = List.of(slow.whenUnneeded(), a.granted(hedge).whenUnneeded());
+    var unused = unneeded.get(1).thenRun(a.granted(hedge)::giveUp);
     fleet.advance(SECOND);
-    assertThat(unneeded).isNotDone();
+    assertThat(unneeded).noneMatch(each -> each.isDone());
 
     later.answer().cancel(false);
-    a.await(a.granted(hedge).giveUp());
     fleet.advance(SECOND);
 
-    assertThat(unneeded).isDone();
+    assertThat(unneeded).allMatch(each -> each.isDone());
   }
 
   @Test

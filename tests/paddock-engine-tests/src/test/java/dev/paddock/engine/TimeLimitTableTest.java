@@ -77,7 +77,9 @@ final class TimeLimitTableTest {
         assertThat(result.recoveryMillis()).as("%s, %d ms", caller, outage).isLessThan(3_000);
         assertThat(result.peakLoads())
             .as("%s, %d ms", caller, outage)
-            .isLessThanOrEqualTo(instances + 3);
+            .isLessThanOrEqualTo(2 * instances + 2)
+            .isLessThanOrEqualTo(
+                TimeLimitRun.plain(hungFor(outage), Traffic.STREAM, caller).peakLoads());
       }
     }
   }
