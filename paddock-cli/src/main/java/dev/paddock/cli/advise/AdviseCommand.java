@@ -205,7 +205,7 @@ public final class AdviseCommand implements Callable<Integer> {
       }
 
       kind = scrape.mode(name);
-      p50Seen = scrape.loadQuantile(name, 0.5);
+      p50Seen = scrape.loadMedian(name);
       p99Seen = scrape.loadQuantile(name, 0.99);
       if (p99 == null && scrape.isBeyondBuckets(name, 0.99)) {
         notes.add(

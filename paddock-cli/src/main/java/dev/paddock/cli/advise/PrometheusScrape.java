@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,6 +20,7 @@ import java.util.TreeSet;
 final class PrometheusScrape {
   private static final String UPTIME_METRIC = "process_uptime_seconds";
   private static final String LOAD_BUCKET_METRIC = "paddock_load_seconds_bucket";
+  private static final String LOAD_SUM_METRIC = "paddock_load_seconds_sum";
   private static final String READ_METRIC = "paddock_read_total";
   private static final int MAX_KEPT_CHARS = 10_000_000;
 
@@ -46,7 +48,8 @@ final class PrometheusScrape {
       return;
     }
     Sample sample = Sample.parse(line);
-    if (!List.of(READ_METRIC, LOAD_BUCKET_METRIC, UPTIME_METRIC).contains(sample.name())) {
+    if (!List.of(READ_METRIC, LOAD_BUCKET_METRIC, LOAD_SUM_METRIC, UPTIME_METRIC)
+        .contains(sample.name())) {
       return;
     }
     keptChars += line.length();
@@ -130,6 +133,22 @@ final class PrometheusScrape {
     return from;
   }
 
+  /**
+   * Estimates the median load time like {@link #loadQuantile}, but returns the mean if that is in
+   * the same bucket. The buckets are so wide that interpolation turns a steady 1.1 s into 1.75 s.
+   */
+  double loadMedian(String cache) {
+    double median = loadQuantile(cache, 0.5);
+    double total =
+        successfulLoads(LOAD_SUM_METRIC, cache).stream().mapToDouble(Sample::value).sum();
+    if (Double.isNaN(median) || total == 0) {
+      return median;
+    }
+    NavigableMap<Double, Double> buckets = loadBuckets(cache);
+    double mean = total / buckets.lastEntry().getValue();
+    return Objects.equals(buckets.ceilingKey(mean), buckets.ceilingKey(median)) ? mean : median;
+  }
+
   /** Returns whether the quantile exceeds the highest finite bucket, and so is underestimated. */
   boolean isBeyondBuckets(String cache, double quantile) {
     NavigableMap<Double, Double> buckets = loadBuckets(cache);
@@ -140,16 +159,17 @@ final class PrometheusScrape {
 
   private NavigableMap<Double, Double> loadBuckets(String cache) {
     NavigableMap<Double, Double> buckets = new TreeMap<>();
-    for (Sample s : samples) {
-      String end = s.labels().get("end");
-      String le = s.labels().get("le");
-      if (s.name().equals(LOAD_BUCKET_METRIC)
-          && cache.equals(s.labels().get("cache"))
-          && le != null
-          && ("loaded".equals(end) || "absent".equals(end))) {
-        buckets.merge(Sample.parseNumber(le), s.value(), Double::sum);
-      }
+    for (Sample s : successfulLoads(LOAD_BUCKET_METRIC, cache)) {
+      String le = Objects.requireNonNull(s.labels().get("le"));
+      buckets.merge(Sample.parseNumber(le), s.value(), Double::sum);
     }
     return buckets;
+  }
+
+  private List<Sample> successfulLoads(String metric, String cache) {
+    return samples.stream()
+        .filter(s -> s.name().equals(metric) && cache.equals(s.labels().get("cache")))
+        .filter(s -> List.of("loaded", "absent").contains(s.labels().getOrDefault("end", "")))
+        .toList();
   }
 }

@@ -172,6 +172,25 @@ final class AdviseCommandTest {
   }
 
   @Test
+  void medianLoadTime_isTheMean_onlyIfBothAreInOneBucket() throws IOException {
+    assertThat(adviceForTotalLoadTime(25)).containsPattern("loadP50Seconds\": ?0.25,");
+    assertThat(adviceForTotalLoadTime(50)).containsPattern("loadP50Seconds\": ?0.2,");
+  }
+
+  private String adviceForTotalLoadTime(int seconds) throws IOException {
+    String sums =
+        """
+        paddock_load_seconds_sum{cache="posts",end="loaded"} %d
+        paddock_load_seconds_sum{cache="posts",end="failed"} 900
+        """
+            .formatted(seconds);
+    Path file = Files.writeString(folder.resolve("scrape"), SCRAPE + sums);
+    out.getBuffer().setLength(0);
+    assertThat(execute("--metrics=" + file, "--cache=posts", "--json")).isZero();
+    return out.toString();
+  }
+
+  @Test
   void missingMetricsFile_isReportedWithExitCodeOne() {
     assertThat(execute("--metrics=" + folder.resolve("none"))).isEqualTo(1);
     assertThat(err.toString()).contains("can't be read: there is no such file");
