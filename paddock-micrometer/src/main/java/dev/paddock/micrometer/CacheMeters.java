@@ -35,7 +35,7 @@ final class CacheMeters {
     MeterFactory.OTHER_TAG_VALUE
   };
 
-  private static final double[] LEASE_USE_BUCKETS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
+  private static final int[] LEASE_USE_BUCKETS = {1, 2, 5, 10};
 
   private final MeterFactory meters;
   private volatile @Nullable NativeCacheMeters nativeMeters;

@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Locale;
@@ -86,11 +87,12 @@ final class MeterFactory {
     return timer(name, description, key, lowerCase(value.name()));
   }
 
-  DistributionSummary summary(String name, String description, String unit, double... buckets) {
+  /** Takes whole numbers as buckets, because Micrometer rounds a value up before it picks one. */
+  DistributionSummary summary(String name, String description, String unit, int... buckets) {
     DistributionSummary.Builder builder =
         DistributionSummary.builder(name).description(description).baseUnit(unit).tags(tags);
     if (publishesHistograms) {
-      builder.serviceLevelObjectives(buckets);
+      builder.serviceLevelObjectives(Arrays.stream(buckets).asDoubleStream().toArray());
     }
     return builder.register(registry);
   }

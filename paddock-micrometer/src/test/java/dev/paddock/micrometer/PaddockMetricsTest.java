@@ -19,6 +19,8 @@ import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -232,6 +234,18 @@ final class PaddockMetricsTest {
     assertThat(registry.get("paddock.fill.lease.use").summary().totalAmount()).isEqualTo(2.25);
     assertThat(timer("paddock.lease.margin").totalTime(TimeUnit.MILLISECONDS)).isZero();
     assertThat(timer("paddock.lease.margin").count()).isEqualTo(4);
+  }
+
+  @Test
+  void leaseUse_countsEachLeaseInEveryBucketThatItFits() {
+    PrometheusMeterRegistry prometheus = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    EverySample.sendTo(PaddockMetrics.of(prometheus));
+
+    // The two leases were held for 0.25 and 2 times their duration.
+    assertThat(prometheus.get("paddock.fill.lease.use").summary().takeSnapshot().histogramCounts())
+        .isNotEmpty()
+        .allMatch(
+            le -> le.count() == Stream.of(0.25, 2.0).filter(use -> use <= le.bucket()).count());
   }
 
   @Test
