@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * PaddockMetrics metrics = PaddockMetrics.of(registry);
  * Paddock paddock = Paddock.newBuilder().store(uri).listener(metrics).build();
  * LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
+ * metrics.monitor(paddock);
+ * metrics.registerLocks();
  * }</pre>
  *
  * <p>Tags have a fixed set of values, except those that name a cache, load limit, outbox or lock.
@@ -90,7 +92,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   /**
    * Adds gauges of queued invalidations and load limits, also for caches that are built later. From
-   * then on, the gauge of open circuit breakers shows the state of the monitored Paddocks.
+   * then on, the gauges of open circuit breakers and overdue loads show the state of the monitored
+   * Paddocks. Without this call, no load is counted as overdue.
    *
    * @param paddock a Paddock that has this listener
    */
@@ -120,6 +123,20 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     stateGauges.nativeCacheNames().forEach(cache -> register(cache, false));
     adopted.forEach(cache -> register(cache, true));
     stateGauges.registerAll();
+  }
+
+  /**
+   * Registers the lock meters now, so that they show as zero before the first event. Prometheus
+   * cannot count the first lost lock otherwise. In Spring Boot, Paddock calls this method at
+   * startup if the application uses locks.
+   *
+   * <p>This method does nothing if {@link Builder#leaseTag} is set, because the tag's values are
+   * not known yet.
+   */
+  public void registerLocks() {
+    if (leaseTagMapper == null) {
+      var unused = getOrCreateLeaseMeters("");
+    }
   }
 
   private void register(String cache, boolean adopted) {

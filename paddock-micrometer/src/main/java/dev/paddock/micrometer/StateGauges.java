@@ -24,6 +24,11 @@ final class StateGauges {
 
   StateGauges(MeterFactory meterFactory) {
     this.meterFactory = meterFactory;
+    meterFactory.registerGauge(
+        "paddock.load.overdue",
+        "Loads of the monitored Paddocks that are still running after maxLoadTime",
+        null,
+        this::overdueLoads);
   }
 
   void monitor(Paddock paddock, ToIntFunction<String> queueSize) {
@@ -87,6 +92,12 @@ final class StateGauges {
         registerLoadLimitGauges(limit.name());
       }
     }
+  }
+
+  private int overdueLoads() {
+    return queueSizesByPaddock.keySet().stream()
+        .mapToInt(each -> each.state().overdueLoads())
+        .sum();
   }
 
   private int pendingInvalidations(String name) {

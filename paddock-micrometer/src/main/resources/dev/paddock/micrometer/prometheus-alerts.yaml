@@ -9,7 +9,31 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Redis is not responding to {{ $labels.instance }}: its circuit breaker is open and it loads keys independently"
+          summary: "Redis is not responding to {{ $labels.instance }}: cached calls fail or go to the database"
+
+      # A refused connection or an error reply opens no circuit breaker.
+      # Each instance and cache is judged separately, so that healthy ones cannot hide it.
+      # "for" is longer than the window, so that a failover does not fire the alert.
+      - alert: PaddockReadsFailing
+        expr: |
+          sum by (job) (
+            sum by (job, instance, cache) (rate(paddock_store_failed_total{operation=~"get|mget"}[3m]))
+              > 0.5 * sum by (job, instance, cache) (rate(paddock_read_total[3m]))
+          ) > 0.1
+        for: 4m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} cannot read from Redis: cached calls fail or go to the database"
+
+      # Once all request threads hang, every rate is zero, so this alert reads a gauge.
+      - alert: PaddockLoadsHanging
+        expr: max by (job) (paddock_load_overdue) >= 5
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} loads on an instance of {{ $labels.job }} are running past maxLoadTime; check their source and its timeout"
 
       # A read-only replica still serves hits, so a cache with few misses has few failures.
       - alert: PaddockStoreFailing
@@ -121,12 +145,32 @@ groups:
         annotations:
           summary: "A load limit is rejecting loads of cache {{ $labels.cache }}"
 
+      # In both lock alerts, the second part covers a job that runs before its meters are first scraped.
       - alert: PaddockLeasesLost
-        expr: sum by (job) (increase(paddock_lease_lost_total{reason=~"ran_out|taken|held_too_long"}[15m])) > 0
+        expr: |
+          sum by (job) (increase(paddock_lease_lost_total{reason=~"ran_out|taken|held_too_long"}[15m])) > 0
+          or
+          sum by (job) (
+            paddock_lease_lost_total{reason=~"ran_out|taken|held_too_long"} > 0
+            unless last_over_time(paddock_lease_lost_total[1d] offset 15m)
+          )
         labels:
           severity: warning
         annotations:
           summary: "A distributed lock was lost before its holder released it"
+
+      - alert: PaddockLocksFailing
+        expr: |
+          sum by (job) (increase(paddock_lease_store_failed_total{operation="acquire"}[15m])) > 0
+          or
+          sum by (job) (
+            paddock_lease_store_failed_total{operation="acquire"} > 0
+            unless last_over_time(paddock_lease_store_failed_total[1d] offset 15m)
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "A lock request of {{ $labels.job }} failed; unless a retry succeeded, its work did not run. Search the log for StoreException"
 
       - alert: PaddockReplayOverflow
         expr: sum by (job, cache) (increase(paddock_invalidation_replay_total{outcome="overflow"}[15m])) > 0

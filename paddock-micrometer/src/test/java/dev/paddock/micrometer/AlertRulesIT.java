@@ -47,6 +47,19 @@ final class AlertRulesIT {
                 .toList());
   }
 
+  @Test
+  void dashboardQueries_areValidPromQl() throws Exception {
+    StringBuilder rules = new StringBuilder("groups:\n- name: dashboard\n  rules:\n");
+    List<String> queries = ShippedFilesTest.dashboard().findValuesAsString("expr");
+    for (int i = 0; i < queries.size(); i++) {
+      String query = queries.get(i).replace("$__rate_interval", "1m");
+      rules.append("  - {record: query%d, expr: '%s'}\n".formatted(i, query));
+    }
+    Files.writeString(folder.resolve("dashboard.yaml"), rules);
+
+    promtool("check", "dashboard.yaml");
+  }
+
   private void promtool(String verb, String file) throws IOException, InterruptedException {
     String named = System.getenv("PADDOCK_PROMTOOL");
     Process process;

@@ -102,6 +102,7 @@ final class MetricsPageTest {
     Paddock paddock = Paddock.newBuilder().store(uri).listener(metrics).build();
     LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
     metrics.monitor(paddock);
+    metrics.registerLocks();
     lock.close();
     paddock.close();
   }

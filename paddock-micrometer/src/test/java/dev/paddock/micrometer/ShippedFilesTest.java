@@ -90,6 +90,9 @@ final class ShippedFilesTest {
       labels.addAll(known.keySet());
       Matcher label = LABEL.matcher(asked.group(2) == null ? "" : asked.group(2));
       while (label.find()) {
+        if (OF_THE_SCRAPE.contains(label.group(1))) {
+          continue;
+        }
         Set<String> values = known.get(label.group(1));
         if (values == null) {
           faults.add(asked.group(1) + " has no label " + label.group(1));
@@ -116,16 +119,13 @@ final class ShippedFilesTest {
     return faults;
   }
 
+  static JsonNode dashboard() throws IOException {
+    return JsonMapper.builder().build().readTree(text("grafana-dashboard.json"));
+  }
+
   private static List<String> ofTheDashboard() throws IOException {
-    JsonNode dashboard = JsonMapper.builder().build().readTree(text("grafana-dashboard.json"));
-    List<String> all = new ArrayList<>();
-    for (JsonNode panel : dashboard.get("panels")) {
-      if (!panel.get("type").asString().equals("row")) {
-        for (JsonNode target : panel.get("targets")) {
-          all.add(target.get("expr").asString());
-        }
-      }
-    }
+    JsonNode dashboard = dashboard();
+    List<String> all = new ArrayList<>(dashboard.findValuesAsString("expr"));
     for (JsonNode variable : dashboard.get("templating").get("list")) {
       if (variable.get("type").asString().equals("query")) {
         all.add(variable.get("query").asString());
@@ -148,11 +148,32 @@ final class ShippedFilesTest {
   }
 
   @Test
-  void dashboard_showsLoadsAvoidedFirst_andUsesNoSpringCacheMeters() throws IOException {
-    List<String> asked = ofTheDashboard();
+  void dashboard_opensWithTilesAndAFewCharts_andCollapsesTheRest() throws IOException {
+    StringBuilder layout = new StringBuilder();
+    for (JsonNode panel : dashboard().get("panels")) {
+      boolean collapsed = panel.path("collapsed").asBoolean(false);
+      layout.append(collapsed ? "collapsed" : panel.get("type").asString()).append(' ');
+    }
 
-    assertThat(asked.get(0)).contains("paddock_load_avoided_total");
-    assertThat(asked).noneMatch(expression -> expression.matches("(?s).*\\bcache_[a-z].*"));
+    assertThat(layout).matches("(stat ){5}(timeseries ){1,8}(collapsed )+");
+  }
+
+  @Test
+  void dashboard_queriesOnlyPaddocksMetersOfOneService() throws IOException {
+    String queries = String.join("\n", dashboard().findValuesAsString("expr"));
+
+    assertThat(ASKED.matcher(queries).results().map(selector -> selector.group()))
+        .isNotEmpty()
+        .allMatch(selector -> selector.startsWith("paddock_") && selector.contains("job=\"$job\""));
+  }
+
+  @Test
+  void dashboard_showsAMeanBesideEachPercentile() throws IOException {
+    for (JsonNode targets : dashboard().findValues("targets")) {
+      String queries = String.join("\n", targets.findValuesAsString("expr"));
+      assertThat(ASKED.matcher(queries).results().map(selector -> selector.group()))
+          .allMatch(selector -> queries.contains(selector.replace("_bucket", "_sum")));
+    }
   }
 
   @Test

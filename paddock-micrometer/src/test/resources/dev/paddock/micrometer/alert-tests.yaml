@@ -226,3 +226,33 @@ tests:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: []
+
+  - name: one instance cannot read from Redis and another hangs, beside a busy one
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{instance="busy", result="miss"}', values: 0+6000x30 }
+      - { series: 'paddock_read_total{instance="cut off", result="miss"}', values: 0+0x30 }
+      - { series: 'paddock_store_failed_total{instance="cut off", operation="get"}', values: 0+30x30 }
+      - { series: 'paddock_load_overdue{instance="busy"}', values: 0+0x30 }
+      - { series: 'paddock_load_overdue{instance="hung"}', values: 5+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockReadsFailing", severity="critical"}', value: 1 }
+          - { labels: '{alertname="PaddockLoadsHanging", severity="critical"}', value: 1 }
+
+  - name: locks fail before the first scrape
+    interval: 1m
+    input_series:
+      - { series: 'paddock_lease_lost_total{reason="taken"}', values: _x25 1+0x25 }
+      - { series: 'paddock_lease_store_failed_total{operation="acquire"}', values: _x25 1+0x25 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockLeasesLost", severity="warning"}', value: 1 }
+          - { labels: '{alertname="PaddockLocksFailing", severity="warning"}', value: 1 }
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
