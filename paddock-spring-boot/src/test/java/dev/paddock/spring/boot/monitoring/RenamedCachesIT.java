@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -12,6 +13,8 @@ import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.testkit.RedisServerProcess;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -27,10 +30,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
@@ -42,6 +48,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class RenamedCachesIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
+  private final MeterRegistry meters = new SimpleMeterRegistry();
   private volatile String tenant = "north";
   private Instance app;
   private PaddockEndpoint endpoint;
@@ -96,7 +103,8 @@ final class RenamedCachesIT {
     app =
         new Instance(
             redis.port(),
-            Instance.manager(factory -> manager(kind, factory)),
+            Instance.manager(factory -> manager(kind, factory))
+                .andThen(context -> context.registerBean(MeterRegistry.class, () -> meters)),
             Stream.concat(common, Stream.of(properties)).toArray(String[]::new));
     endpoint =
         new PaddockEndpoint(
@@ -120,6 +128,34 @@ final class RenamedCachesIT {
 
   private Object shown(String cache, String part, String field) {
     return ((Map<?, ?>) endpoint.one(cache).get(part)).get(field);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ADOPTED", "COORDINATED"})
+  @ExtendWith(OutputCaptureExtension.class)
+  @Tag("ci")
+  void manyTenantsWithMeters_getOneWarning_whosePropertyMergesTheMeters(
+      Kind kind, CapturedOutput log) {
+    String remedy = "paddock.caches.books.adopt=true";
+    start(kind);
+    serveTenants(20);
+    await().atMost(Duration.ofSeconds(30)).until(() -> log.getAll().contains(remedy));
+    app.close();
+    meters.clear();
+
+    start(kind, remedy);
+    serveTenants(20);
+
+    assertThat(meters.get("paddock.read").counters())
+        .noneMatch(reads -> reads.getId().getTag("cache").startsWith("books-"));
+    assertThat(log.getAll()).containsOnlyOnce("time series").contains("16 renamed caches");
+  }
+
+  private void serveTenants(int count) {
+    for (int i = 0; i < count; i++) {
+      tenant = "tenant" + i;
+      assertThat(app.library.find("1", () -> tenant)).isEqualTo(tenant);
+    }
   }
 
   @Test

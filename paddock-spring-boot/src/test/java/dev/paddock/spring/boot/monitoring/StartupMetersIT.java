@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.CacheKind;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
@@ -42,6 +43,11 @@ final class StartupMetersIT {
     }
   }
 
+  static class Job {
+    @Leased("report")
+    public void run() {}
+  }
+
   @AfterAll
   static void stop() {
     REDIS.close();
@@ -68,6 +74,7 @@ final class StartupMetersIT {
       assertThat(cachesWithMeters()).containsExactlyInAnyOrder("books", "lists", "shelf%3Atop");
       assertThat(meters.find("paddock.stale.age").timers())
           .hasSize(kind == CacheKind.OWN_MANAGER ? 3 : 0);
+      assertThat(meters.find("paddock.lease.lost").counters()).isEmpty();
       Set<Meter.Id> atStartup = ids();
 
       app.library.find(kind.name(), () -> "book");
@@ -79,6 +86,24 @@ final class StartupMetersIT {
       Meter.Id pending =
           meters.get("paddock.invalidation.pending").tag("cache", "books").gauge().getId();
       assertThat(ids()).filteredOn(id -> !id.equals(pending)).isSubsetOf(atStartup);
+    }
+  }
+
+  @Test
+  void applicationWithALock_hasItsLockMetersAtZeroFromStartup() {
+    try (Instance app =
+        CacheKind.LETTUCE.start(
+            REDIS.port(),
+            context -> {
+              addRegistry(context);
+              context.registerBean(Job.class);
+            })) {
+      assertThat(meters.get("paddock.lease.lost").counters()).allMatch(lost -> lost.count() == 0);
+      Set<Meter.Id> atStartup = ids();
+
+      app.context.getBean(Job.class).run();
+
+      assertThat(ids()).isEqualTo(atStartup);
     }
   }
 

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.actuator;
 
+import dev.paddock.LeaseLock;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
@@ -11,6 +12,7 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -19,10 +21,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
- * Registers the meters of the caches that are known at startup. Otherwise Prometheus would miss
- * each counter's first increase, because it never saw the zero. Other caches get meters at their
- * first event. These are caches that start in mode {@code observe} or {@code off}, and caches that
- * Paddock discovers only after startup.
+ * Registers the meters of the caches and locks that are known at startup. Otherwise Prometheus
+ * would miss each counter's first increase, because it never saw the zero. Other caches get meters
+ * at their first event. These are caches that start in mode {@code observe} or {@code off}, and
+ * caches that Paddock discovers only after startup.
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;
@@ -41,9 +43,14 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
     try {
       for (PaddockMetrics metrics : Beans.existingSingletons(beans, PaddockMetrics.class)) {
         metrics.registerCaches(protectedApplicationCaches(beans));
+        if (!Beans.existingSingletons(beans, LeaseLock.class).isEmpty()) {
+          metrics.registerLocks();
+        }
       }
+      var warning = new TenantMetersWarning(beans.getBean(ProtectionSwitch.class).aliases());
+      Beans.existingSingletons(beans, MeterRegistry.class).forEach(warning::watch);
     } catch (RuntimeException | LinkageError e) {
-      Logs.of(StartupMeters.class).warn("Cannot register the meters of the caches at startup", e);
+      Logs.of(StartupMeters.class).warn("Cannot register Paddock's meters at startup", e);
     }
   }
 

@@ -90,6 +90,13 @@ public final class CacheAliases {
         : requireNonNullElse(origin.configuredName, origin.declaredNames.get(0));
   }
 
+  /** Returns the actual names of the renamed caches that have no properties under any name. */
+  public Stream<String> namesWithoutProperties() {
+    return aliasesByActualName.entrySet().stream()
+        .filter(cache -> cache.getValue().configuredName == null)
+        .map(Map.Entry::getKey);
+  }
+
   public boolean isPartOfRename(String name) {
     return aliasesByActualName.containsKey(name)
         || aliasesByActualName.values().stream()
