@@ -163,8 +163,9 @@ final class ClaimTest {
     Claim hedge = a.claim("k");
     fleet.advance(Duration.ofSeconds(6));
     Claim later = a.claim("k");
-    var unneeded = List.of(slow.whenUnneeded(), a.granted(hedge).whenUnneeded());
-    var unused = unneeded.get(1).thenRun(a.granted(hedge)::giveUp);
+    Grant hedgeGrant = a.granted(hedge);
+    var unneeded = List.of(slow.whenUnneeded(), hedgeGrant.whenUnneeded());
+    var unused = unneeded.get(1).thenCompose(done -> hedgeGrant.giveUp());
     fleet.advance(SECOND);
     assertThat(unneeded).noneMatch(each -> each.isDone());
 
