@@ -6,8 +6,10 @@ package dev.paddock.spring.boot.internal.context;
 
 import io.micrometer.context.ContextSnapshot;
 import io.micrometer.context.ContextSnapshotFactory;
+import java.lang.reflect.Method;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Hooks;
 import reactor.util.context.ContextView;
 
@@ -16,12 +18,32 @@ import reactor.util.context.ContextView;
  * context lacks, because a task decorator may have set them.
  */
 record SubscriberLocals(ContextView subscriber) implements CallerScope.Locals {
+  /** Reactor's internal check, or null. The Reactor of Spring Boot 3.2 has no public one. */
+  private static final @Nullable Method INTERNAL_CHECK = findInternalCheck();
+
   static CallerScope addTo(CallerScope scope, ContextView subscriber) {
     return !subscriber.isEmpty()
             && TaskDecorators.HAS_CONTEXT_PROPAGATION
-            && Hooks.isAutomaticContextPropagationEnabled()
+            && propagatesAutomatically()
         ? scope.with(new SubscriberLocals(subscriber))
         : scope;
+  }
+
+  private static boolean propagatesAutomatically() {
+    return INTERNAL_CHECK == null
+        ? Hooks.isAutomaticContextPropagationEnabled()
+        : Boolean.TRUE.equals(ReflectionUtils.invokeMethod(INTERNAL_CHECK, null));
+  }
+
+  private static @Nullable Method findInternalCheck() {
+    try {
+      Method check =
+          Class.forName("reactor.core.publisher.ContextPropagationSupport")
+              .getDeclaredMethod("shouldPropagateContextToThreadLocals");
+      return check.trySetAccessible() ? check : null;
+    } catch (ReflectiveOperationException e) {
+      return null;
+    }
   }
 
   @Override
