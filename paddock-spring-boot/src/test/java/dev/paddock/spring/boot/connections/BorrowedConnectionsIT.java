@@ -102,6 +102,27 @@ final class BorrowedConnectionsIT {
     }
   }
 
+  @Test
+  void scan_throughALettuceWrapperWithItsOwnNativeConnection_listsKeys() {
+    try (Instance app = start(PooledClient.LETTUCE)) {
+      Templates.plain(app).opsForValue().set("order:1", "paid");
+      RedisConnectionFactory factory = app.context.getBean(RedisConnectionFactory.class);
+      ProxyFactory wrapper = new ProxyFactory(factory.getConnection());
+      wrapper.addAdvice(
+          (MethodInterceptor)
+              call ->
+                  call.getMethod().getName().equals("getNativeConnection")
+                      ? call.getThis()
+                      : call.proceed());
+
+      try (RedisConnection connection = (RedisConnection) wrapper.getProxy()) {
+        assertThat(KeyLister.SCAN.list(factory, false, connection, "order:*".getBytes(UTF_8)))
+            .toIterable()
+            .containsExactly("order:1".getBytes(UTF_8));
+      }
+    }
+  }
+
   @Tag("full")
   @ParameterizedTest
   @CsvSource({"JEDIS", "LETTUCE"})

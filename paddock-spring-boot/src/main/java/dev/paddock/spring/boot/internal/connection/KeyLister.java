@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.connection;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.RedisError;
+import io.lettuce.core.api.async.BaseRedisAsyncCommands;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.function.Supplier;
@@ -88,8 +89,11 @@ public record KeyLister(int batchSize, boolean hasFallback) {
       // The wrapper hides its Jedis, so nothing could protect the pool from a failed page.
       return KEYS_ONLY.list(factory, false, connection, pattern);
     }
-    if (client != null
-        && (!FactoryStores.mayBeCluster(factory) || (jedis && client instanceof Jedis))) {
+    boolean canSendScan =
+        FactoryStores.mayBeCluster(factory)
+            ? jedis && client instanceof Jedis
+            : jedis || client instanceof BaseRedisAsyncCommands;
+    if (canSendScan) {
       // If SCAN is denied, fail before the cursor does, so that KEYS can still use the connection.
       PrimaryScan.send(factory, connection, null, new byte[][] {{'0'}});
     }
