@@ -96,6 +96,10 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
             if (FactoryTransport.translateException(e, true)
                 instanceof RedisReplyException refusal) {
               events.onCommandRejected(channel, String.valueOf(refusal.getMessage()));
+              if (connection == null) {
+                // Start a backoff, or every wait would open a connection only to be refused.
+                events.onConnectionFailed(new ConnectException("Redis refused the subscription"));
+              }
             } else {
               reportFailure(e);
             }
