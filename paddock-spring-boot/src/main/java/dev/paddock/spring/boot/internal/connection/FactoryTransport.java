@@ -54,7 +54,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private final boolean forcesScriptsToPrimary;
   private final AnyShardReader anyShardReader;
   private volatile boolean timeScriptDenied;
-  private volatile @Nullable LettuceDisconnects disconnects;
+  private volatile @Nullable Disconnects disconnects;
 
   /**
    * Returns a transport that reports reconnects, so that a resent release is not seen as a loss.
@@ -63,6 +63,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     FactoryTransport transport = new FactoryTransport(factory, environment);
     if (FactoryStores.isLettuce(factory)) {
       transport.disconnects = new LettuceDisconnects(factory);
+    } else if (FactoryStores.isKnownCluster(factory)) {
+      transport.disconnects = new JedisClusterDisconnects();
     }
     return transport;
   }
@@ -238,7 +240,9 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
                 kind,
                 connection -> {
                   connected.set(true);
-                  return blocking.apply(connection);
+                  return disconnects == null
+                      ? blocking.apply(connection)
+                      : disconnects.send(connection, blocking);
                 },
                 () ->
                     connection -> {

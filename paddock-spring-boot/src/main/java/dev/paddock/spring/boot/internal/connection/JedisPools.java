@@ -103,7 +103,7 @@ final class JedisPools {
   }
 
   /** In Jedis 3, a pool wraps the pool of Apache Commons. In later versions, it extends it. */
-  private static GenericObjectPool<?> commonsPoolOf(Object pool) {
+  static GenericObjectPool<?> commonsPoolOf(Object pool) {
     return (GenericObjectPool<?>)
         (pool instanceof GenericObjectPool
             ? pool

@@ -12,11 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/**
- * Counts the broken connections of the application's Lettuce client. Lettuce resends unanswered
- * commands when it reconnects, so a command may have run twice if the count changed meanwhile.
- */
-final class LettuceDisconnects implements RedisConnectionStateListener {
+/** Counts the broken connections of the application's Lettuce client. */
+final class LettuceDisconnects implements Disconnects, RedisConnectionStateListener {
   private final LettuceConnectionFactory factory;
   private final AtomicLong count = new AtomicLong();
   private volatile @Nullable AbstractRedisClient watched;
@@ -26,7 +23,8 @@ final class LettuceDisconnects implements RedisConnectionStateListener {
     this.factory = (LettuceConnectionFactory) factory;
   }
 
-  long count() {
+  @Override
+  public long count() {
     // Check each time, because a factory creates a new client whenever it starts.
     AbstractRedisClient client = runningClient();
     if (client != null && !client.equals(watched)) {
@@ -50,7 +48,8 @@ final class LettuceDisconnects implements RedisConnectionStateListener {
     }
   }
 
-  synchronized void close() {
+  @Override
+  public synchronized void close() {
     closed = true;
     if (watched != null) {
       watched.removeListener(this);

@@ -14,16 +14,25 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.data.redis.connection.RedisClusterConfiguration;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Locks on the application's own Lettuce connection, which Paddock uses before Lettuce 6.6. */
+/** Locks on the application's own connections, which Paddock uses with Jedis and old Lettuce. */
 @Tag("ci")
 @Timeout(120)
 final class BorrowedLockConnectionIT {
@@ -31,39 +40,72 @@ final class BorrowedLockConnectionIT {
   private static final LeaseOptions HOUR = LeaseOptions.defaults().leaseTime(Duration.ofHours(1));
 
   @Test
-  void release_resentByLettuce_isNoLoss_butALaterLossIsReported() {
-    List<LeaseEvent> events = new CopyOnWriteArrayList<>();
+  void release_resentByLettuce_isNoLoss_butALaterLossIsReported() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         FaultProxy proxy = FaultProxy.to(server.port())) {
-      var factory = new LettuceConnectionFactory("127.0.0.1", proxy.port());
-      factory.afterPropertiesSet();
-      try (LeaseLock lock =
-          LeaseLock.newBuilder()
-              .connectTimeout(LIMIT)
-              .commandTimeout(LIMIT)
-              .store(
-                  (env, options) ->
-                      RedisLeaseStore.open(FactoryTransport.forLocks(factory, env), env, options))
-              .listener(events::add)
-              .build()) {
-        lock.tryAcquire("loads the scripts", HOUR).orElseThrow().close();
-        Lease lease = lock.tryAcquire("job", HOUR).orElseThrow();
-        assertThat(hasJobLock(server)).isTrue();
-        proxy.blackHoleDown(true);
-        var release = lease.releaseAsync();
-        await().atMost(LIMIT).until(() -> !hasJobLock(server));
-        proxy.healByCut();
+      assertOnlyRealLossIsReported(
+          server, proxy, new LettuceConnectionFactory("127.0.0.1", proxy.port()));
+    }
+  }
 
-        assertThat(release.join()).isEqualTo(LeaseOutcome.UNKNOWN);
-        assertThat(events).noneMatch(LeaseEvent.Lost.class::isInstance);
+  @Test
+  void release_resentByAJedisCluster_isNoLoss_butALaterLossIsReported() throws Exception {
+    try (RedisServerProcess server =
+            RedisServerProcess.start(
+                "--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1");
+        FaultProxy proxy = FaultProxy.to(server.port())) {
+      server.console().command("CONFIG", "SET", "cluster-announce-port", proxy.port());
+      server
+          .console()
+          .command(
+              Stream.concat(
+                      Stream.of("CLUSTER", "ADDSLOTS"),
+                      IntStream.range(0, RedisClusterProcess.SLOTS).boxed())
+                  .toArray());
+      await()
+          .atMost(LIMIT)
+          .until(() -> server.console().text("CLUSTER", "INFO").contains("cluster_state:ok"));
 
-        Lease flushed = lock.tryAcquire("flushed", HOUR).orElseThrow();
-        server.console().command("FLUSHALL");
-        assertThat(flushed.release()).isEqualTo(LeaseOutcome.LOST);
-        assertThat(events).filteredOn(LeaseEvent.Lost.class::isInstance).hasSize(1);
-      } finally {
-        factory.destroy();
-      }
+      assertOnlyRealLossIsReported(
+          server,
+          proxy,
+          new JedisConnectionFactory(
+              new RedisClusterConfiguration(List.of("127.0.0.1:" + proxy.port())),
+              JedisClientConfiguration.builder().readTimeout(LIMIT).build()));
+    }
+  }
+
+  private static <F extends RedisConnectionFactory & InitializingBean & DisposableBean>
+      void assertOnlyRealLossIsReported(RedisServerProcess server, FaultProxy proxy, F factory)
+          throws Exception {
+    List<LeaseEvent> events = new CopyOnWriteArrayList<>();
+    factory.afterPropertiesSet();
+    try (LeaseLock lock =
+        LeaseLock.newBuilder()
+            .connectTimeout(LIMIT)
+            .commandTimeout(LIMIT)
+            .store(
+                (env, options) ->
+                    RedisLeaseStore.open(FactoryTransport.forLocks(factory, env), env, options))
+            .listener(events::add)
+            .build()) {
+      lock.tryAcquire("loads the scripts", HOUR).orElseThrow().close();
+      Lease lease = lock.tryAcquire("job", HOUR).orElseThrow();
+      assertThat(hasJobLock(server)).isTrue();
+      proxy.blackHoleDown(true);
+      var release = lease.releaseAsync();
+      await().atMost(LIMIT).until(() -> !hasJobLock(server));
+      proxy.healByCut();
+
+      assertThat(release.join()).isEqualTo(LeaseOutcome.UNKNOWN);
+      assertThat(events).noneMatch(LeaseEvent.Lost.class::isInstance);
+
+      Lease flushed = lock.tryAcquire("flushed", HOUR).orElseThrow();
+      server.console().command("FLUSHALL");
+      assertThat(flushed.release()).isEqualTo(LeaseOutcome.LOST);
+      assertThat(events).filteredOn(LeaseEvent.Lost.class::isInstance).hasSize(1);
+    } finally {
+      factory.destroy();
     }
   }
 

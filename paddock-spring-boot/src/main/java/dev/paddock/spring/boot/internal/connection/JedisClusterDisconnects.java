@@ -1,0 +1,53 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisConnection;
+import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.RedisClusterClient;
+
+/** Counts the connections that a Jedis Cluster client destroys, as it does before each resend. */
+final class JedisClusterDisconnects implements Disconnects {
+  private final AtomicLong count = new AtomicLong();
+
+  @Override
+  public long count() {
+    return count.get();
+  }
+
+  @Override
+  public <T extends @Nullable Object> T send(
+      RedisConnection connection, Function<RedisConnection, T> command) {
+    // List the pools here and not in count(), because Jedis blocks that during a topology refresh.
+    Collection<?> pools = poolsOf(FactoryStores.nativeClientOrNull(connection));
+    long before = countDestroyed(pools);
+    T reply = command.apply(connection);
+    if (countDestroyed(pools) != before) {
+      count.incrementAndGet();
+    }
+    return reply;
+  }
+
+  @SuppressWarnings("deprecation") // Spring Data Redis uses JedisCluster before 4.1.
+  private static Collection<?> poolsOf(@Nullable Object client) {
+    if (client instanceof JedisCluster cluster) {
+      return cluster.getClusterNodes().values();
+    }
+    return client instanceof RedisClusterClient cluster
+        ? cluster.getClusterNodes().values()
+        : List.of();
+  }
+
+  private static long countDestroyed(Collection<?> pools) {
+    return pools.stream()
+        .mapToLong(pool -> JedisPools.commonsPoolOf(pool).getDestroyedCount())
+        .sum();
+  }
+}
