@@ -33,7 +33,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} loads on an instance of {{ $labels.job }} are running past maxLoadTime; check their source and its timeout"
+          summary: "{{ $value }} loads on an instance of {{ $labels.job }} are running past maxLoadTime; check their source and its timeout, or raise maxLoadTime if they are healthy"
 
       # A read-only replica still serves hits, so a cache with few misses has few failures.
       - alert: PaddockStoreFailing
