@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Lets the concurrent logins of one client share a request. Until jetcd has an auth token, it logs
  * in for every command. etcd hashes the password each time, which can stall a restarted member.
  *
- * <p>For the same reason, a wrong password backs off. During the pause, each login fails with the
- * previous refusal and sends nothing.
+ * <p>For the same reason, logins pause after a wrong password. During the pause, each login fails
+ * with the previous refusal and sends nothing.
  */
 final class LoginCoalescer implements ClientInterceptor {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

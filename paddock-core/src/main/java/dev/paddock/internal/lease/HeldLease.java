@@ -220,7 +220,8 @@ final class HeldLease implements Lease {
         renewalLimitReached = true;
         return;
       }
-      // No renewal is sent for a lease that has expired, as after a pause of this process.
+      // The lease may have expired while this process was paused. No renewal is sent then, so the
+      // loss warning must not blame one.
       renewalInProgress = !isExpired();
     } finally {
       lock.unlock();

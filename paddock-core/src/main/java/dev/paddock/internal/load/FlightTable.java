@@ -108,7 +108,9 @@ public final class FlightTable<K, V> {
     return flightsById.values();
   }
 
-  /** Returns whether the key has a newer flight, and this one runs its oldest or newest load. */
+  /**
+   * Returns whether a newer flight exists, and the given one runs the key's oldest or newest load.
+   */
   boolean mayServeNewerFlights(Flight<K, V> flight) {
     List<Flight<K, V>> all = new ArrayList<>();
     flightsByKey.computeIfPresent(
@@ -329,7 +331,8 @@ public final class FlightTable<K, V> {
   }
 
   /**
-   * Answers a call that waits in another flight now. It stays there if the value cannot be copied.
+   * Answers a call that has moved to another flight. If the value cannot be copied, the call keeps
+   * waiting there.
    */
   void shareWithFormerWaiter(Call<K, V> call, LoadedValue<V> loaded) {
     Runnable endWait =
