@@ -19,9 +19,9 @@ import reactor.util.context.ContextView;
  * Runs the application's code with its caller's thread-locals, such as the tenant.
  *
  * <p>A subscriber's or a coroutine's context is safe to apply on any thread, because the thread
- * gets its own values back afterwards. A {@link TaskDecorator} usually clears them instead, so it
- * must never run on a thread of the application. Therefore, start asynchronous work in {@link
- * #call}, and use {@link #resume} in its callback:
+ * gets its own values back afterwards. A {@link TaskDecorator} usually clears them instead, which
+ * would harm a thread of the application. Therefore, start asynchronous work in {@link #call}, and
+ * use {@link #resume} in its callback:
  *
  * <pre>{@code
  * scope.call(() -> acquireAsync().thenApply(lease -> scope.resume(method)));
@@ -33,7 +33,7 @@ public final class CallerScope {
     <T extends @Nullable Object> T callWith(Supplier<T> task);
   }
 
-  public static final CallerScope NONE = new CallerScope(CallerContext.NONE, null, null);
+  public static final CallerScope NONE = new CallerScope(CallerContext.NONE, false, null, null);
 
   private static final Log log = Logs.named("CallerContext");
 
@@ -44,12 +44,17 @@ public final class CallerScope {
   private static final ScopedThreadLocal<CallerContext> APPLIED = new ScopedThreadLocal<>();
 
   private final CallerContext decorated;
+  private final boolean decoratorRestoresThread;
   private final @Nullable Thread callerThread;
   private final @Nullable Locals locals;
 
   private CallerScope(
-      CallerContext decorated, @Nullable Thread callerThread, @Nullable Locals locals) {
+      CallerContext decorated,
+      boolean decoratorRestoresThread,
+      @Nullable Thread callerThread,
+      @Nullable Locals locals) {
     this.decorated = decorated;
+    this.decoratorRestoresThread = decoratorRestoresThread;
     this.callerThread = callerThread;
     this.locals = locals;
   }
@@ -61,7 +66,10 @@ public final class CallerScope {
     }
     try {
       return new CallerScope(
-          CallerContext.capture(decorator::decorate), Thread.currentThread(), null);
+          CallerContext.capture(decorator::decorate),
+          TaskDecorators.restoresThread(decorator),
+          Thread.currentThread(),
+          null);
     } catch (RuntimeException e) {
       log.debug("The TaskDecorator found no context to capture", e);
       return NONE;
@@ -81,7 +89,10 @@ public final class CallerScope {
   /** Adds thread-locals, which take precedence over those that this scope already has. */
   CallerScope with(Locals added) {
     return new CallerScope(
-        decorated, callerThread, locals == null ? added : new NestedLocals(locals, added));
+        decorated,
+        decoratorRestoresThread,
+        callerThread,
+        locals == null ? added : new NestedLocals(locals, added));
   }
 
   public boolean hasDecorator() {
@@ -112,22 +123,27 @@ public final class CallerScope {
       // Save a stack frame, because each one reduces how deeply a cached method can recurse.
       return task.get();
     }
-    return !hasDecorator() || ENTERED.get() == decorated
-        ? call(task)
-        : decorated.call(() -> APPLIED.callWith(decorated, () -> call(task)));
+    return !hasDecorator() || ENTERED.get() == decorated ? call(task) : callDecorated(task);
   }
 
   /**
    * Like {@link #resume}, for work that may start on a thread other than the caller's, such as a
-   * subscriber's. That thread lacks the context and must not be decorated, so the task moves to the
-   * executor.
+   * subscriber's. That thread lacks the context, so the task needs the decorator. If the decorator
+   * might clear the thread's own values, the task moves to the executor.
    */
   public <T extends @Nullable Object> CompletableFuture<T> resumeAsync(
       Supplier<CompletableFuture<T>> task, Executor executor) {
     boolean hasContext = Thread.currentThread().equals(callerThread) || APPLIED.get() == decorated;
-    return ENTERED.get() == decorated && !hasContext
-        ? CompletableFuture.completedFuture(task).thenComposeAsync(this::resume, executor)
-        : resume(task);
+    if (hasContext || ENTERED.get() != decorated) {
+      return resume(task);
+    }
+    return decoratorRestoresThread
+        ? callDecorated(task)
+        : CompletableFuture.completedFuture(task).thenComposeAsync(this::resume, executor);
+  }
+
+  private <T extends @Nullable Object> T callDecorated(Supplier<T> task) {
+    return decorated.call(() -> APPLIED.callWith(decorated, () -> call(task)));
   }
 
   private record NestedLocals(Locals outer, Locals inner) implements Locals {

@@ -22,6 +22,11 @@ public final class TaskDecorators {
 
   private TaskDecorators() {}
 
+  /** Returns whether a decorator is known to give a thread its own values back afterwards. */
+  static boolean restoresThread(TaskDecorator decorator) {
+    return HAS_CONTEXT_PROPAGATION && decorator.getClass() == ContextPropagatingTaskDecorator.class;
+  }
+
   public static @Nullable TaskDecorator find(ObjectProvider<TaskDecorator> beans) {
     TaskDecorator unique = beans.getIfUnique();
     if (unique != null) {

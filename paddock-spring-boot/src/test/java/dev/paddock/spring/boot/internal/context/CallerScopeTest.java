@@ -8,10 +8,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spring.boot.fixture.Library;
+import io.micrometer.context.ContextRegistry;
+import io.micrometer.context.ContextSnapshotFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.springframework.core.task.support.ContextPropagatingTaskDecorator;
+import reactor.core.publisher.Hooks;
+import reactor.util.context.Context;
 
 @SuppressWarnings("FutureReturnValueIgnored") // The tests check the nested futures.
 final class CallerScopeTest {
@@ -45,6 +50,45 @@ final class CallerScopeTest {
     var result = Library.later(() -> scope.resume(this::countDecorations)).join();
 
     assertThat(result).isCompletedWithValue(1);
+  }
+
+  @Test
+  void springsDecorator_runsOnTheSubscribersThread_andRestoresItsValues() {
+    ThreadLocal<String> trace = new ThreadLocal<>();
+    ContextRegistry registry = new ContextRegistry().registerThreadLocalAccessor("trace", trace);
+    var decorator =
+        new ContextPropagatingTaskDecorator(
+            ContextSnapshotFactory.builder().contextRegistry(registry).build());
+    CallerScope traced =
+        Library.later(
+                () -> {
+                  trace.set("caller");
+                  return CallerScope.capture(decorator);
+                })
+            .join();
+    trace.set("subscriber");
+
+    var result =
+        traced.call(() -> traced.resumeAsync(() -> completedFuture(trace.get()), executor::add));
+
+    assertThat(result).isCompletedWithValue("caller");
+    assertThat(trace.get()).isEqualTo("subscriber");
+  }
+
+  @Test
+  void subscribersContext_isAppliedOnlyUnderAutomaticPropagation() {
+    ThreadLocal<String> tenant = new ThreadLocal<>();
+    Context subscriber = Context.of("tenant", "north");
+    ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", tenant);
+    try {
+      assertThat(scope.withSubscriber(subscriber).call(tenant::get)).isNull();
+      Hooks.enableAutomaticContextPropagation();
+      assertThat(scope.withSubscriber(subscriber).call(tenant::get)).isEqualTo("north");
+      assertThat(tenant.get()).isNull();
+    } finally {
+      Hooks.disableAutomaticContextPropagation();
+      ContextRegistry.getInstance().removeThreadLocalAccessor("tenant");
+    }
   }
 
   @Test
