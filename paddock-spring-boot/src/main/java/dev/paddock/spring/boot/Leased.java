@@ -53,9 +53,9 @@ import org.springframework.aot.hint.annotation.Reflective;
  * see its changes. Paddock warns of that once per method. Move this annotation to the method that
  * begins the transaction, or use {@code Propagation.REQUIRES_NEW}.
  *
- * <p>A cancelled {@code suspend} function keeps the lock until its coroutine has ended. New calls
- * in this application wait for that, for at most its {@link #leaseTime}, or for their own {@link
- * #waitTime} if that is above zero.
+ * <p>A cancelled {@code suspend} function keeps the lock until its coroutine has ended. A new call
+ * in this application waits for that, for at most its {@link #waitTime}. Without a wait time, the
+ * limit is the cancelled function's {@link #leaseTime}, or two seconds if the new call blocks.
  *
  * <p>Cancelling a publisher releases the lock. If the method returns a {@code Mono} or {@code Flux}
  * and its own {@code @Transactional} commit has begun, the release waits for that commit, for at

@@ -191,6 +191,15 @@ class CancelledLeasedSuspendIT {
     }
 
     @Test
+    @Tag("full")
+    fun blockingMethod_onTheThreadThatTheCancelledCallNeeds_findsTheLockTaken() = runBlocking {
+        cancelOnceBegun { orders.pay(id) { shieldedWork() } }
+        finishWork()
+        assertNull(orders.payBlocking(id))
+        assertEquals("paid", orders.pay(id))
+    }
+
+    @Test
     fun retry_cancelledWhileItWaits_neverRuns() = runBlocking {
         cancelOnceBegun { orders.pay(id) { shieldedWork() } }
         var runs = 0

@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.redis.RedisLeaseStore;
@@ -20,6 +19,7 @@ import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +64,17 @@ final class LeasedFutureContextTest {
     @Bean
     TaskDecorator decorator() {
       return LeasedFutureContextTest::withTenant;
+    }
+  }
+
+  static class DecoratorThatFailsAfterwards {
+    @Bean
+    TaskDecorator decorator() {
+      return task ->
+          () -> {
+            task.run();
+            throw new IllegalStateException("nothing to restore");
+          };
     }
   }
 
@@ -172,10 +183,14 @@ final class LeasedFutureContextTest {
     assertThat(tenant.get()).isEqualTo("north");
   }
 
-  @Test
-  void decoratorThatThrows_failsTheCall_andFreesTheLock() {
-    Exports exports = start(DecoratorBean.class);
-    assertThatThrownBy(() -> await(exports.run(() -> "ran"))).hasRootCauseMessage("no tenant");
+  /** A decorator that was written for requests can fail for a scheduled job. */
+  @ParameterizedTest
+  @ValueSource(classes = {DecoratorBean.class, DecoratorThatFailsAfterwards.class})
+  void decoratorThatThrows_letsTheMethodRunOnce_andFreesTheLock(Class<?> decorator) {
+    Exports exports = start(decorator);
+    AtomicInteger runs = new AtomicInteger();
+    assertThat(await(exports.run(() -> "run " + runs.incrementAndGet()))).isEqualTo("run 1");
+    assertThat(runs).hasValue(1);
     env.run();
     assertThat(context.getBean(LeaseLock.class).held()).isEmpty();
   }

@@ -4,9 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.lock;
 
+import static java.util.Objects.requireNonNullElseGet;
+
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
@@ -28,6 +32,9 @@ import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 
 /** Obtains the lease for one call of a leased method, from an enclosing call or from the store. */
 final class LeasedCallStarter {
+  /** Limits a blocking call's wait for a cancelled coroutine, which may need the blocked thread. */
+  private static final long MAX_BLOCKING_WAIT_SECONDS = 2;
+
   final String lockName;
   private final LeasedMethod method;
   private final MethodInvocation invocation;
@@ -129,19 +136,22 @@ final class LeasedCallStarter {
     return result;
   }
 
+  /** Runs the method exactly once, even if the decorator fails, as some do outside a request. */
   private CompletableFuture<@Nullable Object> runInScope(Lease lease, CallerScope scope) {
-    AtomicBoolean began = new AtomicBoolean();
+    LeasedCall call = beginCall(lease);
+    AtomicReference<@Nullable CompletableFuture<@Nullable Object>> started =
+        new AtomicReference<>();
     try {
       return scope.resume(
           () -> {
-            began.set(true);
-            return beginCall(lease).runAndReleaseAsync();
+            CompletableFuture<@Nullable Object> result =
+                ThreadUtils.callOrFailedFuture(call::runAndReleaseAsync);
+            started.set(result);
+            return result;
           });
-    } finally {
-      if (!began.get()) {
-        // The decorator failed before it ran the method.
-        DirectLeaseOps.releaseUnused(lease);
-      }
+    } catch (RuntimeException | Error e) {
+      method.warnOfFailedDecorator(e);
+      return requireNonNullElseGet(started.get(), call::runAndReleaseAsync);
     }
   }
 
@@ -149,12 +159,12 @@ final class LeasedCallStarter {
     CompletableFuture<?> cleanup = cleanupToAwait();
     if (cleanup != null) {
       try {
-        cleanup.get();
+        cleanup.get(MAX_BLOCKING_WAIT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         // Leave the interrupt to the lock, which handles it as for any other call.
         Thread.currentThread().interrupt();
-      } catch (ExecutionException e) {
-        throw new IllegalStateException(e.getCause());
+      } catch (ExecutionException | TimeoutException e) {
+        // Try the lock anyway. If it is still taken, whenHeld applies.
       }
     }
     return newAcquisition().acquire();
@@ -188,7 +198,7 @@ final class LeasedCallStarter {
     return acquiring;
   }
 
-  /** Returns null for a call with a wait time, which waits for the lock itself, and no longer. */
+  /** Returns null if the call has a wait time, because it then waits for the lock instead. */
   private @Nullable CompletableFuture<?> cleanupToAwait() {
     return method.options.waitTime().isZero() ? runningCalls.pendingCleanup(lockName) : null;
   }

@@ -16,6 +16,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ public final class LeasedMethod {
   private final String baseLockName;
   private final @Nullable LockKeyExpression key;
   private final boolean failWhenHeld;
+  private final AtomicBoolean warnedOfDecorator = new AtomicBoolean();
   private final SkipWarning skipWarning;
 
   LeasedMethod(
@@ -185,6 +187,16 @@ public final class LeasedMethod {
         messagePrefix(method)
             + "a cancelled call's transaction has not ended within leaseTime. Its lock is released,"
             + " so the next holder may not see its changes.");
+  }
+
+  void warnOfFailedDecorator(Throwable failure) {
+    if (!warnedOfDecorator.getAndSet(true)) {
+      log.warn(
+          messagePrefix(method)
+              + "the TaskDecorator failed, so the method may lack its caller's thread-locals."
+              + " This is logged once.",
+          failure);
+    }
   }
 
   void warnOfUnfinishedCoroutine() {
