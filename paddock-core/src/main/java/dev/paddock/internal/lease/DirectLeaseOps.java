@@ -35,7 +35,11 @@ public final class DirectLeaseOps {
 
   /** Frees a lease under which no work ran, so its minimum hold does not apply. */
   public static void releaseUnused(Lease lease) {
-    var unused = lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
+    var unused = releaseUnusedAsync(lease);
+  }
+
+  public static CompletableFuture<?> releaseUnusedAsync(Lease lease) {
+    return lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
   }
 
   /** Frees a lease whose holder has run out of time, and reports it as lost. */

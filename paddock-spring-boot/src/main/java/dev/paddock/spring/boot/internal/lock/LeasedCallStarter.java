@@ -35,6 +35,9 @@ final class LeasedCallStarter {
   /** Limits a blocking call's wait for a cancelled coroutine, which may need the blocked thread. */
   private static final long MAX_BLOCKING_WAIT_SECONDS = 2;
 
+  /** How long a cancelled call's request may go on, and so delay new calls for its lock. */
+  private static final long MAX_ABANDONED_REQUEST_SECONDS = 2;
+
   final String lockName;
   private final LeasedMethod method;
   private final MethodInvocation invocation;
@@ -190,6 +193,34 @@ final class LeasedCallStarter {
                   }
                 });
     return result;
+  }
+
+  /**
+   * Gives up the acquisition of a cancelled call. A request that is on its way may still win the
+   * lock, and a retry without a wait time would then be skipped. So new calls wait for its release.
+   */
+  void abandon(CompletableFuture<Optional<Lease>> acquiring) {
+    CompletableFuture<Boolean> released =
+        acquiring
+            .thenCompose(
+                lease ->
+                    lease.isEmpty()
+                        ? CompletableFuture.completedFuture(true)
+                        : DirectLeaseOps.releaseUnusedAsync(lease.get()).thenApply(outcome -> true))
+            .exceptionally(failure -> true);
+    if (!method.options.waitTime().isZero() || cleanupToAwait() != null) {
+      acquiring.cancel(false);
+      return;
+    }
+    delayNewCallsBriefly(released);
+    var unused = released.thenRun(() -> acquiring.cancel(false));
+  }
+
+  /** Makes new calls for this lock wait for {@code cleanup}, and completes it if it takes long. */
+  void delayNewCallsBriefly(CompletableFuture<Boolean> cleanup) {
+    runningCalls.addCleanup(
+        lockName,
+        cleanup.completeOnTimeout(false, MAX_ABANDONED_REQUEST_SECONDS, TimeUnit.SECONDS));
   }
 
   private CompletableFuture<Optional<Lease>> acquireUntilDone(CompletableFuture<?> caller) {

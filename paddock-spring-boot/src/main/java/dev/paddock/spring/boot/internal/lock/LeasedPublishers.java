@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.Lease;
-import dev.paddock.internal.lease.DirectLeaseOps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -70,6 +69,7 @@ final class LeasedPublishers {
       LeasedMethod method, LeasedCallStarter starter, Runnable onHeld) {
     CompletableFuture<Optional<Lease>> acquiring = starter.acquireAsync();
     AtomicBoolean claimed = new AtomicBoolean();
+    CompletableFuture<LeasedCall> begun = new CompletableFuture<>();
     return Mono.fromFuture(acquiring, true)
         .flatMapMany(
             lease -> {
@@ -77,17 +77,22 @@ final class LeasedPublishers {
                 onHeld.run();
                 return Flux.empty();
               }
-              return claimed.getAndSet(true)
-                  ? Flux.empty()
-                  : runAndRelease(method, starter, starter.beginCall(lease.get()));
+              if (claimed.getAndSet(true)) {
+                return Flux.empty();
+              }
+              begun.complete(starter.beginCall(lease.get()));
+              return runAndRelease(method, starter, begun.join());
             })
         .doFinally(
             signal -> {
-              // Release a lease that was granted just as the subscriber cancelled.
-              if (!claimed.getAndSet(true)
-                  && !acquiring.cancel(false)
-                  && !acquiring.isCompletedExceptionally()) {
-                acquiring.join().ifPresent(DirectLeaseOps::releaseUnused);
+              if (signal != SignalType.CANCEL) {
+                return;
+              }
+              if (!claimed.getAndSet(true)) {
+                starter.abandon(acquiring);
+              } else if (method.isSuspendFunction) {
+                // A call that is still starting would notice the cancellation after the retry.
+                starter.delayNewCallsBriefly(begun.thenCompose(call -> call.ended));
               }
             });
   }

@@ -33,6 +33,7 @@ final class RunningCalls {
   }
 
   @Nullable CompletableFuture<?> pendingCleanup(String lockName) {
-    return cleanupsByLock.get(lockName);
+    CompletableFuture<?> cleanup = cleanupsByLock.get(lockName);
+    return cleanup == null || cleanup.isDone() ? null : cleanup;
   }
 }
