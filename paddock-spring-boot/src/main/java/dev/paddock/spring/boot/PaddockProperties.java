@@ -452,8 +452,8 @@ public final class PaddockProperties {
 
     /**
      * What a caller gets after max-wait: fail, run-method or load-degraded, run-method by default
-     * (fail if you set max-wait). The value fail takes effect only if you set max-wait. Paddock's
-     * own manager does not support run-method, and fails instead.
+     * (fail if you set max-wait). If max-wait is not set, fail is ignored. With Paddock's own cache
+     * manager, run-method behaves like fail.
      */
     private @Nullable Otherwise otherwise;
 
@@ -566,7 +566,7 @@ public final class PaddockProperties {
 
     /**
      * Whether Redis reports changed keys to the near cache, true by default. If false, reads can be
-     * stale for near-time-to-live.
+     * stale for near-time-to-live, and code that saves what it has read can lose updates.
      */
     private @Nullable Boolean nearTracking;
 

@@ -37,9 +37,9 @@ final class NamedPropertiesTest {
   private static final String PROPERTY =
       "(?<![\\w./-])((?:paddock|spring|management)(?:\\.(?:[a-z][a-z0-9-]*|<name>)(?![A-Za-z]))+)";
 
-  /** The names of spans and their tags, and the prefix of Spring Boot 2.7. */
+  /** The names of meters, spans and their tags, and the prefix of Spring Boot 2.7. */
   private static final Set<String> OTHER_NAMES =
-      Set.of("paddock.spring.loader", "paddock.waiter", "spring.redis");
+      Set.of("paddock.load", "paddock.spring.loader", "paddock.waiter", "spring.redis");
 
   private static final Set<String> known = new HashSet<>();
 
