@@ -446,6 +446,9 @@ public abstract class LeaseStoreTck {
 
     assertThat(holder.await(lease.releaseAfter(Duration.ofSeconds(delaySeconds))))
         .isEqualTo(LeaseOutcome.LOST);
+    // If the store's watch finds the loss first, its thread may still be emitting the event.
+    harness.awaitUntil(
+        "the loss event", () -> holder.events.stream().anyMatch(LeaseEvent.Lost.class::isInstance));
     assertThat(holder.events).filteredOn(LeaseEvent.Lost.class::isInstance).hasSize(1);
   }
 
