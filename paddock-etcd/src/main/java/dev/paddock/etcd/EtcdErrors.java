@@ -84,7 +84,10 @@ final class EtcdErrors {
     return false;
   }
 
-  /** Checks the text, because etcd 3.6 changed the code from UNAVAILABLE to FAILED_PRECONDITION. */
+  /**
+   * Returns whether a learner refused the command. This checks the message, because etcd 3.6
+   * changed the status code from UNAVAILABLE to FAILED_PRECONDITION.
+   */
   private static boolean isFromLearner(Throwable error) {
     return String.valueOf(error.getMessage()).endsWith("rpc not supported for learner");
   }

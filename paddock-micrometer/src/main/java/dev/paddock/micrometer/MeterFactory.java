@@ -87,7 +87,10 @@ final class MeterFactory {
     return timer(name, description, key, lowerCase(value.name()));
   }
 
-  /** Takes whole numbers as buckets, because Micrometer rounds a value up before it picks one. */
+  /**
+   * Registers a distribution summary. The bucket boundaries are integers, because Micrometer rounds
+   * each value up before it picks a bucket.
+   */
   DistributionSummary summary(String name, String description, String unit, int... buckets) {
     DistributionSummary.Builder builder =
         DistributionSummary.builder(name).description(description).baseUnit(unit).tags(tags);

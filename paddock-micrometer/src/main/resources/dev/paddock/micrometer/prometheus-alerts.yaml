@@ -12,7 +12,7 @@ groups:
           summary: "Redis is not responding to {{ $labels.instance }}: cached calls fail or go to the database"
 
       # A refused connection or an error reply opens no circuit breaker.
-      # Each instance and cache is judged separately, so that healthy ones cannot hide it.
+      # Each instance and cache is judged separately, so that healthy ones cannot hide a failing one.
       # "for" is longer than the window, so that a failover does not fire the alert.
       - alert: PaddockReadsFailing
         expr: |
@@ -145,7 +145,7 @@ groups:
         annotations:
           summary: "A load limit is rejecting loads of cache {{ $labels.cache }}"
 
-      # In both lock alerts, the second part covers a job that runs before its meters are first scraped.
+      # In both lock alerts, the part after "or" catches events from before the first scrape.
       - alert: PaddockLeasesLost
         expr: |
           sum by (job) (increase(paddock_lease_lost_total{reason=~"ran_out|taken|held_too_long"}[15m])) > 0

@@ -96,7 +96,7 @@ final class DelayedRelease {
                 }
               }
               then.accept(reply == null ? null : reply.extended());
-              // Warn last, because the callback may already log this loss.
+              // Warn after the callback, which may log this loss itself.
               if (reply != null && !reply.extended()) {
                 warnIfEarly(
                     engine.env().nanoTime(),

@@ -230,7 +230,7 @@ final class FlightCallers<K, V> {
     }
   }
 
-  /** Cancels a caller's timeouts and its registrations with load limits, but not its wait. */
+  /** Cancels a caller's timeouts and unregisters it from load limits, without ending its wait. */
   void stopTimers(Call<K, V> call) {
     Timers timers = call.timers();
     call.unregisterWaits();

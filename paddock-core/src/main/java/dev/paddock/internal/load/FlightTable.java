@@ -109,7 +109,8 @@ public final class FlightTable<K, V> {
   }
 
   /**
-   * Returns whether a newer flight exists, and the given one runs the key's oldest or newest load.
+   * Returns whether this flight's load may be the first to store a value for a newer flight's
+   * callers. Only the key's oldest and newest running loads qualify.
    */
   boolean mayServeNewerFlights(Flight<K, V> flight) {
     List<Flight<K, V>> all = new ArrayList<>();

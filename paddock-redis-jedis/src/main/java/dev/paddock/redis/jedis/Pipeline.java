@@ -170,8 +170,9 @@ final class Pipeline {
   }
 
   /**
-   * Returns a timer whose {@code cancel} throws if it has fired. If it fired between two commands,
-   * an application's connection has reconnected without AUTH and SELECT, and must be destroyed.
+   * Starts a timer that aborts the connection if a write blocks for too long. Once the timer has
+   * fired, its {@code cancel} throws so that the connection is destroyed. After an abort between
+   * two commands, Jedis may have reconnected a borrowed connection without AUTH and SELECT.
    */
   private Environment.Timer startWatchdog(Connection connection) {
     AtomicBoolean writing = new AtomicBoolean(true);

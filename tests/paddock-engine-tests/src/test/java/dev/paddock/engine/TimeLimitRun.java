@@ -21,7 +21,7 @@ final class TimeLimitRun extends ClaimLoopFixture {
   private static final int MAX_TRAFFIC_MILLIS = 40_000;
 
   /**
-   * How the source behaves, and how long its callers allow. All times are in milliseconds.
+   * How the source behaves, and the time limit of its callers. All times are in milliseconds.
    *
    * @param usual how long the method's earlier loads took, or 0 if there were none
    * @param load how long a load takes now
@@ -44,7 +44,10 @@ final class TimeLimitRun extends ClaimLoopFixture {
     }
   }
 
-  /** A timeout cancels a Mono, but not a future. Paddock only knows of an annotated time limit. */
+  /**
+   * The kinds of caller. A timeout cancels a Mono, but not a future. Paddock knows about a time
+   * limit only if an annotation declares it.
+   */
   enum Caller {
     MONO(true, false),
     FUTURE(false, false),

@@ -47,7 +47,7 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
-/** A borrowed connection goes back once, in the state in which it came, or it is destroyed. */
+/** Paddock either returns a borrowed connection unchanged, exactly once, or destroys it. */
 @Tag("ci")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class BorrowedConnectionsIT {

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs a {@link Bystander} beside waits across instances, clears, interrupts and faults. */
+/**
+ * Checks that the application's other Redis traffic stays correct during waits for another
+ * instance, cache clears, interrupts and server faults.
+ */
 @Tag("ci")
 @Tag("any-jdk")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -42,7 +45,7 @@ final class BystanderIT {
 
   @AutoClose private static final RedisServerProcess single = RedisServerProcess.start();
 
-  /** It never fails over, because that could lose the bystander's writes. */
+  /** A Cluster that never fails over, because a failover could lose the bystander's writes. */
   @AutoClose
   private static final RedisClusterProcess cluster =
       RedisClusterProcess.start("--cluster-node-timeout", "600000");

@@ -20,7 +20,7 @@ enum ServerFault {
       "ACL SETUSER shop resetpass >rotated; CLIENT KILL USER shop", "ACL SETUSER shop >secret"),
   DOWN("CONFIG SET maxclients 1; CLIENT KILL USER shop", "CONFIG SET maxclients 1000"),
 
-  /** Scripts and writes run after the client's timeout, while reads go on. */
+  /** Delays scripts and writes beyond the client's timeout. Reads still work. */
   SLOW("CLIENT PAUSE 60000 WRITE", "CLIENT UNPAUSE"),
 
   /** No command runs until the fault ends, as during a long KEYS. */

@@ -33,7 +33,7 @@ final class IncidentAlertsIT {
   private static final int REQUESTS = 40;
   private static final String JEDIS = "spring.data.redis.client-type=jedis";
 
-  /** The default would make each hang last 30 seconds. */
+  /** Shortens {@code max-load-time}, whose default would make each hang last 30 seconds. */
   private static final String SHORT_LOAD_TIME = "paddock.defaults.max-load-time=1s";
 
   private static final Alert BREAKER_OPEN = new Alert("PaddockBreakerOpen", "critical");

@@ -50,7 +50,7 @@ final class MonitoredApplication implements AutoCloseable {
 
   final RedisServerProcess redis = RedisServerProcess.start();
 
-  /** The result of the queries that are held up. It arrives on close at the latest. */
+  /** The result that blocked queries wait for. Closing the application completes it. */
   final CompletableFuture<String> heldResult = new CompletableFuture<>();
 
   private final ExecutorService requestThreads = Executors.newCachedThreadPool();

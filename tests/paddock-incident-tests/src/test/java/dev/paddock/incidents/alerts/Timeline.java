@@ -19,7 +19,7 @@ import java.util.Map;
 
 /**
  * Stretches two scrapes into 40 minutes of samples for {@code promtool}. The first scrape fills the
- * first half, and the second scrape follows it one minute later.
+ * first half, and the second half starts with the second scrape.
  *
  * @param repeats whether counters keep rising each minute as they did between the scrapes
  */

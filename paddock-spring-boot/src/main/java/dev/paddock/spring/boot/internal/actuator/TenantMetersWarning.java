@@ -22,13 +22,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.logging.Log;
 
 /**
- * Warns once if many tenants' caches have their own meters. It watches the registry, so it costs
- * calls nothing, and it ignores meters that a {@code MeterFilter} has denied or merged.
+ * Warns once if many tenants' caches have their own meters. It listens to the meter registry, so it
+ * adds no work to cache calls and ignores meters that a {@code MeterFilter} has denied or merged.
  */
 final class TenantMetersWarning {
   private static final Log log = Logs.of(TenantMetersWarning.class);
 
-  /** This many caches have about 4,000 time series. */
+  /** The number of caches that triggers the warning. Together they have about 4,000 time series. */
   private static final int CACHE_THRESHOLD = 16;
 
   private final CacheAliases aliases;
@@ -59,7 +59,7 @@ final class TenantMetersWarning {
             .namesWithoutProperties()
             .filter(name -> cacheTags.contains(CacheOptions.engineCacheName(name)))
             .collect(groupingBy(aliases::reportedName, TreeMap::new, counting()));
-    // A cache with only one new name, such as a fixed prefix, has nothing to merge.
+    // Skip caches that map to a single name, as with a fixed prefix: they have no meters to merge.
     tenantsByCache.values().removeIf(tenants -> tenants == 1);
     long caches = tenantsByCache.values().stream().mapToLong(Long::longValue).sum();
     if (caches < CACHE_THRESHOLD || warned.getAndSet(true)) {

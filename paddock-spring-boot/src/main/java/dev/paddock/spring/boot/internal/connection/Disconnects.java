@@ -15,7 +15,7 @@ import org.springframework.data.redis.connection.RedisConnection;
 interface Disconnects {
   long count();
 
-  /** Sends a blocking command, and counts any connection that breaks under it. */
+  /** Sends a blocking command. Override this to count connections that break while it runs. */
   default <T extends @Nullable Object> T send(
       RedisConnection connection, Function<RedisConnection, T> command) {
     return command.apply(connection);

@@ -25,7 +25,7 @@ final class JedisClusterDisconnects implements Disconnects {
   @Override
   public <T extends @Nullable Object> T send(
       RedisConnection connection, Function<RedisConnection, T> command) {
-    // List the pools here and not in count(), because Jedis blocks that during a topology refresh.
+    // Listing the pools blocks during a topology refresh, so do it here rather than in count().
     Collection<?> pools = poolsOf(FactoryStores.nativeClientOrNull(connection));
     long before = countDestroyed(pools);
     T reply = command.apply(connection);

@@ -89,7 +89,8 @@ final class JedisPools {
       return poolOf(jedis);
     }
     if (client instanceof JedisCluster cluster) {
-      // A Cluster forwards messages to every node. If this one is down, the retry draws again.
+      // Any node will do, because a Cluster forwards messages to all of them. Pick one at random,
+      // so that a retry can avoid a node that is down.
       List<?> pools = List.copyOf(cluster.getClusterNodes().values());
       return pools.get(ThreadLocalRandom.current().nextInt(pools.size()));
     }
@@ -102,7 +103,7 @@ final class JedisPools {
     }
   }
 
-  /** In Jedis 3, a pool wraps the pool of Apache Commons. In later versions, it extends it. */
+  /** Returns the Apache Commons pool, which Jedis 3 wraps and later versions extend. */
   static GenericObjectPool<?> commonsPoolOf(Object pool) {
     return (GenericObjectPool<?>)
         (pool instanceof GenericObjectPool

@@ -79,7 +79,10 @@ public record KeyLister(int batchSize, boolean hasFallback) {
     return listByCursor(factory, connection, pattern);
   }
 
-  /** Scans with Spring's cursor, and leaves it open, because it would close the connection too. */
+  /**
+   * Scans with Spring's cursor. The cursor stays open, because closing it would close the
+   * connection too.
+   */
   private Iterator<byte[]> listByCursor(
       RedisConnectionFactory factory, RedisConnection connection, byte[] pattern) {
     Supplier<Iterator<byte[]>> scan = () -> connection.keyCommands().scan(scanOptions(pattern));
@@ -94,7 +97,8 @@ public record KeyLister(int batchSize, boolean hasFallback) {
             ? jedis && client instanceof Jedis
             : jedis || client instanceof BaseRedisAsyncCommands;
     if (canSendScan) {
-      // If SCAN is denied, fail before the cursor does, so that KEYS can still use the connection.
+      // Test SCAN first. If it is denied, the cursor would close the connection, which the fallback
+      // to KEYS still needs.
       PrimaryScan.send(factory, connection, null, new byte[][] {{'0'}});
     }
     return jedis ? JedisPools.openCursor(client, scan) : scan.get();

@@ -22,8 +22,8 @@ import org.springframework.data.redis.connection.lettuce.LettucePoolingClientCon
 
 /**
  * A connection for pub/sub, opened outside the application's pool. Redis can refuse an UNSUBSCRIBE,
- * and a pooled connection would then go back subscribed. Jedis can also return a connection while
- * another thread still writes to it.
+ * and a pooled connection would then return to the pool still subscribed. Jedis can also return a
+ * connection while another thread still writes to it.
  *
  * @param lingers whether the connection is worth keeping open between two waits
  * @param disconnect closes the socket, or is null if the client needs an orderly close

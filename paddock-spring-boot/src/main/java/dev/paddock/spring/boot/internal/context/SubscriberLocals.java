@@ -18,7 +18,10 @@ import reactor.util.context.ContextView;
  * context lacks, because a task decorator may have set them.
  */
 record SubscriberLocals(ContextView subscriber) implements CallerScope.Locals {
-  /** Reactor's internal check, or null. The Reactor of Spring Boot 3.2 has no public one. */
+  /**
+   * Reactor's internal method that reports whether automatic context propagation is on, or null if
+   * it is inaccessible. The Reactor version in Spring Boot 3.2 has no public equivalent.
+   */
   private static final @Nullable Method INTERNAL_CHECK = findInternalCheck();
 
   static CallerScope addTo(CallerScope scope, ContextView subscriber) {

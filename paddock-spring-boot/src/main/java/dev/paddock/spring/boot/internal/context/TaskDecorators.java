@@ -22,7 +22,7 @@ public final class TaskDecorators {
 
   private TaskDecorators() {}
 
-  /** Returns whether a decorator is known to give a thread its own values back afterwards. */
+  /** Returns whether a decorator is known to restore the previous thread-locals after a task. */
   static boolean restoresThread(TaskDecorator decorator) {
     return HAS_CONTEXT_PROPAGATION && decorator.getClass() == ContextPropagatingTaskDecorator.class;
   }

@@ -85,8 +85,8 @@ final class MethodLoad {
   }
 
   /**
-   * Handles the caller's cancellation. If the caller has started a load that other callers wait for
-   * or that holds a permit, the cancellation takes effect only when that is no longer the case.
+   * Handles the caller's cancellation. A load that this caller started keeps running while other
+   * callers wait for it or it holds a permit, unless it runs in the caller's transaction.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
   void cancel() {

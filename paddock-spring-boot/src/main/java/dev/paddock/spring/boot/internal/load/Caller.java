@@ -127,7 +127,7 @@ public final class Caller {
   }
 
   /**
-   * Leaves out a suspend function's continuation, which would make all its calls look different.
+   * Returns the arguments without a suspend function's continuation, which differs for every call.
    */
   private @Nullable Object[] declaredArguments() {
     return method instanceof Method cached && KotlinDetector.isSuspendingFunction(cached)

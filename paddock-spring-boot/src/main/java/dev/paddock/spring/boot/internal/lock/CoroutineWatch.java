@@ -57,7 +57,10 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
     return watch.whenJobsEnd();
   }
 
-  /** Checks again after each wait, because cleanup code can start and cancel more coroutines. */
+  /**
+   * Completes when no job needs the lock. It checks again after each wait, because cleanup code can
+   * start and cancel more coroutines.
+   */
   private Mono<Void> whenJobsEnd() {
     return Flux.fromIterable(jobs)
         .filter(this::needsLock)
@@ -67,8 +70,9 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   }
 
   /**
-   * Ignores a job that the cancellation did not reach, which may be meant to outlive the call. The
-   * function itself always counts, because a cache can let it finish for other callers.
+   * Returns whether the lock must be held until this job ends. A job that was not cancelled may be
+   * meant to outlive the call, so it does not count. The function's own job always counts, because
+   * a cache can let it finish for other callers.
    */
   private boolean needsLock(Job job) {
     return (job.isCancelled() || job.equals(functionJob.get())) && !job.isCompleted();
@@ -85,7 +89,7 @@ final class CoroutineWatch extends AbstractCoroutineContextElement
   @Override
   public Unit updateThreadContext(CoroutineContext context) {
     Job job = context.get(Job.Key);
-    // CallerScope also applies this context, with the caller's job still in it.
+    // Skip the caller's own job, which appears here when CallerScope applies this context.
     if (job != null && !job.equals(callerJob) && jobs.add(job)) {
       functionJob.compareAndSet(null, job);
       onCompletion(job, () -> jobs.remove(job));

@@ -35,7 +35,7 @@ final class LeasedCallStarter {
   /** Limits a blocking call's wait for a cancelled coroutine, which may need the blocked thread. */
   private static final long MAX_BLOCKING_WAIT_SECONDS = 2;
 
-  /** How long a cancelled call's request may go on, and so delay new calls for its lock. */
+  /** The longest time that new calls wait for a call that was cancelled while it was starting. */
   private static final long MAX_ABANDONED_REQUEST_SECONDS = 2;
 
   final String lockName;
@@ -164,7 +164,7 @@ final class LeasedCallStarter {
       try {
         cleanup.get(MAX_BLOCKING_WAIT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
-        // Leave the interrupt to the lock, which handles it as for any other call.
+        // Restore the flag, so that the acquisition below handles the interrupt as usual.
         Thread.currentThread().interrupt();
       } catch (ExecutionException | TimeoutException e) {
         // Try the lock anyway. If it is still taken, whenHeld applies.
@@ -196,8 +196,9 @@ final class LeasedCallStarter {
   }
 
   /**
-   * Gives up the acquisition of a cancelled call. A request that is on its way may still win the
-   * lock, and a retry without a wait time would then be skipped. So new calls wait for its release.
+   * Abandons a cancelled call's attempt to acquire the lock. A request already sent may still get
+   * the lock, which would cause a retry without a wait time to be skipped. New calls therefore wait
+   * briefly for that unused lease to be released.
    */
   void abandon(CompletableFuture<Optional<Lease>> acquiring) {
     CompletableFuture<Boolean> released =
@@ -216,7 +217,10 @@ final class LeasedCallStarter {
     var unused = released.thenRun(() -> acquiring.cancel(false));
   }
 
-  /** Makes new calls for this lock wait for {@code cleanup}, and completes it if it takes long. */
+  /**
+   * Makes new calls for this lock wait for {@code cleanup}, and completes that future after a short
+   * timeout.
+   */
   void delayNewCallsBriefly(CompletableFuture<Boolean> cleanup) {
     runningCalls.addCleanup(
         lockName,
@@ -229,7 +233,10 @@ final class LeasedCallStarter {
     return acquiring;
   }
 
-  /** Returns null if the call has a wait time, because it then waits for the lock instead. */
+  /**
+   * Returns the pending cleanup of this lock's cancelled calls, or null if there is none. Also
+   * returns null if this call has a wait time, because it then waits for the lock itself.
+   */
   private @Nullable CompletableFuture<?> cleanupToAwait() {
     return method.options.waitTime().isZero() ? runningCalls.pendingCleanup(lockName) : null;
   }

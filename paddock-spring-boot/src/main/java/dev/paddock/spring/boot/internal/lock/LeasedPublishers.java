@@ -91,7 +91,8 @@ final class LeasedPublishers {
               if (!claimed.getAndSet(true)) {
                 starter.abandon(acquiring);
               } else if (method.isSuspendFunction) {
-                // A call that is still starting would notice the cancellation after the retry.
+                // If the call is still starting, a retry could arrive before the call notices the
+                // cancellation. Make that retry wait, or it would find the lock taken.
                 starter.delayNewCallsBriefly(begun.thenCompose(call -> call.ended));
               }
             });
