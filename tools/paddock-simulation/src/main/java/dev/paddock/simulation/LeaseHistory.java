@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * minimum holds and loss notifications.
  */
 final class LeaseHistory {
+  /** The margin that a Redlock adds to the timeout of its two rounds. */
+  private static final Duration REDLOCK_TIMEOUT_MARGIN = Duration.ofMillis(50);
+
   private final World world;
   private final LeaseServers servers;
   private final List<GrantedLease> grantedLeases = new ArrayList<>();
@@ -303,8 +306,7 @@ final class LeaseHistory {
           process.machine.nanoTime()
               - localStartNanos
               - (process.machine.totalFrozenNanos() - frozenNanosAtStart);
-      long cap =
-          waitTime.plus(process.commandTimeout.multipliedBy(servers.redlock ? 6 : 3)).toNanos();
+      long cap = waitTime.plus(longestRequest()).toNanos();
       if (took > cap) {
         world.reportViolation(
             Invariant.I11,
@@ -318,6 +320,16 @@ final class LeaseHistory {
       if (lease != null && lease.isPresent()) {
         onGrant(lease.get());
       }
+    }
+
+    /**
+     * Returns how long a request can take: its first attempt, the period in which it retries after
+     * a collision, and the last retry. A Redlock attempt has two rounds.
+     */
+    private Duration longestRequest() {
+      Duration attempt = process.commandTimeout.multipliedBy(servers.redlock ? 2 : 1);
+      Duration retryPeriod = servers.redlock ? attempt.plus(REDLOCK_TIMEOUT_MARGIN) : attempt;
+      return attempt.plus(retryPeriod).plus(attempt);
     }
 
     private void onGrant(Lease lease) {

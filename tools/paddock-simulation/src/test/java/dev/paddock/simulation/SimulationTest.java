@@ -62,7 +62,7 @@ final class SimulationTest {
     run(List.of(kind), 1 + QUICK, FIXED / cost(kind), 100_000);
   }
 
-  /** The unchanged code must keep the bounds, or they would catch every mutation. */
+  /** The unchanged code must stay within the bounds, or they would catch every mutation. */
   @Tag("full")
   @Tag("any-jdk")
   @Test
@@ -151,6 +151,7 @@ final class SimulationTest {
     "PERMITS, 337636538333, 0201d710, a process runs no load for the first half of an outage",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
     "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
+    "REDLOCK, 1019729828054, 7083ad0b, three attempts in a row collide and use all their time",
     "ADOPTED, 883178590927, e859c574, the replay queue overflows",
     "ADOPTED, 890442818482, 6edae472, a value is newer than an overflow",
     "CHANGES, 260624264217, a61fde57, clocks drift apart while a snapshot ages",
