@@ -165,7 +165,7 @@ class CancelledLeasedSuspendIT {
         cancelOnceBegun { orders.receipt(id) { shieldedWork() } }
         assertTrue(lockIsTaken())
         finishWork()
-        // The cache can start the function before it accepts a cancellation, so only a wait time is reliable.
+        // The cache may let the function run on uncancelled. It is then an ordinary holder, so this call must wait.
         assertEquals("paid", orders.payWithLongWait(id))
     }
 

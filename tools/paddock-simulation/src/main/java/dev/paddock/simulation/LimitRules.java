@@ -149,9 +149,9 @@ final class LimitRules {
   }
 
   /**
-   * Returns whether the selected loads show an outage throughout the interval. That takes a series
-   * of timed-out loads, with no other outcome or long pause, that added up to two timeouts before
-   * the interval began.
+   * Returns whether the selected loads show an outage throughout the interval. This requires
+   * consecutive timed-out loads with no long pause between them. They must have lasted two timeouts
+   * in total before the interval began.
    */
   private boolean knowsOfOutage(Predicate<TrafficCall> selected, long from, long to) {
     List<TrafficCall> ended = loadsEndedBy(to, selected);

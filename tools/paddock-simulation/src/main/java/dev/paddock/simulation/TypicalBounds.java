@@ -21,12 +21,15 @@ import java.util.List;
  *   <li>In an outage, no call in progress is older than five timeouts, and no more calls are in
  *       progress than arrived in the last three. If several caches share the limit, the numbers are
  *       nine and five.
- *   <li>Beside slow keys, four in five calls for healthy keys succeed if there are two permits per
- *       process, and half of them if there is one.
+ *   <li>While other keys are slow, four in five calls for healthy keys succeed if there are two
+ *       permits per process, and half of them if there is one.
  * </ul>
  */
 final class TypicalBounds {
-  /** The seeds from 1 to this number must keep the bounds. Mutations start with these seeds too. */
+  /**
+   * The seeds from 1 to this number must stay within the bounds. Mutations start with these seeds
+   * too.
+   */
   static final int FIXED_SEEDS = 100;
 
   private final TrafficWorld world;

@@ -187,7 +187,7 @@ final class TenantContextIT {
         try (Application adopted = new Application(carrier, propertiesFor(path))) {
           for (Shape shape : shapes) {
             for (boolean delayed : List.of(false, true)) {
-              // Plain Spring has only one path.
+              // Plain Spring handles every miss the same way, whatever the path.
               Set<Use> expected = plain.usesWithRightTenant(shape, delayed, Path.LONE_MISS);
               if (shape == Shape.BLOCKING || (shape == Shape.MONO && plain.usesReactor)) {
                 assertThat(expected).as("plain Spring, %s", shape).containsOnly(Use.values());
@@ -395,7 +395,7 @@ final class TenantContextIT {
           .orElse(null);
     }
 
-    /** Starts a call that gets to run its method by the given path. */
+    /** Starts a call, and makes it reach its method through the given path. */
     private CompletableFuture<?> reachMethod(
         Path path, String tenant, Shape shape, int id, Source source) {
       if (path == Path.LONE_MISS) {

@@ -18,10 +18,10 @@ import reactor.util.context.ContextView;
 /**
  * Runs the application's code with its caller's thread-locals, such as the tenant.
  *
- * <p>A subscriber's or a coroutine's context is safe to apply on any thread, because the thread
- * gets its own values back afterwards. A {@link TaskDecorator} usually clears them instead, which
- * would harm a thread of the application. Therefore, start asynchronous work in {@link #call}, and
- * use {@link #resume} in its callback:
+ * <p>A subscriber's or a coroutine's context is safe to apply on any thread, because the thread's
+ * previous values are restored afterwards. A {@link TaskDecorator} usually clears them instead,
+ * which would wipe the thread-locals of an application thread. Therefore, start asynchronous work
+ * in {@link #call}, and use {@link #resume} in its callback:
  *
  * <pre>{@code
  * scope.call(() -> acquireAsync().thenApply(lease -> scope.resume(method)));
@@ -99,7 +99,10 @@ public final class CallerScope {
     return decorated != CallerContext.NONE;
   }
 
-  /** Runs a task without the decorator. This is safe on any thread. */
+  /**
+   * Runs a task with the subscriber's and coroutine's thread-locals, but without the decorator.
+   * This is safe on any thread.
+   */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Locals all = locals;
     Supplier<T> scoped = all == null ? task : () -> all.callWith(task);

@@ -462,7 +462,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
             hasNativeCache,
             subscriber -> {
               CallerScope subscribed = captured.withSubscriber(subscriber);
-              // The targets use this field to decode another caller's value and to report errors.
+              // Decoding another caller's value and reporting a failed put need this scope too.
               scope = subscribed;
               return newMethodLoad(
                   asking.forSubscriber(subscriber),
