@@ -87,6 +87,9 @@ final class LoadAttempt<K, V> {
 
   volatile boolean keyChangedLocally;
 
+  /** Whether the loader has returned a value that will be stored when its caller commits. */
+  volatile boolean awaitsCommit;
+
   /** The caller that runs the loader; null for a background load or a cache with load timeouts. */
   @Nullable Call<K, V> leader;
 

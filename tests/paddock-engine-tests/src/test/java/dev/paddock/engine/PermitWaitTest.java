@@ -144,14 +144,18 @@ final class PermitWaitTest extends ClaimLoopFixture {
     assertOwnOutcomes(calls, ofSeconds(20));
   }
 
-  @Test
-  void queuedColdKeys_afterTimeoutsAndOneSuccessfulLoad_waitForPermitsInsteadOfFailing() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void queuedColdKeys_afterTimeoutsAndOneSuccessfulLoad_waitForPermitsInsteadOfFailing(
+      boolean awaitsCommit) {
     startWithLimit(1);
     source = load -> new SQLTimeoutException();
     send(ofSeconds(10), i -> request(i, "down" + i));
     fleet.advance(ofSeconds(5));
     source = load -> "value";
-    request(0, "first").send();
+    Request first = request(0, "first");
+    first.transaction = awaitsCommit;
+    first.send();
     fleet.advance(TIMEOUT.multipliedBy(2));
     takes = ofSeconds(3);
 
