@@ -21,10 +21,6 @@ final class PageExamples {
     void warn(String message, Object... parameters);
   }
 
-  interface Board {
-    void write(Connection connection) throws SQLException;
-  }
-
   interface Posts {
     void update(Connection connection, String id) throws SQLException;
   }
@@ -64,16 +60,5 @@ final class PageExamples {
     }
     long total = totals.read(connection, id);
     return tally.write(connection, lease, List.of(id), List.of(total + 1)).accepted();
-  }
-
-  static void table(Connection connection, Lease lease, String region, Board board)
-      throws SQLException {
-    connection.setAutoCommit(false);
-    if (FenceTable.create().pass(connection, "board-of-" + region, lease).accepted()) {
-      board.write(connection);
-      connection.commit();
-    } else {
-      connection.rollback();
-    }
   }
 }

@@ -9,7 +9,7 @@ import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.annotation.Transactional;
 
-/** The examples of the guides to transactions, evictions and the outbox. Nothing runs them. */
+/** The examples of the guides to transactions and evictions. Nothing runs them. */
 class EvictionExamples {
   private final Posts posts;
   private final Feeds feeds;
@@ -26,8 +26,6 @@ class EvictionExamples {
 
   interface PostRepository {
     void updateTitle(long id, String title);
-
-    void deleteById(long id);
   }
 
   EvictionExamples(Posts posts, Feeds feeds, PostRepository repository) {
@@ -50,11 +48,5 @@ class EvictionExamples {
   @CacheEvict(cacheNames = "posts", key = "#id")
   public void rename(long id, String title) {
     repository.updateTitle(id, title);
-  }
-
-  @Transactional
-  @CacheEvict("posts")
-  public void delete(long id) {
-    repository.deleteById(id);
   }
 }
