@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.Checks;
 import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import dev.paddock.internal.lease.LeaseEngineOpener;
 import dev.paddock.internal.lease.LeaseIdentity;
 import dev.paddock.internal.lease.LeaseWorkRunner;
@@ -64,6 +65,10 @@ import org.jspecify.annotations.Nullable;
  * {@link LeaseListener} must not.
  */
 public final class LeaseLock implements AutoCloseable {
+  static {
+    DirectLeaseOps.setOpenerAccessor(lock -> lock.connection);
+  }
+
   private final LeaseEngineOpener connection;
 
   private LeaseLock(LeaseEngineOpener connection) {

@@ -6,10 +6,13 @@ package dev.paddock.internal.lease;
 
 import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Operations on a lease that skip the executor, so that Paddock's own blocking callers need no
@@ -17,7 +20,14 @@ import java.util.concurrent.Executor;
  * application. For other {@link Lease} implementations, such as mocks, the public methods are used.
  */
 public final class DirectLeaseOps {
+  private static volatile Function<LeaseLock, @Nullable LeaseEngineOpener> openerOf = lock -> null;
+
   private DirectLeaseOps() {}
+
+  /** Lets {@link LeaseLock} share its engine with this class without adding a public method. */
+  public static void setOpenerAccessor(Function<LeaseLock, @Nullable LeaseEngineOpener> accessor) {
+    openerOf = accessor;
+  }
 
   public static CompletableFuture<ExtensionOutcome> extend(Lease lease) {
     return lease instanceof HeldLease held ? held.sendExtension() : lease.extendAsync();
@@ -53,5 +63,11 @@ public final class DirectLeaseOps {
   /** Returns the executor on which to pass a result on to the application. */
   public static Executor executor(Lease lease) {
     return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;
+  }
+
+  /** Like {@link #executor(Lease)}, for a call that has no lease yet. */
+  public static Executor executor(LeaseLock lock) {
+    LeaseEngineOpener opener = openerOf.apply(lock);
+    return opener == null ? Runnable::run : opener.completionExecutor();
   }
 }

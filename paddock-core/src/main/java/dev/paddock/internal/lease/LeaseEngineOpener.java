@@ -78,6 +78,11 @@ public final class LeaseEngineOpener {
     return new StoreException(prefix + why.getMessage(), why.getCause(), false);
   }
 
+  /** Returns an executor that works even if the store has not opened yet. */
+  CompletionExecutor completionExecutor() {
+    return new CompletionExecutor(env);
+  }
+
   public List<Lease> held() {
     LeaseEngine engine = opener.openedStore();
     return engine == null ? List.of() : engine.held();

@@ -10,8 +10,10 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
@@ -24,6 +26,8 @@ import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -195,6 +199,25 @@ final class LayersTest {
         .dependOnClassesThat()
         .areAssignableTo(Field.class)
         .check(MAIN);
+  }
+
+  /** Callers that wait for a lock could fill that pool, and would then wait forever. */
+  @Test
+  void locks_doNotUseTheCommonPool() {
+    noClasses()
+        .that()
+        .resideInAPackage(INTERNAL + ".lock")
+        .should()
+        .callMethodWhere(
+            DescribedPredicate.describe("it uses the common pool", LayersTest::usesCommonPool))
+        .check(MAIN);
+  }
+
+  private static boolean usesCommonPool(JavaMethodCall call) {
+    return call.getTargetOwner().isAssignableTo(CompletionStage.class)
+        && call.getName().matches(".*(Async|Executor)")
+        && call.getTarget().getRawParameterTypes().stream()
+            .noneMatch(type -> type.isEquivalentTo(Executor.class));
   }
 
   @Test

@@ -36,7 +36,7 @@ final class LeasedCallStarter {
   private static final long MAX_BLOCKING_WAIT_SECONDS = 2;
 
   /** The longest time that new calls wait for a call that was cancelled while it was starting. */
-  private static final long MAX_ABANDONED_REQUEST_SECONDS = 2;
+  private static final long MAX_CANCELLED_START_SECONDS = 2;
 
   final String lockName;
   private final LeasedMethod method;
@@ -183,7 +183,9 @@ final class LeasedCallStarter {
     var unused =
         cleanup
             // The cleanup is shared, so a plain callback could run on another caller's thread.
-            .thenComposeAsync(ended -> result.isDone() ? result : acquireUntilDone(result))
+            .thenComposeAsync(
+                ended -> result.isDone() ? result : acquireUntilDone(result),
+                DirectLeaseOps.executor(lock))
             .whenComplete(
                 (lease, error) -> {
                   if (error != null) {
@@ -223,8 +225,7 @@ final class LeasedCallStarter {
    */
   void delayNewCallsBriefly(CompletableFuture<Boolean> cleanup) {
     runningCalls.addCleanup(
-        lockName,
-        cleanup.completeOnTimeout(false, MAX_ABANDONED_REQUEST_SECONDS, TimeUnit.SECONDS));
+        lockName, cleanup.completeOnTimeout(false, MAX_CANCELLED_START_SECONDS, TimeUnit.SECONDS));
   }
 
   private CompletableFuture<Optional<Lease>> acquireUntilDone(CompletableFuture<?> caller) {
