@@ -100,6 +100,11 @@ final class TrafficCall {
   /** Whether the process had just asked Redis for the lease when the load began. */
   boolean askedForLease;
 
+  /**
+   * Whether the process had just asked for the lease again, for its waiters, when the load ended.
+   */
+  boolean endedDuringLeaseRequest;
+
   /** Whether the process's latest read from Redis had succeeded when the load began. */
   boolean lastReadSucceeded;
 

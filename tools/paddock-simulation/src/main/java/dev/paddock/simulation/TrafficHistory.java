@@ -154,6 +154,19 @@ final class TrafficHistory {
     leaseGrants.computeIfAbsent(key, any -> new ArrayList<>()).add(now);
   }
 
+  /** Records a lease's release, given when the same process last asked for that key's lease. */
+  void recordRelease(int process, String key, long askedAt, long now) {
+    long recently = now - TOLERANCE_NANOS;
+    if (askedAt >= recently) {
+      calls.stream()
+          .filter(load -> load.arrival.process() == process && key.endsWith(load.arrival.key()))
+          .filter(
+              load ->
+                  load.loadStart < askedAt && recently <= load.releasedAt && load.releasedAt <= now)
+          .forEach(load -> load.endedDuringLeaseRequest = true);
+    }
+  }
+
   boolean wasLeaseGranted(String key, long from, long to) {
     return leaseGrants.getOrDefault(key, List.of()).stream().anyMatch(at -> from < at && at <= to);
   }

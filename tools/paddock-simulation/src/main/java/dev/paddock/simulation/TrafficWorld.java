@@ -409,6 +409,9 @@ final class TrafficWorld extends FleetWorld {
         if (RedisText.words(reply).contains("GRANTED")) {
           history.recordLeaseGrant(key, scheduler.now());
         }
+      } else if (RedisText.name(request).equals("RELEASE")) {
+        long askedAt = app.lastLeaseRequests.getOrDefault(key, -1L);
+        history.recordRelease(processOf(request.client()), key, askedAt, scheduler.now());
       }
     }
   }

@@ -83,6 +83,11 @@ final class WaitingRules {
         // Skip the checks, as the caller may now be waiting for a later load in its own process.
         continue;
       }
+      if (last.sharesProcess(call) && last.yieldedNoValue() && last.endedDuringLeaseRequest) {
+        // The caller had just left an overdue load to watch Redis instead. Its first reply ignores
+        // the outcomes that its own process is reporting, so it may wait for one more load.
+        continue;
+      }
       if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
@@ -195,6 +200,12 @@ final class WaitingRules {
     return call.hasDeferredPuts && load.loadEnd <= call.loadStart;
   }
 
+  /** Returns whether the call may have loaded alone, rather than wait for another's commit. */
+  private boolean mayHaveSkippedCommitWait(TrafficCall call) {
+    return key.otherLoads(call, call.loadStart - TOLERANCE_NANOS, call.loadStart)
+        .anyMatch(load -> mayStopWaitingForCommit(call, load));
+  }
+
   /** Returns whether the call may have queued for a permit after an event that allows a reload. */
   private boolean mayBeQueuedDuplicate(TrafficCall call) {
     return world.shortages.mayHaveDelayed(call)
@@ -230,8 +241,8 @@ final class WaitingRules {
                         || !followsTwoUnusableLoads(load, List.of()))
             .toList();
     if (!enough.isEmpty()
-        && key.otherLoads(call, now - TOLERANCE_NANOS, now)
-            .noneMatch(load -> mayHedge(call, load) || mayStopWaitingForCommit(call, load))
+        && key.otherLoads(call, now - TOLERANCE_NANOS, now).noneMatch(load -> mayHedge(call, load))
+        && !mayHaveSkippedCommitWait(call)
         && !mayBypass(call)
         && !followsTwoUnusableLoads(call, enough)) {
       world.reportViolation(Invariant.I10, call + " loaded although " + enough.get(0) + " did");
@@ -323,6 +334,7 @@ final class WaitingRules {
     boolean shares =
         world.shape.hasTenants
             || beside.stream()
+                .filter(load -> !mayHaveSkippedCommitWait(load))
                 .noneMatch(
                     load -> load.sharesProcess(call) && load.loadStart > now - TOLERANCE_NANOS);
     return shares

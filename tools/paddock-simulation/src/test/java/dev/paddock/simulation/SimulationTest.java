@@ -143,6 +143,8 @@ final class SimulationTest {
     "DELETES, 7300066, 2a0517a6, a load that deletes its own key has queued at the source",
     "DELETES, 7300801, 9802ab86, a load fails as its unconfirmed hedge ends",
     "DELETES, 1000401, a7cd6eab, an overdue load ends while its hedge is being confirmed",
+    "DELETES, 1019729830245, 48b3e5a6, a null arrives just as its waiter starts to watch Redis",
+    "DELETES, 1019729841585, f8db48a7, a waiter gives up just as a transaction loads alone",
     "UPDATES, 180, 80cc5ae0, a put lands between an evicting transaction's miss and its claim",
     "UPDATES, 8102806, 087b68b4, a commit's revocation removes the mark of an unconfirmed value",
     "PERMITS, 1005461, 51615af3, a caller that left during its read is in a full queue",
