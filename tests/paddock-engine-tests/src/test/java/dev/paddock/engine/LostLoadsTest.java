@@ -171,6 +171,25 @@ final class LostLoadsTest {
   }
 
   @Test
+  void uncachedResult_afterADeferredLoadWasGivenUp_letsEveryWaiterLoadAlone() {
+    Grant deferred = a.grant("k");
+    Claim next = a.claim("k");
+    deferred.deferFill(Duration.ofSeconds(2));
+    a.await(deferred.giveUp());
+    Grant retry = a.granted(next);
+    List<Claim> waiters = List.of(a.claim("k"), a.claim("k"));
+
+    // This load awaits no commit, so storing nothing must not count as a rollback.
+    retry.skip();
+    fleet.advance(MOMENT);
+
+    assertThat(waiters)
+        .allSatisfy(
+            waiter ->
+                assertThat(waiter.answer().getNow(null)).isInstanceOf(Claim.NotGranted.class));
+  }
+
+  @Test
   void waiterForAnUncommittedLoad_afterRedisRecovers_getsTheValueLoadedByAnotherProcess() {
     Grant deferred = a.granted(claimInOutage());
     Claim waiter = claimInOutage();
