@@ -65,9 +65,9 @@ public final class DirectLeaseOps {
     return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;
   }
 
-  /** Like {@link #executor(Lease)}, for a call that has no lease yet. */
-  public static Executor executor(LeaseLock lock) {
+  /** Submits a task to a lock's executor. Returns false if the lock is closed or is a mock. */
+  public static boolean tryExecute(LeaseLock lock, Runnable task) {
     LeaseEngineOpener opener = openerOf.apply(lock);
-    return opener == null ? Runnable::run : opener.completionExecutor();
+    return opener != null && opener.tryExecute(task);
   }
 }

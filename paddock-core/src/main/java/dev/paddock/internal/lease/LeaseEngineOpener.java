@@ -17,6 +17,7 @@ import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreOptions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
@@ -78,9 +79,14 @@ public final class LeaseEngineOpener {
     return new StoreException(prefix + why.getMessage(), why.getCause(), false);
   }
 
-  /** Returns an executor that works even if the store has not opened yet. */
-  CompletionExecutor completionExecutor() {
-    return new CompletionExecutor(env);
+  /** Submits a task, even if the store has not opened yet. Returns false if it is rejected. */
+  boolean tryExecute(Runnable task) {
+    try {
+      env.executor().execute(task);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false;
+    }
   }
 
   public List<Lease> held() {

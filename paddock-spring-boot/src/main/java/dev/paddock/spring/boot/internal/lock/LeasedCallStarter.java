@@ -185,7 +185,7 @@ final class LeasedCallStarter {
             // The cleanup is shared, so a plain callback could run on another caller's thread.
             .thenComposeAsync(
                 ended -> result.isDone() ? result : acquireUntilDone(result),
-                DirectLeaseOps.executor(lock))
+                new LockExecutor(lock))
             .whenComplete(
                 (lease, error) -> {
                   if (error != null) {

@@ -81,7 +81,7 @@ final class RetryingAcquisition {
                 var unusedTimer = Timers.schedule(retry.nextPause(), this::retryAsync);
               } else if (Thread.currentThread().equals(timerThread)) {
                 // Leave the JDK's timer thread, because the application's callbacks may block.
-                DirectLeaseOps.executor(lock).execute(() -> complete(lease, error));
+                new LockExecutor(lock).execute(() -> complete(lease, error));
               } else {
                 complete(lease, error);
               }

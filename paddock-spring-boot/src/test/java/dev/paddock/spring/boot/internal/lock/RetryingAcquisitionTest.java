@@ -101,9 +101,15 @@ final class RetryingAcquisitionTest {
   }
 
   @Test
-  void retries_endWhenTheLockIsClosed() {
+  void retries_endWhenTheLockIsClosed_andLeaveTheTimerThread() {
     var result = acquisition(0).acquireAsync();
+    var thread = new CompletableFuture<Thread>();
+    var unused = result.whenComplete((lease, error) -> thread.complete(Thread.currentThread()));
     lock.close();
+    assertThat(thread)
+        .succeedsWithin(LIMIT)
+        .asString()
+        .doesNotContainIgnoringCase("DelayScheduler");
     assertThatThrownBy(result::get).hasCauseInstanceOf(PaddockClosedException.class);
   }
 
