@@ -226,7 +226,13 @@ final class LimitRules {
 
   /** Returns whether, at the call's end, the selected loads had timed out often and recently. */
   private boolean keepsTimingOut(TrafficCall call, Predicate<TrafficCall> selected) {
-    List<TrafficCall> own = loadsEndedBy(call.answeredAt, selected);
+    // A load that ended in the same nanosecond may have come before or after the rejection.
+    return keepsTimingOut(call.answeredAt, selected)
+        || keepsTimingOut(call.answeredAt - 1, selected);
+  }
+
+  private boolean keepsTimingOut(long time, Predicate<TrafficCall> selected) {
+    List<TrafficCall> own = loadsEndedBy(time, selected);
     int[] timeouts =
         IntStream.range(0, own.size())
             .filter(i -> own.get(i).loadStatus == LoadStatus.TIMED_OUT)
@@ -237,7 +243,7 @@ final class LimitRules {
     }
     boolean recovered =
         own.stream().skip(timeouts[last]).anyMatch(load -> load.loadStatus == LoadStatus.VALUE);
-    long since = call.answeredAt - own.get(timeouts[last]).loadEnd;
+    long since = time - own.get(timeouts[last]).loadEnd;
     return since
         <= (recovered ? RECOVERY_TIMEOUTS : IDLE_TIMEOUTS) * timeoutNanos + TOLERANCE_NANOS;
   }

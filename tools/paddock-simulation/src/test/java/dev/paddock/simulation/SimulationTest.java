@@ -152,6 +152,7 @@ final class SimulationTest {
     "PERMITS, 249711844823, 0788d7db, calls queue twice under a limit that twelve caches share",
     "PERMITS, 337636538333, 0201d710, a process runs no load for the first half of an outage",
     "PERMITS, 768354231044, b791ad81, the first load that succeeds after timeouts awaits a commit",
+    "PERMITS, 768354238445, 5a762658, a call is rejected at the instant that a load succeeds",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
     "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
     "REDLOCK, 1019729828054, 7083ad0b, three attempts in a row collide and use all their time",
