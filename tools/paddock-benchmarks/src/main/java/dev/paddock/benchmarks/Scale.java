@@ -28,6 +28,7 @@ import java.util.List;
  *     the same number of calls
  * @param newFleets how many newly started fleets have their first herds measured
  * @param trafficTtls the duration of the Zipf traffic, in TTLs
+ * @param trafficRate the calls per second of the Zipf traffic
  * @param samples multiplies the samples of hits, fills, herds, uncontended locks and outbox writes
  * @param jvmOptions additional options for the worker JVMs
  */
@@ -59,18 +60,19 @@ record Scale(
     int warmUpCalls,
     int newFleets,
     int trafficTtls,
+    int trafficRate,
     int samples,
     List<String> jvmOptions) {
 
   static Scale quickRun(int samples) {
     return new Scale(
         true, 12, 200, 1000, 100, 7, 200, 3, 10_000, 4, 50, 200, 30, 20, 3, 6, 1000, 200, 5, 3_000,
-        30_000, 5_000, 1, 300, 1000, 2, 7, samples, List.of());
+        30_000, 5_000, 1, 300, 1000, 2, 7, 600, samples, List.of());
   }
 
   static Scale fullRun(int samples) {
     return new Scale(
         false, 40, 400, 4000, 1000, 15, 1000, 7, 10_000, 4, 50, 200, 80, 40, 7, 15, 2000, 1000, 15,
-        8_000, 1_000_000, 10_000, 3, 500, 1000, 4, 9, samples, List.of());
+        8_000, 1_000_000, 10_000, 3, 500, 1000, 4, 9, 600, samples, List.of());
   }
 }

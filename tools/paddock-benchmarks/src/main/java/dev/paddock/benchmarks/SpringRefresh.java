@@ -24,7 +24,6 @@ final class SpringRefresh {
   static final Map<String, String> REFRESH_NEAR_EXPIRY = Map.of("early-refresh", "1");
 
   private static final Map<String, String> REFRESH_AT_FRACTION = Map.of("early-refresh-at", "0.7");
-  private static final int CALLS_PER_SECOND = 600;
   private static final int TTL_IN_LOAD_TIMES = 50;
   private static final long SEED = 1;
 
@@ -61,10 +60,10 @@ final class SpringRefresh {
       List<ZipfFleet> fleets = List.of(baseline, nearExpiry, atFraction);
       // Ramp up the rate, because a new JVM with empty caches would fall behind and time out.
       for (int divisor : List.of(8, 4, 2, 1)) {
-        send(fleets, CALLS_PER_SECOND / divisor, ttl.toMillis() / 2);
+        send(fleets, scale.trafficRate() / divisor, ttl.toMillis() / 2);
       }
       fleets.forEach(ZipfFleet::startCounting);
-      send(fleets, CALLS_PER_SECOND, ttl.toMillis() * scale.trafficTtls());
+      send(fleets, scale.trafficRate(), ttl.toMillis() * scale.trafficTtls());
       ZipfFleet.Counts without = baseline.finish();
       ZipfFleet.Counts near = nearExpiry.finish();
       ZipfFleet.Counts at = atFraction.finish();

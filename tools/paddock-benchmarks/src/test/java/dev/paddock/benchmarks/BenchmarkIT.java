@@ -58,6 +58,7 @@ final class BenchmarkIT {
         5,
         1,
         2,
+        120,
         1,
         fastStart);
   }
@@ -296,8 +297,8 @@ final class BenchmarkIT {
       assertThat(paddock(report, "spring-refresh", option + "waits"))
           .as(option)
           .isLessThan(baseline(report, "spring-refresh", option + "waits"));
-      // Ten seconds at 600 calls a second, with a GET each.
-      assertThat(paddock(report, "spring-refresh", option + "commands")).isGreaterThan(5_500);
+      // Ten seconds at 120 calls a second, with a GET each.
+      assertThat(paddock(report, "spring-refresh", option + "commands")).isGreaterThan(1_100);
     }
     assertThat(paddock(report, "spring-refresh", "early-refresh-at, loads"))
         .isGreaterThan(baseline(report, "spring-refresh", "early-refresh-at, loads"));
