@@ -27,6 +27,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -283,6 +284,11 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
     } else {
       aside.evict(key);
     }
+  }
+
+  @Override
+  public String peek(String key) {
+    return context.getBean(CacheManager.class).getCache("products").get(key, String.class);
   }
 
   @Override

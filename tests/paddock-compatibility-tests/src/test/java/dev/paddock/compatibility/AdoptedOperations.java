@@ -29,6 +29,9 @@ interface AdoptedOperations {
   /** Counts the callers of the last herd that have run their method. */
   String herdLoads();
 
+  /** Reads a key through the cache, without loading it. Returns null after a miss. */
+  String peek(String key);
+
   void put(String key, String value);
 
   void evict(String key);

@@ -122,6 +122,10 @@ final class ReceiptsBesideReleaseIT {
   void clearByTheOlderRelease_isFollowedByOneLoad() {
     assumeFalse(front.isAside(), "a cache-aside has no clear");
     released.clear();
+    awaitThat("no value", () -> keys.value(redisKey) == null);
+    // While its clear is still running, the release evicts a key on the first read. Read it now, or
+    // that eviction could revoke the next load's lease.
+    assertThat(released.peek(key)).isNull();
 
     assertNextHerdLoadsOnce(current);
   }
