@@ -4,7 +4,8 @@
  */
 package dev.paddock.etcd;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.paddock.etcd.EtcdUsers.APP;
+import static dev.paddock.etcd.EtcdUsers.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,7 +14,6 @@ import dev.paddock.spi.LeaseRequest;
 import dev.paddock.spi.LossWatch;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.VirtualEnvironment;
-import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.api.AuthGrpc;
@@ -50,8 +50,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class EtcdLoginIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long LEASE_MILLIS = Duration.ofHours(1).toMillis();
-  private static final ByteSequence ROOT = ByteSequence.from("root", UTF_8);
-  private static final ByteSequence APP = ByteSequence.from("app", UTF_8);
   private static final ByteSequence KEY = LeaseRecord.key("job");
   private static final String OWNER = "a".repeat(32);
 
@@ -69,18 +67,7 @@ final class EtcdLoginIT {
   static void start() {
     cluster = EtcdCluster.start(1);
     address = "127.0.0.1:" + cluster.members().get(0).port();
-    try (Client anonymous = Client.builder().endpoints("http://" + address).build()) {
-      Auth auth = anonymous.getAuthClient();
-      for (ByteSequence user : List.of(ROOT, APP)) {
-        auth.userAdd(user, user).join();
-        auth.roleAdd(user).join();
-        auth.userGrantRole(user, user).join();
-      }
-      auth.roleGrantPermission(
-              APP, LeaseRecord.key(""), LeaseRecord.key("~"), Permission.Type.READWRITE)
-          .join();
-      auth.authEnable().join();
-    }
+    EtcdUsers.requireLogin(cluster, Permission.Type.READWRITE);
     admin = Client.builder().endpoints("http://" + address).user(ROOT).password(ROOT).build();
   }
 

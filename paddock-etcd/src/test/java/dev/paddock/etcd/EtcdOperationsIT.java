@@ -4,7 +4,6 @@
  */
 package dev.paddock.etcd;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -22,8 +21,6 @@ import dev.paddock.StoreException;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.SelfSignedCertificate;
 import dev.paddock.testkit.VirtualEnvironment;
-import io.etcd.jetcd.Auth;
-import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
 import java.lang.ref.WeakReference;
@@ -293,27 +290,10 @@ final class EtcdOperationsIT {
 
   @Test
   void acquire_asAReadOnlyEtcdUser_failsWithPermissionDeniedInsteadOfWaiting() throws Exception {
-    ByteSequence root = ByteSequence.from("root", UTF_8);
-    ByteSequence reader = ByteSequence.from("reader", UTF_8);
-    try (EtcdCluster secured = EtcdCluster.start(1);
-        Client admin =
-            Client.builder()
-                .endpoints("http://127.0.0.1:" + secured.members().get(0).port())
-                .build()) {
-      Auth auth = admin.getAuthClient();
-      for (ByteSequence user : List.of(root, reader)) {
-        auth.userAdd(user, user).get();
-        auth.roleAdd(user).get();
-        auth.userGrantRole(user, user).get();
-      }
-      auth.roleGrantPermission(
-              reader, LeaseRecord.key(""), LeaseRecord.key("~"), Permission.Type.READ)
-          .get();
-      auth.authEnable().get();
+    try (EtcdCluster secured = EtcdCluster.start(1)) {
+      EtcdUsers.requireLogin(secured, Permission.Type.READ);
       try (LeaseLock lock =
-          builder()
-              .store("etcd://reader:reader@127.0.0.1:" + secured.members().get(0).port())
-              .build()) {
+          builder().store("etcd://app:app@127.0.0.1:" + secured.members().get(0).port()).build()) {
         assertThat(
                 lock.tryAcquireAsync("job", LeaseOptions.defaults().waitTime(Duration.ofHours(1))))
             .failsWithin(LIMIT)
@@ -325,15 +305,10 @@ final class EtcdOperationsIT {
 
   @Test
   void connectWithCredentials_firstMemberIsDown_acquiresTheLockThroughTheSecond() throws Exception {
-    ByteSequence root = ByteSequence.from("root", UTF_8);
     try (EtcdCluster secured = EtcdCluster.start(1);
         FaultProxy down = FaultProxy.to(port());
-        FaultProxy up = FaultProxy.to(secured.members().get(0).port());
-        Client admin = Client.builder().endpoints("http://127.0.0.1:" + up.port()).build()) {
-      admin.getAuthClient().userAdd(root, root).get();
-      admin.getAuthClient().roleAdd(root).get();
-      admin.getAuthClient().userGrantRole(root, root).get();
-      admin.getAuthClient().authEnable().get();
+        FaultProxy up = FaultProxy.to(secured.members().get(0).port())) {
+      EtcdUsers.requireLogin(secured, Permission.Type.READWRITE);
       down.refuse(true);
       try (LeaseLock lock =
           builder()
