@@ -33,8 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
@@ -500,7 +503,9 @@ final class OutboxLateValuesIT {
 
   @Tag("full")
   @Test
-  void relay_whileTheApplicationsConnectionIsDown_deliversOnANewOne() throws SQLException {
+  @ExtendWith(OutputCaptureExtension.class)
+  void relay_whileTheApplicationsConnectionIsDown_deliversOnANewOne(CapturedOutput log)
+      throws SQLException {
     Instance app =
         startDisconnected("paddock.outbox.poll-interval=50ms", "paddock.command-timeout=500ms");
 
@@ -511,6 +516,9 @@ final class OutboxLateValuesIT {
     redis.console().command("SET", "prices::other", "old");
     assertThatThrownBy(app.context.getBean(Prices.class)::changeAll).hasMessage("crash");
     eventually(() -> redis.console().command("EXISTS", "prices::other").equals(0L));
+
+    app.close();
+    assertThat(log).doesNotContain("already closed");
   }
 
   @Tag("full")

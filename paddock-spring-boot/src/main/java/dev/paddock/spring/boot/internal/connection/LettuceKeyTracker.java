@@ -78,7 +78,7 @@ final class LettuceKeyTracker implements KeyTracker {
         () -> {
           client.removeListener(listener);
           if (!((RedisChannelHandler<?, ?>) opened).isClosed()) {
-            var unused = opened.closeAsync();
+            route.closingConnections().add(opened.closeAsync());
           }
         };
     if (closed) {

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.connection;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
+import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulRedisConnection;
@@ -25,12 +26,14 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 final class SpareConnection implements RedisConnectionFactory {
 
   private final LettuceConnectionFactory factory;
+  private final ClosingConnections closingConnections;
   private final ReentrantLock connectLock = new ReentrantLock();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> sharedConnection;
   private volatile boolean closed;
 
-  SpareConnection(Object lettuceFactory) {
-    this.factory = (LettuceConnectionFactory) lettuceFactory;
+  SpareConnection(FactoryRoute usual) {
+    this.factory = (LettuceConnectionFactory) SpringInternals.unwrapProxy(usual.factory());
+    this.closingConnections = usual.closingConnections();
   }
 
   /** Returns whether a new connection from the factory's client is sure to reach the primary. */
@@ -69,8 +72,8 @@ final class SpareConnection implements RedisConnectionFactory {
     closed = true;
     StatefulRedisConnection<byte[], byte[]> open = sharedConnection;
     sharedConnection = null;
-    if (open != null) {
-      var unused = open.closeAsync();
+    if (open != null && !((RedisChannelHandler<?, ?>) open).isClosed()) {
+      closingConnections.add(open.closeAsync());
     }
   }
 

@@ -25,10 +25,8 @@ public final class SpareRoute implements AutoCloseable {
   }
 
   /** Returns a route that connects lazily, or null if the factory does not support one. */
-  public static @Nullable SpareRoute of(RedisConnectionFactory factory) {
-    return isSupported(factory)
-        ? new SpareRoute(new SpareConnection(SpringInternals.unwrapProxy(factory)))
-        : null;
+  public static @Nullable SpareRoute of(FactoryRoute usual) {
+    return isSupported(usual.factory()) ? new SpareRoute(new SpareConnection(usual)) : null;
   }
 
   public static boolean isSupported(RedisConnectionFactory factory) {

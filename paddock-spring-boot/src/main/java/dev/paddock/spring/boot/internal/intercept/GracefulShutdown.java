@@ -30,8 +30,11 @@ public final class GracefulShutdown implements SmartLifecycle {
 
   private final ConfigurableListableBeanFactory beans;
 
-  /** The time limit for each round of retries: on the usual connection, then on a spare one. */
-  private final Duration retryRoundTimeout;
+  /**
+   * The time limit for each step: retrying on the usual connection, then on a spare one, and
+   * closing connections.
+   */
+  private final Duration stepTimeout;
 
   private volatile boolean running;
 
@@ -39,8 +42,8 @@ public final class GracefulShutdown implements SmartLifecycle {
     this(beans, Duration.ofSeconds(2));
   }
 
-  public GracefulShutdown(ConfigurableListableBeanFactory beans, Duration retryRoundTimeout) {
-    this.retryRoundTimeout = retryRoundTimeout;
+  public GracefulShutdown(ConfigurableListableBeanFactory beans, Duration stepTimeout) {
+    this.stepTimeout = stepTimeout;
     this.beans = beans;
   }
 
@@ -78,7 +81,7 @@ public final class GracefulShutdown implements SmartLifecycle {
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?> usual =
         CompletableFuture.allOf(CompletableFuture.allOf(replays), CompletableFuture.allOf(loads));
-    ThreadUtils.awaitQuietly(usual, retryRoundTimeout);
+    ThreadUtils.awaitQuietly(usual, stepTimeout);
 
     // Resend on new connections, as the client may take 30 seconds to reconnect after an outage.
     List<Runnable> closers = new ArrayList<>();
@@ -88,9 +91,14 @@ public final class GracefulShutdown implements SmartLifecycle {
             .toArray(CompletableFuture[]::new);
     // Do not warn of a timeout, because each replay queue logs its unsent writes when it closes.
     ThreadUtils.awaitQuietly(
-        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), retryRoundTimeout);
+        CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), stepTimeout);
     closers.forEach(Runnable::run);
     ProtectionContext.adoptedStores(beans).forEach(store -> store.route().abortConnects());
+    CompletableFuture<?>[] closing =
+        ProtectionContext.adoptedStores(beans)
+            .map(store -> store.route().closingConnections().whenClosed())
+            .toArray(CompletableFuture[]::new);
+    ThreadUtils.awaitQuietly(CompletableFuture.allOf(closing), stepTimeout);
   }
 
   /**

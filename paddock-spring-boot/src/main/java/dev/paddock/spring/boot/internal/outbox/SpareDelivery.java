@@ -123,7 +123,7 @@ final class SpareDelivery implements DeliveryRoute {
   }
 
   private @Nullable SpareConnection connect() {
-    SpareRoute connection = SpareRoute.of(store.factory());
+    SpareRoute connection = SpareRoute.of(store.route());
     if (connection == null) {
       return null;
     }

@@ -113,7 +113,7 @@ public final class WriterRegistry {
     SpareRoute spare =
         unfinished.isEmpty() || defaultWriter == null || store.isClosed()
             ? null
-            : SpareRoute.of(store.factory());
+            : SpareRoute.of(store.route());
     if (spare == null) {
       return CompletableFuture.completedFuture(true);
     }
