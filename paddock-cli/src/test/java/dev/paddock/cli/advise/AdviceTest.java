@@ -200,7 +200,7 @@ final class AdviceTest {
   }
 
   /** From one load to the next it is the TTL and the load, less what was left at the refresh. */
-  @Tag("ci")
+  @Tag("full")
   @ParameterizedTest
   @CsvSource({"100, 1, 60", "20, 0.5, 20", "4, 0.5, 20"})
   void predictedEarlyRefreshLeadTimeAndMissRate_matchTheSimulation(

@@ -95,6 +95,7 @@ final class DemoIT {
   }
 
   @Test
+  @Tag("full")
   void demo_handWrittenRedisLock_loadsOnceOnlyIfTheLockOutlastsTheLoad() throws Exception {
     DemoJar.Run run =
         run("--only=recipe,recipe-short-lock", "--load-time=1s", "--lease=250ms", "--json");
@@ -185,6 +186,7 @@ final class DemoIT {
   }
 
   @Test
+  @Tag("full")
   void demo_expectationNotMet_exitsWithOne() throws Exception {
     Experiment wrong =
         new StampedeExperiment(

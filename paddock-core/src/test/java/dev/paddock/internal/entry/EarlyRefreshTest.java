@@ -50,7 +50,7 @@ final class EarlyRefreshTest {
     return new Figures((double) recomputations / EXPIRIES, gaps / EXPIRIES / 1_000);
   }
 
-  @Tag("ci")
+  @Tag("full")
   @ParameterizedTest
   @CsvSource({"1, 2.72, 0.10", "0.5, 7.39, 0.27", "2, 1.65, 0.06"})
   void singleProcess_recomputationCount_matchesTheXFetchPaper(

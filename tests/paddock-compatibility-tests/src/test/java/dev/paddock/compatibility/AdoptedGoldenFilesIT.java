@@ -14,18 +14,19 @@ import dev.paddock.TooManyLoadsException;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks adopted caches against the names and data that {@link Recorder} took from a release. */
 @ParameterizedClass
-@EnumSource(value = Release.class, from = "SECOND")
+@MethodSource("releases")
 final class AdoptedGoldenFilesIT {
   private static RedisServerProcess redis;
   private static OutboxDatabase database;
@@ -36,6 +37,10 @@ final class AdoptedGoldenFilesIT {
 
   AdoptedGoldenFilesIT(Release release) {
     this.release = release;
+  }
+
+  static Stream<Release> releases() {
+    return Release.sampledFrom(Release.SECOND, Release.FIFTH);
   }
 
   @BeforeParameterizedClassInvocation

@@ -14,21 +14,27 @@ import dev.paddock.jdbc.Outbox;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** This version's relay delivers the rows that a release left behind ({@link OutboxRecording}). */
 @ParameterizedClass
-@EnumSource(value = Release.class, from = "SECOND")
+@MethodSource("releases")
 final class OutboxGoldenFilesIT {
   @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
   private final Release release;
 
   OutboxGoldenFilesIT(Release release) {
     this.release = release;
+  }
+
+  static Stream<Release> releases() {
+    return Release.sampledFrom(Release.SECOND, Release.FIFTH);
   }
 
   private OutboxDatabase restore(String files) throws Exception {

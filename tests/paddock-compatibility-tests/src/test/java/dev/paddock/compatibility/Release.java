@@ -65,6 +65,13 @@ enum Release {
         : all.stream();
   }
 
+  /** Like {@link #sampledFrom(Release)}, but keeps all releases up to the last layout change. */
+  static Stream<Release> sampledFrom(Release first, Release lastLayoutChange) {
+    return Stream.concat(
+        from(first).takeWhile(release -> release != lastLayoutChange),
+        sampledFrom(lastLayoutChange));
+  }
+
   /** The fronts of a release that has adopted caches. */
   Stream<Front> fronts() {
     return this == SECOND ? Stream.of(Front.ADOPTED) : Stream.of(Front.values());
