@@ -77,7 +77,7 @@ final class LettuceKeyTracker implements KeyTracker {
     closeConnection =
         () -> {
           client.removeListener(listener);
-          if (!((RedisChannelHandler<?, ?>) opened).isClosed()) {
+          if (!(opened instanceof RedisChannelHandler<?, ?> handler && handler.isClosed())) {
             route.closingConnections().add(opened.closeAsync());
           }
         };

@@ -72,7 +72,8 @@ final class SpareConnection implements RedisConnectionFactory {
     closed = true;
     StatefulRedisConnection<byte[], byte[]> open = sharedConnection;
     sharedConnection = null;
-    if (open != null && !((RedisChannelHandler<?, ?>) open).isClosed()) {
+    if (open != null
+        && !(open instanceof RedisChannelHandler<?, ?> handler && handler.isClosed())) {
       closingConnections.add(open.closeAsync());
     }
   }
