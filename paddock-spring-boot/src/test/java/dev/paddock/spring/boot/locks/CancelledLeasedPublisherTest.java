@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -36,6 +37,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.Disposable;
+import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
@@ -58,6 +60,11 @@ final class CancelledLeasedPublisherTest {
   static class Accounts {
     @Leased("account")
     public Mono<String> withoutTransaction(Mono<String> work) {
+      return work;
+    }
+
+    @Leased("account")
+    public Flux<String> withoutTransaction(Flux<String> work) {
       return work;
     }
 
@@ -141,6 +148,10 @@ final class CancelledLeasedPublisherTest {
     return !context.getBean(LeaseLock.class).held().isEmpty();
   }
 
+  private static String fail(Error fatal) {
+    throw fatal;
+  }
+
   private static void startAndCancel(Publisher<?> call) {
     Disposable subscription = Flux.from(call).subscribe(value -> {}, error -> {});
     assertThat(isLocked()).isTrue();
@@ -159,10 +170,7 @@ final class CancelledLeasedPublisherTest {
   @ValueSource(strings = {"callable", "defer", "map", "method"})
   void thrownFatalError_reachesTheSubscriberAndFreesTheLock(String thrower) {
     Error fatal = new NoClassDefFoundError("Report");
-    Supplier<String> fail =
-        () -> {
-          throw fatal;
-        };
+    Supplier<String> fail = () -> fail(fatal);
     Mono<String> work =
         switch (thrower) {
           case "callable" -> Mono.fromSupplier(fail);
@@ -179,6 +187,69 @@ final class CancelledLeasedPublisherTest {
     assertThat(isLocked()).isFalse();
     assertThat(result).isCompletedExceptionally();
     assertThatThrownBy(result::join).rootCause().isSameAs(fatal);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"mono", "flux", "completion"})
+  void fatalErrorDownstream_reachesTheSubscriberAndFreesTheLock(String source) {
+    Error fatal = new NoClassDefFoundError("Report");
+    Flux<String> call =
+        switch (source) {
+          case "mono" ->
+              accounts.withoutTransaction(Mono.just("row")).doOnNext(row -> fail(fatal)).flux();
+          case "flux" ->
+              accounts.withoutTransaction(Flux.just("row", "row")).doOnNext(row -> fail(fatal));
+          default ->
+              accounts
+                  .withoutTransaction(Flux.just("row"))
+                  .concatWith(Mono.fromSupplier(() -> fail(fatal)));
+        };
+
+    CompletableFuture<?> result = call.doOnError(error -> {}).collectList().toFuture();
+
+    assertThat(isLocked()).isFalse();
+    assertThat(result).isCompletedExceptionally();
+    assertThatThrownBy(result::join).rootCause().isSameAs(fatal);
+  }
+
+  @Test
+  void fatalErrorAtAnElementRequestedLater_reachesTheSubscriberAndFreesTheLock() {
+    Error fatal = new NoClassDefFoundError("Report");
+    Flux<String> rows = Flux.just("good", "bad").map(row -> row.equals("bad") ? fail(fatal) : row);
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    BaseSubscriber<String> subscriber =
+        new BaseSubscriber<>() {
+          @Override
+          protected void hookOnSubscribe(Subscription subscription) {
+            request(1);
+          }
+        };
+    accounts.withoutTransaction(rows).doOnError(failure::complete).subscribe(subscriber);
+    assertThat(isLocked()).isTrue();
+
+    subscriber.request(1);
+
+    assertThat(isLocked()).isFalse();
+    assertThat(failure.getNow(null)).rootCause().isSameAs(fatal);
+  }
+
+  /** This operator accepts no error once it has its element, so only the log can show it. */
+  @Test
+  void fatalErrorInADownstreamFlatMap_isReportedAsDropped() {
+    Error fatal = new NoClassDefFoundError("Report");
+    CompletableFuture<Throwable> dropped = new CompletableFuture<>();
+    Hooks.onErrorDropped(dropped::complete);
+    try {
+      accounts
+          .withoutTransaction(Mono.just("row"))
+          .flatMap(row -> Mono.just(fail(fatal)))
+          .subscribe(row -> {}, error -> {});
+
+      assertThat(isLocked()).isFalse();
+      assertThat(dropped.getNow(null)).rootCause().isSameAs(fatal);
+    } finally {
+      Hooks.resetOnErrorDropped();
+    }
   }
 
   @ParameterizedTest

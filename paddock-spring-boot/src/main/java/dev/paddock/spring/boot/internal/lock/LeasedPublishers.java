@@ -54,7 +54,7 @@ final class LeasedPublishers {
     ReactiveAdapter adapter = method.reactiveAdapter;
     // singleOrEmpty holds the value back until this call has stopped using the lease.
     Publisher<Object> result = method.emitsMultipleValues ? work : work.singleOrEmpty();
-    return adapter == null ? result : adapter.fromPublisher(result);
+    return adapter == null ? result : adapter.fromPublisher(FatalErrorGuard.guard(result));
   }
 
   private static Flux<Object> runUnderLease(
