@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.LeaseLock;
@@ -17,6 +18,7 @@ import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.internal.lock.LeasedInterceptor;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.VirtualEnvironment;
+import io.micrometer.context.ContextRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -231,6 +233,61 @@ final class CancelledLeasedPublisherTest {
 
     assertThat(isLocked()).isFalse();
     assertThat(failure.getNow(null)).rootCause().isSameAs(fatal);
+  }
+
+  @Test
+  void fatalErrorDownstreamOfANestedCall_isThrownToItsCaller() {
+    Error fatal = new NoClassDefFoundError("Report");
+    Mono<String> nested =
+        accounts.withoutTransaction(Flux.just("row")).next().flatMap(row -> Mono.just(fail(fatal)));
+
+    CompletableFuture<String> result =
+        accounts.eagerly(() -> String.valueOf(catchThrowable(nested::subscribe))).toFuture();
+
+    assertThat(isLocked()).isFalse();
+    assertThat(result).isCompletedWithValue(fatal.toString());
+  }
+
+  @Test
+  void nestedCall_underAutomaticPropagation_seesItsCallersThreadLocals() {
+    ThreadLocal<String> tenant = new ThreadLocal<>();
+    ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", tenant);
+    Hooks.enableAutomaticContextPropagation();
+    try {
+      CompletableFuture<String> seen = new CompletableFuture<>();
+      Supplier<String> outer =
+          () -> {
+            tenant.set("north");
+            accounts.eagerly(() -> String.valueOf(tenant.get())).subscribe(seen::complete);
+            return "done";
+          };
+      accounts.eagerly(outer).subscribe();
+
+      assertThat(isLocked()).isFalse();
+      assertThat(seen).isCompletedWithValue("north");
+    } finally {
+      Hooks.disableAutomaticContextPropagation();
+      ContextRegistry.getInstance().removeThreadLocalAccessor("tenant");
+    }
+  }
+
+  /** Debug mode makes operators expect fusion from their source. */
+  @Test
+  void call_inDebugMode_deliversItsElements() {
+    Hooks.onOperatorDebug();
+    try {
+      CompletableFuture<Integer> mono =
+          accounts.withoutTransaction(Mono.just("row")).map(String::length).toFuture();
+      assertThat(isLocked()).isFalse();
+      CompletableFuture<Integer> flux =
+          accounts.withoutTransaction(Flux.just("row")).map(String::length).single().toFuture();
+      assertThat(isLocked()).isFalse();
+
+      assertThat(mono).isCompletedWithValue(3);
+      assertThat(flux).isCompletedWithValue(3);
+    } finally {
+      Hooks.resetOnOperatorDebug();
+    }
   }
 
   /** This operator accepts no error once it has its element, so only the log can show it. */

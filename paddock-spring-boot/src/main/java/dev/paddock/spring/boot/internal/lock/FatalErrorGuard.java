@@ -32,8 +32,10 @@ final class FatalErrorGuard implements CoreSubscriber<Object>, Subscription {
   /** Returns a Mono for a Mono, and otherwise a Flux. */
   static Publisher<Object> guard(Publisher<Object> call) {
     Publisher<Object> guarded =
-        subscriber -> call.subscribe(new FatalErrorGuard(Operators.toCoreSubscriber(subscriber)));
-    return call instanceof Mono ? Mono.fromDirect(guarded) : Flux.from(guarded);
+        Operators.<Object, Object>liftPublisher((source, actual) -> new FatalErrorGuard(actual))
+            .apply(call);
+    // With Hooks.onOperatorDebug, lift claims to support fusion, which the guard does not.
+    return guarded instanceof Mono<Object> mono ? mono.hide() : Flux.from(guarded).hide();
   }
 
   @Override
@@ -52,23 +54,28 @@ final class FatalErrorGuard implements CoreSubscriber<Object>, Subscription {
     if (failed) {
       Operators.onDiscard(element, currentContext());
     } else {
-      runGuarded(() -> downstream.onNext(element));
+      deliver(() -> downstream.onNext(element));
     }
   }
 
   @Override
   public void onError(Throwable error) {
-    runGuarded(() -> downstream.onError(error));
+    deliver(() -> downstream.onError(error));
   }
 
   @Override
   public void onComplete() {
-    runGuarded(downstream::onComplete);
+    deliver(downstream::onComplete);
   }
 
   @Override
   public void request(long count) {
-    runGuarded(() -> upstream.request(count));
+    try {
+      upstream.request(count);
+    } catch (LinkageError | VirtualMachineError fatal) {
+      // Do not rethrow: the requesting operator must keep running to pass the error on.
+      fail(fatal);
+    }
   }
 
   @Override
@@ -76,13 +83,21 @@ final class FatalErrorGuard implements CoreSubscriber<Object>, Subscription {
     upstream.cancel();
   }
 
-  private void runGuarded(Runnable signal) {
+  private void deliver(Runnable signal) {
     if (failed) {
       return;
     }
     try {
       signal.run();
     } catch (LinkageError | VirtualMachineError fatal) {
+      fail(fatal);
+      // The subscriber of a nested call is still on the stack, and may catch it.
+      throw fatal;
+    }
+  }
+
+  private void fail(Error fatal) {
+    if (!failed) {
       failed = true;
       upstream.cancel();
       // An operator that has already finished, such as Mono.flatMap, logs this instead.

@@ -216,8 +216,9 @@ final class LeasedPublishers {
           try {
             work.subscribe(subscriber);
           } catch (Throwable fatal) {
-            // Reactor throws only fatal errors from here.
+            // Reactor throws only fatal errors from here. A nested call's subscriber may catch one.
             var unused = stop.tryEmitError(fatal);
+            throw fatal;
           }
         };
     return Flux.from(guarded)
