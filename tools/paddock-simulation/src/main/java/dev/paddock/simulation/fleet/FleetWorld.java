@@ -71,6 +71,7 @@ public abstract class FleetWorld extends World {
     this(setup, PROCESSES, traced);
   }
 
+  @SuppressWarnings("this-escape") // The codec and the observer use the world only once it runs.
   protected FleetWorld(Setup setup, int processes, boolean traced) {
     super(setup.seed, setup.plan, processes, 1, setup.random, traced);
     choices = setup.choices;

@@ -46,6 +46,7 @@ public class OutboxWorld extends FleetWorld {
 
   private long lastCommitNanos;
 
+  @SuppressWarnings("this-escape") // The source and the table use the world only once it runs.
   public OutboxWorld(Setup setup, boolean traced) {
     this(setup, traced, Invariant.I18);
   }

@@ -45,6 +45,7 @@ public abstract class World {
   private @Nullable Violation violation;
   private int connectionCount;
 
+  @SuppressWarnings("this-escape") // The servers' interceptors use the world only once it runs.
   protected World(
       long seed,
       Plan plan,
