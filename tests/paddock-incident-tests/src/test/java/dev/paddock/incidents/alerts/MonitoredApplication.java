@@ -11,6 +11,7 @@ import dev.paddock.incidents.Application;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
+import io.lettuce.core.resource.Delay;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -29,6 +30,7 @@ import java.util.stream.IntStream;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
@@ -85,6 +87,11 @@ final class MonitoredApplication implements AutoCloseable {
         .getPropertySources()
         .addFirst(new MapPropertySource("test", properties));
     context.registerBean(MeterRegistry.class, () -> registry);
+    // A killed Redis never returns here. If the handshake of a refused reconnect timed out during
+    // the close, Netty would log an error, without Paddock too.
+    context.registerBean(
+        ClientResourcesBuilderCustomizer.class,
+        () -> builder -> builder.reconnectDelay(Delay.constant(Duration.ofHours(1))));
     context.register(Blog.class);
     context.register(
         AutoConfigurations.getClasses(
