@@ -35,10 +35,6 @@ final class HeldLease implements Lease {
    *        After RAN_OUT, a RenewalAfterLoss may still keep the lock in the store.
    * ENDED  The holder has released the lease. If the release discovers a loss, that is reported too,
    *        but not to the application's callbacks, because there is no work left to stop.
-   *
-   * Validity counts from before the request was sent, so the store never frees the lease earlier
-   * than this process expects. Both clocks are checked: the wall clock keeps running while a
-   * virtual machine is suspended, and the monotonic clock is unaffected if the time is set back.
    */
   private enum State {
     HELD,
@@ -69,16 +65,13 @@ final class HeldLease implements Lease {
   private volatile boolean lastRenewalUnanswered;
 
   private final ShortLock lock = new ShortLock();
+  private final LeaseValidity validity;
   private final LossNotices lossNotices;
   private State state = State.HELD;
   private volatile LeaseEvent.@Nullable LossReason lossReason;
   private boolean autoRenew;
   private boolean fullDurationRequired;
   private long renewUntilNanos;
-  private long validUntilNanos;
-  private long sentAtWallMillis;
-  private long validForMillis;
-  private boolean expired;
   private boolean renewalInProgress;
   private int quickRetriesLeft = QUICK_RETRIES;
   private boolean renewalLimitReached;
@@ -112,9 +105,7 @@ final class HeldLease implements Lease {
         grant.sentNanos()
             + Math.max(wantedMillis, renewFor == null ? 0 : Checks.millisRoundedUp(renewFor))
                 * 1_000_000L;
-    this.validUntilNanos = grant.sentNanos() + grant.validMillis() * 1_000_000L;
-    this.sentAtWallMillis = grant.sentWallMillis();
-    this.validForMillis = grant.validMillis();
+    this.validity = new LeaseValidity(env, grant);
     this.interruptOnLoss = options.isInterruptOnLoss();
     this.lossNotices = new LossNotices(this, options.onLost());
   }
@@ -161,7 +152,7 @@ final class HeldLease implements Lease {
   }
 
   private void armLossTimer() {
-    lossTimer = engine.schedule(this::onLossTimer, leftNanos() - lossWarningMarginNanos);
+    lossTimer = engine.schedule(this::onLossTimer, validity.leftNanos() - lossWarningMarginNanos);
   }
 
   private void onLossTimer() {
@@ -170,7 +161,7 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return;
       }
-      if (!isExpired() && leftNanos() - lossWarningMarginNanos > 0) {
+      if (!validity.isExpired() && validity.leftNanos() - lossWarningMarginNanos > 0) {
         armLossTimer();
         return;
       }
@@ -192,20 +183,11 @@ final class HeldLease implements Lease {
   private long renewalMillis() {
     lock.lock();
     try {
-      long until = autoRenew ? renewUntilNanos : validUntilNanos;
+      long until = autoRenew ? renewUntilNanos : validity.untilNanos();
       return Math.max(1, Math.min(clampedLeaseMillis(), (until - env.nanoTime()) / 1_000_000L));
     } finally {
       lock.unlock();
     }
-  }
-
-  /** Checks both the monotonic and the wall clock. Once true, the result stays true. */
-  private boolean isExpired() {
-    expired =
-        expired
-            || validUntilNanos - env.nanoTime() <= 0
-            || env.wallMillis() - sentAtWallMillis >= validForMillis;
-    return expired;
   }
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
@@ -215,7 +197,7 @@ final class HeldLease implements Lease {
     long leaseMillis = clampedLeaseMillis();
     long slackNanos =
         fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
-    return renewUntilNanos - validUntilNanos < slackNanos;
+    return renewUntilNanos - validity.untilNanos() < slackNanos;
   }
 
   private void renew() {
@@ -225,14 +207,14 @@ final class HeldLease implements Lease {
       if (state != State.HELD || renewalInProgress) {
         return;
       }
-      if (!isExpired() && lastsLongEnough()) {
+      if (!validity.isExpired() && lastsLongEnough()) {
         // Stop renewing, as the lease now lasts long enough. The loss timer reports its expiry.
         renewalLimitReached = true;
         return;
       }
       // The lease may have expired while this process was paused. No renewal is sent then, so the
       // loss warning must not blame one.
-      renewalInProgress = !isExpired();
+      renewalInProgress = !validity.isExpired();
     } finally {
       lock.unlock();
     }
@@ -271,7 +253,7 @@ final class HeldLease implements Lease {
     boolean held;
     lock.lock();
     try {
-      held = state == State.HELD && !isExpired();
+      held = state == State.HELD && !validity.isExpired();
     } finally {
       lock.unlock();
     }
@@ -308,15 +290,9 @@ final class HeldLease implements Lease {
       if (state != State.HELD) {
         return ExtensionOutcome.LOST;
       }
-      if (!lost && !isExpired()) {
+      if (!lost && !validity.isExpired()) {
         lastRenewalFailure = null;
-        long until = sentNanos + reply.millis() * 1_000_000L;
-        // A reply that arrives out of order must not shorten the lease.
-        if (until - validUntilNanos > 0) {
-          validUntilNanos = until;
-          sentAtWallMillis = sentWallMillis;
-          validForMillis = reply.millis();
-        }
+        validity.extend(sentNanos, sentWallMillis, reply.millis());
       }
     } finally {
       lock.unlock();
@@ -452,7 +428,7 @@ final class HeldLease implements Lease {
   public boolean isValid() {
     lock.lock();
     try {
-      return state != State.ENDED && !isTakenOrClosed() && !isExpired();
+      return state != State.ENDED && !isTakenOrClosed() && !validity.isExpired();
     } finally {
       lock.unlock();
     }
@@ -466,19 +442,13 @@ final class HeldLease implements Lease {
   public Duration remaining() {
     lock.lock();
     try {
-      if (state == State.ENDED || isTakenOrClosed() || isExpired()) {
+      if (state == State.ENDED || isTakenOrClosed() || validity.isExpired()) {
         return Duration.ZERO;
       }
-      return Duration.ofNanos(leftNanos());
+      return Duration.ofNanos(validity.leftNanos());
     } finally {
       lock.unlock();
     }
-  }
-
-  private long leftNanos() {
-    return Math.min(
-        validUntilNanos - env.nanoTime(),
-        (sentAtWallMillis + validForMillis - env.wallMillis()) * 1_000_000L);
   }
 
   @Override
@@ -559,7 +529,8 @@ final class HeldLease implements Lease {
           renewTimer =
               engine.schedule(
                   this::renew,
-                  Math.max(renewalIntervalNanos(), leftNanos() - 2 * renewalIntervalNanos()));
+                  Math.max(
+                      renewalIntervalNanos(), validity.leftNanos() - 2 * renewalIntervalNanos()));
         }
       }
     } finally {
@@ -640,8 +611,8 @@ final class HeldLease implements Lease {
       }
       releaseResult = result;
       taken = isTakenOrClosed();
-      over = isExpired();
-      leftNanos = leftNanos();
+      over = validity.isExpired();
+      leftNanos = validity.leftNanos();
       storeLeftNanos = renewalAfterLoss == null ? leftNanos : clampedLeaseMillis() * 1_000_000L;
       state = State.ENDED;
       cancelTimers();
@@ -701,7 +672,7 @@ final class HeldLease implements Lease {
   private boolean lockAndCheckExpired() {
     lock.lock();
     try {
-      return isExpired();
+      return validity.isExpired();
     } finally {
       lock.unlock();
     }
@@ -737,7 +708,7 @@ final class HeldLease implements Lease {
       if (isTakenOrClosed()) {
         return Optional.of(LeaseOutcome.LOST);
       }
-      return isExpired() ? Optional.of(LeaseOutcome.EXPIRED) : Optional.empty();
+      return validity.isExpired() ? Optional.of(LeaseOutcome.EXPIRED) : Optional.empty();
     } finally {
       lock.unlock();
     }

@@ -253,8 +253,8 @@ public record Mutation(
             "a holder is told of the loss after the validity has ended",
             ENGINE + "lease/HeldLease.java",
             WorldType.LEASE,
-            "this::onLossTimer, leftNanos() - lossWarningMarginNanos);",
-            "this::onLossTimer, leftNanos() + lossWarningMarginNanos);"),
+            "this::onLossTimer, validity.leftNanos() - lossWarningMarginNanos);",
+            "this::onLossTimer, validity.leftNanos() + lossWarningMarginNanos);"),
         of(
             "lost-lease-not-renewed",
             "a running job's lock is no longer renewed once its lease has run out",
