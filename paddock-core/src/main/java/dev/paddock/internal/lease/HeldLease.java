@@ -42,42 +42,26 @@ final class HeldLease implements Lease {
     ENDED
   }
 
-  /**
-   * The number of unanswered renewals in a row that are retried sooner than usual. For a lease of
-   * 30 seconds, their pauses double from 39 ms. An outage thus costs a lock at most ten renewals,
-   * or four if they are refused.
-   */
-  private static final int QUICK_RETRIES = 7;
-
   private final LeaseEngine engine;
   private final Environment env;
   private final LeaseEngine.Grant grant;
   private final String name;
   private final String owner;
   private final long token;
-  private final long leaseTimeMillis;
   private final boolean mayRenewAfterLoss;
   private final boolean interruptOnLoss;
   private final long lossWarningMarginNanos;
   private final long acquiredNanos;
   private final long holdAtLeastNanos;
-  private volatile @Nullable String lastRenewalFailure;
-  private volatile boolean lastRenewalUnanswered;
 
   private final ShortLock lock = new ShortLock();
   private final LeaseValidity validity;
+  private final RenewalSchedule renewals;
   private final LossNotices lossNotices;
   private State state = State.HELD;
   private volatile LeaseEvent.@Nullable LossReason lossReason;
-  private boolean autoRenew;
-  private boolean fullDurationRequired;
-  private long renewUntilNanos;
-  private boolean renewalInProgress;
-  private int quickRetriesLeft = QUICK_RETRIES;
-  private boolean renewalLimitReached;
   private volatile boolean renewsAfterLoss;
   private @Nullable RenewalAfterLoss renewalAfterLoss;
-  private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
   private @Nullable Runnable cancelLossWatch;
   private @Nullable CompletableFuture<LeaseOutcome> releaseResult;
@@ -89,23 +73,16 @@ final class HeldLease implements Lease {
     this.name = grant.name();
     this.owner = grant.owner();
     this.token = engine.identity().tokenBase() + grant.token();
-    this.leaseTimeMillis = Checks.millisRoundedUp(options.leaseTime());
     this.mayRenewAfterLoss = RenewalAfterLoss.isAllowed(engine.store(), options);
+    long leaseTimeMillis = Checks.millisRoundedUp(options.leaseTime());
     this.lossWarningMarginNanos =
         Math.min(
             LeaseDurations.clampToStore(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
-    Duration renewFor = options.holdTimeMax();
-    long wantedMillis = LeaseDurations.wantedLeaseMillis(options);
-    this.fullDurationRequired =
-        wantedMillis > LeaseDurations.clampToStore(wantedMillis, engine.store());
-    this.autoRenew = renewFor != null || fullDurationRequired;
-    this.renewUntilNanos =
-        grant.sentNanos()
-            + Math.max(wantedMillis, renewFor == null ? 0 : Checks.millisRoundedUp(renewFor))
-                * 1_000_000L;
     this.validity = new LeaseValidity(env, grant);
+    this.renewals =
+        new RenewalSchedule(engine, grant, options, acquiredNanos, validity, this::renew);
     this.interruptOnLoss = options.isInterruptOnLoss();
     this.lossNotices = new LossNotices(this, options.onLost());
   }
@@ -113,9 +90,7 @@ final class HeldLease implements Lease {
   void start() {
     lock.lock();
     try {
-      if (autoRenew) {
-        renewTimer = engine.schedule(this::renew, renewalIntervalNanos());
-      }
+      renewals.start();
       armLossTimer();
     } finally {
       lock.unlock();
@@ -133,22 +108,6 @@ final class HeldLease implements Lease {
       }
       cancel.run();
     }
-  }
-
-  private long minHoldLeftNanos(long now) {
-    return holdAtLeastNanos - (now - acquiredNanos);
-  }
-
-  private long wantedLeaseMillis() {
-    return Math.max(leaseTimeMillis, (minHoldLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
-  }
-
-  private long clampedLeaseMillis() {
-    return LeaseDurations.clampToStore(wantedLeaseMillis(), engine.store());
-  }
-
-  private long renewalIntervalNanos() {
-    return clampedLeaseMillis() * 1_000_000L / 3;
   }
 
   private void armLossTimer() {
@@ -179,42 +138,21 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** Returns the length of an automatic extension, capped at the time that the holder requested. */
   private long renewalMillis() {
     lock.lock();
     try {
-      long until = autoRenew ? renewUntilNanos : validity.untilNanos();
-      return Math.max(1, Math.min(clampedLeaseMillis(), (until - env.nanoTime()) / 1_000_000L));
+      return renewals.extensionMillis();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
-  private boolean lastsLongEnough() {
-    // If the holder needs the full duration, the lease may end early by about 1% of a lease time.
-    // Otherwise, allow 10%, because the renewFor option is only an upper bound.
-    long leaseMillis = clampedLeaseMillis();
-    long slackNanos =
-        fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
-    return renewUntilNanos - validity.untilNanos() < slackNanos;
-  }
-
   private void renew() {
     lock.lock();
     try {
-      renewTimer = null;
-      if (state != State.HELD || renewalInProgress) {
+      if (state != State.HELD || !renewals.begin()) {
         return;
       }
-      if (!validity.isExpired() && lastsLongEnough()) {
-        // Stop renewing, as the lease now lasts long enough. The loss timer reports its expiry.
-        renewalLimitReached = true;
-        return;
-      }
-      // The lease may have expired while this process was paused. No renewal is sent then, so the
-      // loss warning must not blame one.
-      renewalInProgress = !validity.isExpired();
     } finally {
       lock.unlock();
     }
@@ -224,28 +162,11 @@ final class HeldLease implements Lease {
         outcome -> {
           lock.lock();
           try {
-            renewalInProgress = false;
-            if (state == State.HELD) {
-              renewTimer = engine.schedule(this::renew, nextRenewalDelayNanos(outcome, sentNanos));
-            }
+            renewals.end(outcome, sentNanos, state == State.HELD);
           } finally {
             lock.unlock();
           }
         });
-  }
-
-  /**
-   * Chooses when to renew next. A renewal without an answer may only have met a dead connection, of
-   * which a pool can hold several. Its retry therefore comes soon, and the pauses double up to the
-   * usual one. After a refusal, another connection would fare no better.
-   */
-  private long nextRenewalDelayNanos(ExtensionOutcome outcome, long sentNanos) {
-    if (outcome == ExtensionOutcome.EXTENDED) {
-      quickRetriesLeft = QUICK_RETRIES;
-      return renewalIntervalNanos() - (env.nanoTime() - sentNanos);
-    }
-    long pause = renewalIntervalNanos() / 2;
-    return lastRenewalUnanswered && quickRetriesLeft > 0 ? pause >> quickRetriesLeft-- : pause;
   }
 
   /** Sends an extension. The callback runs once, after the reply has been applied. */
@@ -272,8 +193,7 @@ final class HeldLease implements Lease {
             () -> engine.store().extend(name, owner, grant.token(), millis),
             (reply, error) -> {
               if (error != null) {
-                lastRenewalFailure = error.getMessage();
-                lastRenewalUnanswered = error.mayHaveHappened();
+                renewals.recordFailure(error);
               }
               then.accept(
                   reply == null
@@ -291,7 +211,7 @@ final class HeldLease implements Lease {
         return ExtensionOutcome.LOST;
       }
       if (!lost && !validity.isExpired()) {
-        lastRenewalFailure = null;
+        renewals.recordSuccess();
         validity.extend(sentNanos, sentWallMillis, reply.millis());
       }
     } finally {
@@ -358,10 +278,11 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       boolean ranOut = state == State.LOST && lossReason == LeaseEvent.LossReason.RAN_OUT;
-      if (!ranOut || !renewsAfterLoss || !autoRenew || renewalAfterLoss != null) {
+      if (!ranOut || !renewsAfterLoss || !renewals.isAutomatic() || renewalAfterLoss != null) {
         return;
       }
-      started = new RenewalAfterLoss(engine, grant, renewUntilNanos, this::clampedLeaseMillis);
+      started =
+          new RenewalAfterLoss(engine, grant, renewals.untilNanos(), renewals::clampedLeaseMillis);
       renewalAfterLoss = started;
     } finally {
       lock.unlock();
@@ -390,12 +311,7 @@ final class HeldLease implements Lease {
   }
 
   private LeaseEvent.LossReason recordLoss(LeaseEvent.@Nullable LossReason reason) {
-    if (reason == null && renewalInProgress && lastRenewalFailure == null) {
-      lastRenewalFailure = "no answer arrived in time";
-    }
-    LeaseEvent.LossReason expiry =
-        renewalLimitReached ? LeaseEvent.LossReason.HELD_TOO_LONG : LeaseEvent.LossReason.RAN_OUT;
-    LeaseEvent.LossReason why = reason != null ? reason : expiry;
+    LeaseEvent.LossReason why = reason != null ? reason : renewals.recordExpiry();
     lossReason = why;
     return why;
   }
@@ -406,7 +322,7 @@ final class HeldLease implements Lease {
 
   /** Returns why the latest extension failed, or null if it succeeded or none was sent. */
   @Nullable String lastRenewalFailure() {
-    return lastRenewalFailure;
+    return renewals.lastFailure();
   }
 
   @Override
@@ -488,7 +404,7 @@ final class HeldLease implements Lease {
   }
 
   CompletableFuture<ExtensionOutcome> sendExtension() {
-    long wantedMillis = wantedLeaseMillis();
+    long wantedMillis = renewals.wantedLeaseMillis();
     long leaseMillis = LeaseDurations.clampToStore(wantedMillis, engine.store());
     if (wantedMillis > leaseMillis) {
       return sendExtension(Duration.ofMillis(wantedMillis));
@@ -513,25 +429,11 @@ final class HeldLease implements Lease {
     return result;
   }
 
-  /** Keeps renewing the lease until the given time, unless it already lasts that long. */
   private void renewUntil(long untilNanos) {
     lock.lock();
     try {
-      if (state != State.HELD || untilNanos - renewUntilNanos <= 0) {
-        return;
-      }
-      renewUntilNanos = untilNanos;
-      fullDurationRequired = true;
-      if (!lastsLongEnough()) {
-        autoRenew = true;
-        renewalLimitReached = false;
-        if (renewTimer == null && !renewalInProgress) {
-          renewTimer =
-              engine.schedule(
-                  this::renew,
-                  Math.max(
-                      renewalIntervalNanos(), validity.leftNanos() - 2 * renewalIntervalNanos()));
-        }
+      if (state == State.HELD) {
+        renewals.renewUntil(untilNanos);
       }
     } finally {
       lock.unlock();
@@ -588,7 +490,9 @@ final class HeldLease implements Lease {
   CompletableFuture<LeaseOutcome> sendRelease(Duration delay) {
     long now = env.nanoTime();
     long delayNanos =
-        Math.max(LeaseDurations.checkDuration(delay, "delay", 0).toNanos(), minHoldLeftNanos(now));
+        Math.max(
+            LeaseDurations.checkDuration(delay, "delay", 0).toNanos(),
+            renewals.minHoldLeftNanos(now));
     return releaseWithDelay(now, delayNanos);
   }
 
@@ -613,7 +517,8 @@ final class HeldLease implements Lease {
       taken = isTakenOrClosed();
       over = validity.isExpired();
       leftNanos = validity.leftNanos();
-      storeLeftNanos = renewalAfterLoss == null ? leftNanos : clampedLeaseMillis() * 1_000_000L;
+      storeLeftNanos =
+          renewalAfterLoss == null ? leftNanos : renewals.clampedLeaseMillis() * 1_000_000L;
       state = State.ENDED;
       cancelTimers();
       lossNotices.dropCallbacks();
@@ -715,10 +620,7 @@ final class HeldLease implements Lease {
   }
 
   private void cancelTimers() {
-    if (renewTimer != null) {
-      renewTimer.cancel();
-      renewTimer = null;
-    }
+    renewals.cancel();
     if (lossTimer != null) {
       lossTimer.cancel();
       lossTimer = null;

@@ -7,9 +7,9 @@
  *
  * <ul>
  *   <li>{@code LeaseEngine} acquires and cleans up, and {@code LeaseQueue} waits and hands over.
- *   <li>{@code HeldLease} tracks renewal and loss, and {@code LeaseWorkRunner} runs work under a
- *       lease.
- *   <li>{@code LeaseValidity} knows when a lease ends.
+ *   <li>{@code HeldLease} renews and releases a lease and reports its loss. {@code LeaseValidity}
+ *       knows when it ends, and {@code RenewalSchedule} when to renew it.
+ *   <li>{@code LeaseWorkRunner} runs work under a lease.
  *   <li>{@code LeaseDurations} holds the durations, {@code LeaseIdentity} the label and token
  *       offset, and {@code DelayedRelease} the minimum hold.
  *   <li>{@code LossNotices} holds a lease's callbacks, and decides whether its loss is logged.
