@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class RenewalSchedule {
   /**
    * The number of unanswered renewals in a row that are retried sooner than usual. For a lease of
-   * 30 seconds, their pauses double from 39 ms. An outage thus costs a lock at most ten renewals,
-   * or four if they are refused.
+   * 30 seconds, their pauses double from 39 ms. An outage thus costs a lock at most 11 renewals, or
+   * five if they are refused.
    */
   private static final int QUICK_RETRIES = 7;
 
@@ -200,6 +200,11 @@ final class RenewalSchedule {
       return intervalNanos() - (env.nanoTime() - sentNanos);
     }
     long pause = intervalNanos() / 2;
-    return lastUnanswered && quickRetriesLeft > 0 ? pause >> quickRetriesLeft-- : pause;
+    if (lastUnanswered && quickRetriesLeft > 0) {
+      pause >>= quickRetriesLeft--;
+    }
+    // Make a last attempt shortly before the lease ends, instead of sleeping through its end.
+    long lastAttempt = validity.leftNanos() - intervalNanos() / 10;
+    return lastAttempt > 0 ? Math.min(pause, lastAttempt) : pause;
   }
 }

@@ -152,7 +152,7 @@ final class RenewalTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"READ_ONLY, 4", "DOWN, 4", "FROZEN, 9", "RESETS_CONNECTIONS, 10"})
+  @CsvSource({"READ_ONLY, 5", "DOWN, 5", "FROZEN, 9", "RESETS_CONNECTIONS, 11"})
   void outageThatOutlastsTheLease_costsAFewRenewals(Outage outage, int renewals) {
     Lease lease = a.acquire("job", JOB);
     AtomicInteger sent = new AtomicInteger();
@@ -186,6 +186,20 @@ final class RenewalTest {
 
       assertThat(a.release(lease)).as("from %d ms", startMillis).isEqualTo(LeaseOutcome.RELEASED);
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"READ_ONLY", "DOWN", "RESETS_CONNECTIONS"})
+  void outageThatEndsJustBeforeTheLease_doesNotLoseIt(Outage outage) {
+    Lease lease = a.acquire("job", JOB);
+    fleet.redis.setReadOnly(outage == Outage.READ_ONLY);
+    fleet.redis.setInterceptor(request -> outage.fate);
+    fleet.advance(lease.remaining().minusMillis(1_100));
+    fleet.redis.setReadOnly(false);
+    fleet.allDelivered();
+    fleet.advance(Duration.ofMinutes(1));
+
+    assertThat(a.release(lease)).isEqualTo(LeaseOutcome.RELEASED);
   }
 
   @Test
