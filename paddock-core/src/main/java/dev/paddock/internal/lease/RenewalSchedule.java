@@ -20,10 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class RenewalSchedule {
   /**
    * The number of unanswered renewals in a row that are retried sooner than usual. For a lease of
-   * 30 seconds, their pauses double from 39 ms. An outage thus costs a lock at most 11 renewals, or
-   * five if they are refused.
+   * 30 seconds, their pauses double from 20 ms. An outage thus costs a lock at most 17 renewals, or
+   * 11 if they are refused.
    */
   private static final int QUICK_RETRIES = 7;
+
+  /** How often a lease of 15 to 30 seconds is renewed. */
+  private static final long USUAL_INTERVAL_NANOS = 5_000_000_000L;
 
   private final LeaseEngine engine;
   private final Environment env;
@@ -145,9 +148,8 @@ final class RenewalSchedule {
       automatic = true;
       limitReached = false;
       if (timer == null && !inProgress) {
-        timer =
-            engine.schedule(
-                renew, Math.max(intervalNanos(), validity.leftNanos() - 2 * intervalNanos()));
+        long surplusNanos = Math.max(0, validity.leftNanos() - clampedLeaseMillis() * 1_000_000L);
+        timer = engine.schedule(renew, surplusNanos + intervalNanos());
       }
     }
   }
@@ -175,8 +177,14 @@ final class RenewalSchedule {
     return limitReached ? LeaseEvent.LossReason.HELD_TOO_LONG : LeaseEvent.LossReason.RAN_OUT;
   }
 
+  /**
+   * Returns between a sixth and a third of the lease time. An outage can begin just before a
+   * renewal is due, and what is then left of a default lease must outlast a Redis Cluster's
+   * failover, which takes about 20 seconds.
+   */
   private long intervalNanos() {
-    return clampedLeaseMillis() * 1_000_000L / 3;
+    long leaseNanos = clampedLeaseMillis() * 1_000_000L;
+    return Math.min(leaseNanos / 3, Math.max(leaseNanos / 6, USUAL_INTERVAL_NANOS));
   }
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */

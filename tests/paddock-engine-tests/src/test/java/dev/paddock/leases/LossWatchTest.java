@@ -215,6 +215,15 @@ final class LossWatchTest {
     assertThat(renewalsInTenSeconds()).isEmpty();
   }
 
+  @Test
+  void extensionBeyondTheStoresLimit_isRenewedAsEarlyAsAnyLease() {
+    store.leaseTimeMax = Duration.ofSeconds(30);
+    Lease lease = acquire(LeaseOptions.defaults().leaseTime(store.leaseTimeMax));
+    env.await(lease.extendAsync(Duration.ofMinutes(5)), Duration.ofSeconds(5));
+
+    assertThat(renewalsInTenSeconds()).containsExactly(30_000L, 30_000L);
+  }
+
   /** Starts work that never ends, even if it is cancelled. */
   private void startHungWork(LeaseOptions options) {
     var unused =
@@ -238,6 +247,7 @@ final class LossWatchTest {
   /** A fake store that grants every lease, and answers extensions as the test specifies. */
   private static final class Store implements LeaseStore, LossWatch {
     final List<Long> extensions = new ArrayList<>();
+    Duration leaseTimeMax = Duration.ofDays(1);
     boolean silent;
     boolean released;
     @Nullable LeaseExtension extension;
@@ -255,7 +265,7 @@ final class LossWatchTest {
 
     @Override
     public Duration leaseTimeMax() {
-      return Duration.ofDays(1);
+      return leaseTimeMax;
     }
 
     @Override

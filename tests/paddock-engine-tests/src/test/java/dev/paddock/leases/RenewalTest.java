@@ -99,6 +99,27 @@ final class RenewalTest {
     assertThat(a.events(LeaseEvent.Extended.class)).hasSizeBetween(25, 32);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, 60", "15, 12", "30, 12", "60, 6", "180, 2"})
+  void renewalsInAMinute_dependOnTheLeaseTime(int leaseSeconds, int renewals) {
+    a.acquire("job", JOB.leaseTime(Duration.ofSeconds(leaseSeconds)));
+    fleet.advance(Duration.ofMillis(60_500));
+
+    assertThat(a.events(LeaseEvent.Extended.class)).hasSize(renewals);
+  }
+
+  @Test
+  void crashedHolder_blocksOthersForAtMostTheLeaseTime() {
+    a.acquire("job", JOB);
+    fleet.advance(Duration.ofMillis(65_100));
+    fleet.fate("LEASE_EXTEND", RequestFate.LOST_REQUEST);
+
+    fleet.advance(Duration.ofSeconds(29));
+    assertThat(b.tryAcquire("job", JOB)).isEmpty();
+    fleet.advance(Duration.ofSeconds(1));
+    assertThat(b.tryAcquire("job", JOB)).isPresent();
+  }
+
   @Test
   void stuckHolder_isRenewedOnlyUpToTheRenewalLimit() {
     Lease lease = a.acquire("job", RENEWED);
@@ -152,7 +173,7 @@ final class RenewalTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"READ_ONLY, 5", "DOWN, 5", "FROZEN, 9", "RESETS_CONNECTIONS, 11"})
+  @CsvSource({"READ_ONLY, 11", "DOWN, 11", "FROZEN, 12", "RESETS_CONNECTIONS, 17"})
   void outageThatOutlastsTheLease_costsAFewRenewals(Outage outage, int renewals) {
     Lease lease = a.acquire("job", JOB);
     AtomicInteger sent = new AtomicInteger();
@@ -173,13 +194,13 @@ final class RenewalTest {
 
   @ParameterizedTest
   @EnumSource
-  void outageOfUnderHalfTheLeaseTime_doesNotLoseTheLease_wheneverItBegins(Outage outage) {
+  void outageAsLongAsAClusterFailover_doesNotLoseTheLease_wheneverItBegins(Outage outage) {
     for (int startMillis = 0; startMillis < 10_000; startMillis += 450) {
       Lease lease = a.acquire("job", JOB);
       fleet.advance(Duration.ofMillis(startMillis));
       fleet.redis.setReadOnly(outage == Outage.READ_ONLY);
       fleet.redis.setInterceptor(request -> outage.fate);
-      fleet.advance(Duration.ofMillis(14_900));
+      fleet.advance(Duration.ofMillis(22_900));
       fleet.redis.setReadOnly(false);
       fleet.allDelivered();
       fleet.advance(Duration.ofMinutes(1));
@@ -194,7 +215,7 @@ final class RenewalTest {
     Lease lease = a.acquire("job", JOB);
     fleet.redis.setReadOnly(outage == Outage.READ_ONLY);
     fleet.redis.setInterceptor(request -> outage.fate);
-    fleet.advance(lease.remaining().minusMillis(1_100));
+    fleet.advance(lease.remaining().minusMillis(600));
     fleet.redis.setReadOnly(false);
     fleet.allDelivered();
     fleet.advance(Duration.ofMinutes(1));
