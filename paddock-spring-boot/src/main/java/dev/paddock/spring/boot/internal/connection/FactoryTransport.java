@@ -77,6 +77,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
     this(FactoryRoute.newAddressFollowingRoute(factory, true), true);
     route.enableSubscriptions(environment);
+    route.reserveThreadsForShards();
   }
 
   public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
@@ -100,6 +101,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public CompletionStage<byte @Nullable []> get(byte[] key) {
     return this.<byte @Nullable []>send(
         null,
+        key,
         ConnectionKind.DEFAULT,
         connection -> connection.stringCommands().get(key),
         () ->
@@ -145,6 +147,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       Supplier<Function<ReactiveScriptingCommands, Flux<ByteBuffer>>> reactive) {
     return send(
         keys[0],
+        keys[0],
         route.connectionKindOf(args),
         connection -> flattenReply(blocking.apply(connection)),
         () ->
@@ -164,6 +167,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       return null;
     }
     return send(
+        null,
         null,
         ConnectionKind.BLOCKING,
         redis -> flattenReply(PrimaryScan.send(factory, redis, null, args)),
@@ -195,6 +199,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** Sends a plain TIME. It reads milliseconds, the only precision that all clients agree on. */
   private CompletionStage<Long> readTimeByCommand() {
     return send(
+        null,
         null,
         ConnectionKind.DEFAULT,
         connection -> requireNonNull(connection.serverCommands().time()) * 1_000,
@@ -233,6 +238,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       byte @Nullable [] key,
+      byte @Nullable [] shardKey,
       ConnectionKind kind,
       Function<RedisConnection, T> blocking,
       Supplier<Function<ReactiveRedisConnection, Mono<T>>> reactive) {
@@ -242,6 +248,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         route
             .<T>send(
                 key,
+                shardKey,
                 kind,
                 connection -> {
                   if (connection == null) {
