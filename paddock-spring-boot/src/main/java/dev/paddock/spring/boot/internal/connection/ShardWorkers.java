@@ -11,6 +11,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +43,11 @@ final class ShardWorkers {
   private final LongSupplier nanoTime;
   private final ThreadPoolExecutor topologyReader =
       ThreadUtils.newDaemonPool("paddock-redis-topology-", 1, 1);
+
+  /** Includes a replaced reserve until its last command has ended. */
+  private final List<ThreadPoolExecutor> pools =
+      new CopyOnWriteArrayList<>(List.of(topologyReader));
+
   private final AtomicInteger unfinishedCommands = new AtomicInteger();
   private final AtomicLong refreshedNanos;
   private volatile List<Shard> shards = List.of();
@@ -73,7 +79,7 @@ final class ShardWorkers {
     // Check after queuing, so that the count includes every command ahead of this one.
     Shard shard = shardIfBusy(key);
     if (shard != null) {
-      queued |= offer(shard.reserve, task::runInReserve);
+      queued |= offer(shard.reserve, () -> task.runOnce(true));
       refreshIfOlderThan(BUSY_REFRESH_NANOS);
     }
     if (!queued) {
@@ -93,10 +99,9 @@ final class ShardWorkers {
     return shard == null ? 0 : Math.min(now - shard.lastReplyNanos, now - lastSharedReplyNanos);
   }
 
-  /** Ends the reserves. Call it after the shared pool has been shut down. */
-  void close() {
-    topologyReader.shutdownNow();
-    shards.forEach(shard -> shard.reserve.shutdown());
+  /** Returns the pools that must be shut down after the shared one. */
+  List<ThreadPoolExecutor> pools() {
+    return pools;
   }
 
   private static boolean offer(ThreadPoolExecutor pool, Runnable task) {
@@ -161,6 +166,7 @@ final class ShardWorkers {
     replaced.removeAll(current);
     shards = current;
     replaced.forEach(shard -> shard.reserve.shutdown());
+    pools.removeIf(ThreadPoolExecutor::isTerminated);
   }
 
   /**
@@ -198,6 +204,7 @@ final class ShardWorkers {
     Shard(@Nullable String nodeId, BitSet slots) {
       this.nodeId = nodeId;
       this.slots = slots;
+      pools.add(reserve);
     }
   }
 
@@ -222,14 +229,7 @@ final class ShardWorkers {
       runOnce(false);
     }
 
-    /** Drops the command after a close, as the shared pool does, also in a replaced reserve. */
-    void runInReserve() {
-      if (!shared.isShutdown()) {
-        runOnce(true);
-      }
-    }
-
-    private void runOnce(boolean inReserve) {
+    void runOnce(boolean inReserve) {
       Runnable command = unstarted.getAndSet(null);
       if (command == null) {
         return;
