@@ -113,10 +113,13 @@ public final class Outbox implements AutoCloseable {
   /**
    * Stops the relay. Transactions still work, so that requests in progress can finish. The relays
    * of other processes deliver any rows that these transactions leave behind. Idempotent.
+   *
+   * <p>Waits up to two seconds, even if interrupted, for the database to mark the last rows as
+   * delivered. Rows that stay unmarked are delivered again.
    */
   @Override
   public void close() {
-    relay.close();
+    relay.closeWithDeadline();
   }
 
   /** Performs an invalidation that was recorded with {@link OutboxTransaction#custom}. */

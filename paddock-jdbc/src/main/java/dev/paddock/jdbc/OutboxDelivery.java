@@ -59,6 +59,10 @@ final class OutboxDelivery {
     this.outage = new OutageDetector(invalidator.environment());
   }
 
+  boolean hasConfirmedRows() {
+    return !confirmedRows.isEmpty();
+  }
+
   List<ConfirmedRow> takeConfirmedRows() {
     List<ConfirmedRow> taken = new ArrayList<>();
     confirmedRows.drainTo(taken);

@@ -6,6 +6,7 @@ package dev.paddock.jdbc;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.DaemonThreads;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.Invalidator;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutboxRelay {
   private static final long CLAIM_TIMEOUT_MILLIS = 2_000;
+  private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long FIRST_REPEAT_DELAY_MILLIS = 5_000;
   private static final long SECOND_REPEAT_DELAY_MILLIS = 30_000;
 
@@ -116,15 +118,52 @@ final class OutboxRelay {
         databaseAvailable);
   }
 
+  /** Stops polling, and marks the last rows on this thread, however long that takes. */
   void close() {
-    closed = true;
-    nextPollTimer.cancel();
+    stopPolling();
     try {
       markRowsDelivered();
     } catch (SQLException | RuntimeException e) {
-      log.warn(
-          "cannot mark its last rows, so they will be delivered again", OutboxLogger.describe(e));
+      warnOfUnmarkedRows(OutboxLogger.describe(e));
     }
+  }
+
+  /** Closes on another thread, because a pool can wait half a minute for a dead database. */
+  void closeWithDeadline() {
+    stopPolling();
+    if (delivery.hasConfirmedRows()) {
+      Thread closer = DaemonThreads.named("paddock-outbox-close").newThread(this::close);
+      closer.start();
+      if (!endsInTime(closer)) {
+        warnOfUnmarkedRows("the database has not answered in time");
+      }
+    }
+  }
+
+  /** Waits despite interrupts, because the caller closes the pool next. */
+  private static boolean endsInTime(Thread closer) {
+    long deadline = System.nanoTime() + CLOSE_TIMEOUT_NANOS;
+    boolean interrupted = false;
+    while (closer.isAlive() && deadline - System.nanoTime() > 0) {
+      try {
+        TimeUnit.NANOSECONDS.timedJoin(closer, deadline - System.nanoTime());
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return !closer.isAlive();
+  }
+
+  private void stopPolling() {
+    closed = true;
+    nextPollTimer.cancel();
+  }
+
+  private void warnOfUnmarkedRows(String reason) {
+    log.warn("cannot mark its last rows, so they will be delivered again", reason);
   }
 
   private void schedulePoll(long delayNanos) {

@@ -14,10 +14,14 @@ import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -162,6 +166,52 @@ final class OutboxTablesIT {
     }
     assertThat(Outboxes.states(app.context.getBeanFactory())).hasSize(2);
     assertThat(output).doesNotContain("has written rows");
+  }
+
+  @Test
+  void silentDatabaseWithManyTables_shutdownWaitsForAllAtOnce(CapturedOutput output)
+      throws SQLException {
+    DataSource database = database();
+    List<String> schemas = IntStream.range(0, 15).mapToObj(i -> "TENANT" + i).toList();
+    for (String schema : schemas) {
+      new JdbcTemplate(database).execute("CREATE SCHEMA " + schema);
+      Outbox.createTable(database, schema + ".paddock_outbox");
+    }
+    AtomicBoolean silent = new AtomicBoolean();
+    CompletableFuture<Void> recovered = new CompletableFuture<>();
+    DataSource source =
+        new DelegatingDataSource(database) {
+          @Override
+          public Connection getConnection() throws SQLException {
+            if (silent.get()) {
+              recovered.join();
+            }
+            Connection connection = super.getConnection();
+            connection.setSchema(tenant.get() == null ? "PUBLIC" : tenant.get());
+            return connection;
+          }
+        };
+    // Poll rarely, so that marking the delivered rows is left to the shutdown.
+    Instance app =
+        start(
+            source,
+            source,
+            "paddock.outbox.schemas=" + String.join(",", schemas),
+            "paddock.outbox.poll-interval=1h");
+    for (String schema : schemas) {
+      tenant.set(schema);
+      app.context.getBean(Writer.class).change(schema);
+    }
+
+    silent.set(true);
+    try {
+      // One table after the other would take 30 seconds.
+      assertThat(CompletableFuture.runAsync(app.context::close))
+          .succeedsWithin(Duration.ofSeconds(20));
+    } finally {
+      recovered.complete(null);
+    }
+    assertThat(output).contains("cannot mark its last rows");
   }
 
   @Test

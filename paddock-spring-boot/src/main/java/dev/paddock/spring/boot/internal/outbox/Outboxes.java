@@ -309,6 +309,6 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     resourcesByOutboxName.values().forEach(OutboxResources::close);
     List<Outbox> all = List.copyOf(openOutboxes.values());
     openOutboxes.clear();
-    all.forEach(Outbox::close);
+    Relays.closeAll(all);
   }
 }

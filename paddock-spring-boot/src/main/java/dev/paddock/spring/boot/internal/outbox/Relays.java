@@ -5,17 +5,22 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.runAsync;
 
+import dev.paddock.internal.async.DaemonThreads;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spi.Environment;
 import dev.paddock.spring.boot.internal.Logs;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.sql.DataSource;
@@ -329,8 +334,17 @@ final class Relays {
   void stopForReplacement() {
     replaced = true;
     close();
-    outboxByRelayedTable.values().forEach(Outbox::close);
+    closeAll(outboxByRelayedTable.values());
     requireNonNull(firstOutbox).close();
+  }
+
+  /** Closes the outboxes concurrently, so that their waits for a dead database do not add up. */
+  static void closeAll(Collection<Outbox> outboxes) {
+    ThreadFactory threads = DaemonThreads.named("paddock-outbox-close");
+    outboxes.stream()
+        .map(each -> runAsync(each::close, task -> threads.newThread(task).start()))
+        .toList()
+        .forEach(CompletableFuture::join);
   }
 
   void close() {
