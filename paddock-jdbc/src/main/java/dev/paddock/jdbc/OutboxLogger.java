@@ -7,16 +7,12 @@ package dev.paddock.jdbc;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** Logs each kind of warning at most once a minute. */
 final class OutboxLogger {
-  /** The SQLState classes of a wrong login, an unknown database and missing permissions. */
-  private static final List<String> REFUSAL_STATE_CLASSES = List.of("28", "3D", "42");
-
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -42,20 +38,28 @@ final class OutboxLogger {
   }
 
   /**
-   * Quotes a server's refusal of the login or the database, and only names any other error. A
-   * driver that cannot parse its URL quotes parts of it, and any of them may be the password.
+   * Names a failure to connect, without quoting it. Drivers, pools and servers all quote parts of a
+   * mistyped URL, and any part may be the password.
    */
-  static String describeFailedConnect(SQLException failure) {
+  static String describeFailedConnect(Exception failure) {
     // A pool that times out gives the database's error as the cause.
-    SQLException error = failure.getCause() instanceof SQLException cause ? cause : failure;
-    String state = error.getSQLState();
-    if (state != null && REFUSAL_STATE_CLASSES.stream().anyMatch(state::startsWith)) {
-      return describe(error);
-    }
+    Exception error = failure.getCause() instanceof SQLException cause ? cause : failure;
+    String state = error instanceof SQLException sql ? sql.getSQLState() : null;
     Throwable cause = error.getCause();
-    return error.getClass().getName()
+    return (state == null ? "" : describeRefusal(state))
+        + error.getClass().getName()
         + (state == null ? "" : " (SQLState " + state + ")")
         + (cause == null ? "" : ", caused by " + cause.getClass().getName());
+  }
+
+  private static String describeRefusal(String state) {
+    if (state.startsWith("28")) {
+      return "the login was refused, so check the user, the password and the allowed hosts: ";
+    }
+    // MySQL reports both an unknown database and a missing permission as 42000.
+    return state.startsWith("3D") || state.startsWith("42")
+        ? "the database is unknown, or the user lacks a permission: "
+        : "";
   }
 
   static String describe(Throwable error) {

@@ -255,9 +255,18 @@ final class OutboxTable implements OutboxStore {
 
   private <T> T execute(String sql, List<Object> parameters, SqlFunction<Statement, T> result)
       throws SQLException {
+    boolean connected = false;
     try (Connection connection = dataSource.getConnection();
         RelayStatement statement = new RelayStatement(connection, dialect, poolIsolationLevel)) {
+      // A lazy data source connects only when RelayStatement reads the connection's settings.
+      connected = true;
       return result.apply(statement.execute(sql, parameters));
+    } catch (SQLException | RuntimeException e) {
+      if (connected) {
+        throw e;
+      }
+      // Replace the message, which callers quote and which may contain a password.
+      throw new SQLException("cannot connect: " + OutboxLogger.describeFailedConnect(e), e);
     }
   }
 

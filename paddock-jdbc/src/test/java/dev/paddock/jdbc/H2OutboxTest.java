@@ -20,7 +20,6 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.RequestFate;
-import java.io.ByteArrayOutputStream;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -30,10 +29,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
-import java.util.logging.StreamHandler;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the outbox contract on H2, along with the database-independent outbox tests. */
 final class H2OutboxTest extends OutboxContract {
@@ -275,24 +274,52 @@ final class H2OutboxTest extends OutboxContract {
 
   @Test
   void warnings_containNeitherKeysNorPasswords() throws SQLException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    StreamHandler handler = new StreamHandler(out, new SimpleFormatter());
-    Logger logger = Logger.getLogger("dev.paddock");
-    logger.addHandler(handler);
-    try {
+    try (CapturedLog log = new CapturedLog()) {
       pool.down = true;
       redis.setReadOnly(true);
       tx.invalidate(cache, "secret");
       commit();
       pass(5);
-    } finally {
-      logger.removeHandler(handler);
-      handler.close();
+
+      assertThat(log.text())
+          .containsOnlyOnce("cannot poll")
+          .containsOnlyOnce("cannot deliver")
+          .doesNotContain("secret");
     }
-    assertThat(out.toString(UTF_8))
-        .containsOnlyOnce("cannot poll")
-        .containsOnlyOnce("cannot deliver")
-        .doesNotContain("secret");
+  }
+
+  static Stream<Exception> failuresOfAMistypedUrl() {
+    return Stream.of(
+        new SQLException("FATAL: database shop;password=secret does not exist", "3D000"),
+        new IllegalStateException("The driver does not accept postgres://shop:secret@db/shop"));
+  }
+
+  /** A data source can get a new URL while it is in use, as in Spring Cloud's refresh scope. */
+  @ParameterizedTest
+  @MethodSource("failuresOfAMistypedUrl")
+  void urlMistypedAfterTheStart_isQuotedInNoWarning(Exception failure) throws SQLException {
+    try (CapturedLog log = new CapturedLog()) {
+      pool.failure = failure;
+      pool.down = true;
+      pass(1);
+      tx.invalidate(cache, "a");
+      commit();
+      outbox.close();
+
+      assertThat(log.text())
+          .contains("cannot poll", "cannot mark", failure.getClass().getName())
+          .doesNotContain("secret");
+    }
+  }
+
+  @Test
+  void statementThatFailsInAPoll_isQuoted() throws SQLException {
+    try (CapturedLog log = new CapturedLog()) {
+      sql("ALTER TABLE " + table + " DROP COLUMN payload");
+      pass(1);
+
+      assertThat(log.text()).contains("cannot poll", "\"PAYLOAD\" not found");
+    }
   }
 
   @Test

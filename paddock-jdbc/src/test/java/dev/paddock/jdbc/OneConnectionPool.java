@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 /** A pool of one connection, which must be returned with its settings unchanged. */
 final class OneConnectionPool {
   boolean down;
+  Exception failure = new SQLException("no connection to jdbc:test://db?password=secret");
   private final Connection connection;
   private boolean lent;
 
@@ -28,9 +29,9 @@ final class OneConnectionPool {
     return replacing(DataSource.class, null, "getConnection", this::borrow);
   }
 
-  private Connection borrow() throws SQLException {
+  private Connection borrow() throws Exception {
     if (down || lent) {
-      throw new SQLException("no connection to jdbc:test://db?password=secret");
+      throw failure;
     }
     lent = true;
     List<Object> before = settings();

@@ -13,6 +13,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AutoClose;
@@ -39,7 +40,7 @@ final class OutboxStartupTest {
   }
 
   @Test
-  void wrongPassword_namesTheDatabasesError() throws SQLException {
+  void wrongPassword_saysThatTheLoginWasRefused() throws SQLException {
     try (Connection owner = DriverManager.getConnection("jdbc:h2:mem:login", "shop", "right")) {
       JdbcDataSource source = new JdbcDataSource();
       source.setURL(owner.getMetaData().getURL());
@@ -47,7 +48,7 @@ final class OutboxStartupTest {
       source.setPassword("mistyped");
 
       assertThatThrownBy(() -> start(source))
-          .hasMessageContainingAll("cannot reach its database", "Wrong user name or password")
+          .hasMessageContainingAll("cannot reach its database", "the login was refused")
           .hasMessageNotContaining("mistyped");
     }
   }
@@ -60,8 +61,35 @@ final class OutboxStartupTest {
             new SQLException("password authentication failed", "28P01"));
 
     assertThatThrownBy(() -> start(failingWith(timeout)))
-        .hasMessageContaining("password authentication failed")
+        .hasMessageContainingAll("the login was refused", "28P01")
         .hasCause(timeout);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3D000", "42000"})
+  void unknownDatabase_isNamedAsTheReason(String state) {
+    assertThatThrownBy(() -> start(failingWith(new SQLException("no such database", state))))
+        .hasMessageContainingAll("the database is unknown", state);
+  }
+
+  @Test
+  void refusalWhileCheckingTheTable_isNotQuoted() {
+    AtomicInteger attempts = new AtomicInteger();
+    DataSource source =
+        OneConnectionPool.replacing(
+            DataSource.class,
+            null,
+            "getConnection",
+            () -> {
+              if (attempts.getAndIncrement() > 0) {
+                throw new SQLException("Access denied for user shop:s3cret", "28000");
+              }
+              return DriverManager.getConnection("jdbc:h2:mem:");
+            });
+
+    assertThatThrownBy(() -> start(source))
+        .hasMessageContaining("the login was refused")
+        .hasMessageNotContaining("s3cret");
   }
 
   @Test
@@ -78,9 +106,12 @@ final class OutboxStartupTest {
     "08001, No suitable driver for jdbc:other://db;databaseName=My Shop;PWD=my s3cret",
     "08001, No suitable driver for postgres://shop:s3cret@db/shop",
     "08001, Failed to parse the host:port pair shop:s3cret",
+    "3D000, FATAL: database shop;password=s3cret does not exist",
+    "42000, Unknown database shop&password=s3cret",
+    "28000, Access denied for user shop:s3cret",
     ", Incorrect port value : s3cret@db"
   })
-  void urlOrAPartOfItThatTheDriverQuotes_isHidden(String state, String message) {
+  void urlOrAPartOfItThatTheErrorQuotes_isHidden(String state, String message) {
     assertThatThrownBy(() -> start(failingWith(new SQLException(message, state))))
         .hasMessageContaining("java.sql.SQLException")
         .hasMessageNotContaining("s3cret");
