@@ -366,6 +366,19 @@ final class LettuceOpenIT {
     }
   }
 
+  /** Redis quotes only the first 128 characters of an unknown command's arguments. */
+  @Test
+  void serverEchoingTheStartOfALongPassword_isRedacted() {
+    allowLettuceToDebugReplies();
+    try (RedisServerProcess withoutLogin =
+        RedisServerProcess.start("--rename-command", "HELLO", "", "--rename-command", "AUTH", "")) {
+      String token = PASSWORD + "x".repeat(200);
+
+      assertThat(refusal("redis://u:" + token + "@127.0.0.1:" + withoutLogin.port()))
+          .hasMessageContaining(Redactor.REDACTED_MESSAGE);
+    }
+  }
+
   @Test
   @Tag("ci")
   void aclUserDeletedWhileConnected_commandErrorsOmitThePassword() throws Exception {

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,11 +19,15 @@ import org.jspecify.annotations.Nullable;
  * error reply repeats the command's arguments, including the password. The client then puts that
  * reply in a message, cause or suppressed exception.
  *
- * <p>Passwords that a credentials provider supplies later are not known here.
+ * <p>Redis's own form of that reply is always withheld, because it cuts a long password short, and
+ * because the passwords of a credentials provider or an application's client are not known here.
  */
 public final class Redactor {
   public static final String REDACTED_MESSAGE =
       "the reason is not shown, because it contains the password";
+
+  private static final Pattern ECHOED_LOGIN =
+      Pattern.compile("(?i)unknown command .(AUTH|HELLO)., with args");
 
   private final List<String> passwords;
 
@@ -30,7 +35,7 @@ public final class Redactor {
     this.passwords = passwords;
   }
 
-  /** Returns an instance that hides nothing, for a client whose passwords are not accessible. */
+  /** Returns an instance for a client whose passwords are not accessible. */
   public static Redactor noOp() {
     return new Redactor(List.of());
   }
@@ -65,7 +70,8 @@ public final class Redactor {
   }
 
   private boolean containsPassword(@Nullable String text) {
-    return text != null && passwords.stream().anyMatch(text::contains);
+    return text != null
+        && (passwords.stream().anyMatch(text::contains) || ECHOED_LOGIN.matcher(text).find());
   }
 
   private boolean containsPassword(@Nullable Throwable thrown, Set<Throwable> seen) {
