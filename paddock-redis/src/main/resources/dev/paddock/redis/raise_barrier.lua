@@ -16,7 +16,8 @@
 --            the client publishes the message itself.
 -- Invariant  The invalidation time never decreases, and the marker's TTL is never shortened. Each
 --            call sets the marker's version to the server time in microseconds. Readers compare it
---            with the version stored in a value, to notice that the marker has changed.
+--            with the version stored in a value, to notice that the marker has changed. A clear
+--            also works when Redis is out of memory.
 
 --#include common.lua
 --#include rules.lua
@@ -39,6 +40,11 @@ if type(ttl_left) == 'number' and ttl_left > ttl_millis then
 end
 local time_digits = zero_pad(invalidated_at, 16)
 local version = zero_pad(now, 13) .. zero_pad(clock[2] % 1000, 3)
+if label == 'a' then
+  -- A full Redis can refuse only a script's first write, and never refuses a PEXPIRE. Tags do not
+  -- get this exception, because each of them would add a key. If PEXPIRE is denied, SET may work.
+  redis.pcall('PEXPIRE', marker_key, to_digits(ttl_millis))
+end
 -- The marker is written as a value's header without a payload, so clients read it like any value.
 write('SET', marker_key, 'PDK1 0099 N--- ' .. time_digits .. ' ' .. time_digits .. ' 0000000000 '
   .. version .. ' ' .. NO_SEQ .. ' 0000000000\n', 'PX', to_digits(ttl_millis))

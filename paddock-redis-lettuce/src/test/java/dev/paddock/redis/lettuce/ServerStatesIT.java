@@ -36,6 +36,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests servers that reject commands. A rejection counts as an error rather than a miss, and
@@ -159,6 +161,40 @@ final class ServerStatesIT {
     assertThat(reload).succeedsWithin(Duration.ofSeconds(60));
     reloading.close();
     healed();
+  }
+
+  private static Cache<String, String> clearable(Paddock process) {
+    return process
+        .<String, String>cache("clearable", Codecs.string())
+        .tagLag(Duration.ZERO)
+        .build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"CONFIG SET maxmemory 1", "ACL SETUSER default -pexpire"})
+  void clear_outOfMemoryOrWithoutPexpire_reachesOtherProcesses(String fault) {
+    try (Paddock other =
+        Paddock.newBuilder().store(server.uri()).connectTimeout(PATIENCE).build()) {
+      Cache<String, String> reader = clearable(other);
+      reader.put("k", "old");
+      assertThat(reader.getIfPresent("k")).isEqualTo("old");
+      server.console().command((Object[]) fault.split(" ", -1));
+
+      clearable(paddock).clear();
+
+      assertThat(reader.lookup("k").value()).isNull();
+    }
+  }
+
+  @Test
+  void invalidateTag_outOfMemory_isRefusedAndAddsNoKey() {
+    Cache<String, String> tagged = clearable(paddock);
+    server.console().command("CONFIG", "SET", "maxmemory", "1");
+
+    assertThatExceptionOfType(StoreException.class)
+        .isThrownBy(() -> tagged.invalidateTag("red"))
+        .withMessageContaining("OOM");
+    assertThat((List<?>) server.console().command("KEYS", "pdk:tag:*")).isEmpty();
   }
 
   @Test
