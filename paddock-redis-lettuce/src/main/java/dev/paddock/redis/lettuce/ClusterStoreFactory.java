@@ -23,6 +23,7 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -37,6 +38,9 @@ final class ClusterStoreFactory implements StoreFactory {
   private static final int NODE_TIMEOUT_FACTOR = 2;
 
   private static final Duration MIN_NODE_TIMEOUT = Duration.ofSeconds(1);
+
+  /** What the default options give a node. A cold JVM can need that long for a handshake. */
+  private static final Duration DEFAULT_NODE_TIMEOUT = Duration.ofSeconds(2);
 
   private final @Nullable RedisClusterClient applicationClient;
   private final ClientTemplate template;
@@ -147,15 +151,28 @@ final class ClusterStoreFactory implements StoreFactory {
   }
 
   private OwnedClient createClient(Environment environment, StoreOptions options) {
-    Duration node = options.commandTimeout().multipliedBy(NODE_TIMEOUT_FACTOR);
-    node = node.compareTo(MIN_NODE_TIMEOUT) < 0 ? MIN_NODE_TIMEOUT : node;
-    Duration timeout =
-        node.compareTo(options.connectTimeout()) < 0 ? node : options.connectTimeout();
+    Duration timeout = nodeTimeout(options);
     List<RedisURI> targets =
         seeds.stream()
             .map(uri -> RedisUris.copyWithTimeout(uri, timeout))
             .collect(Collectors.toList());
     return new OwnedClient(template, environment, timeout, options, targets);
+  }
+
+  /** Returns the timeout of a handshake with one node, or of a topology read from it. */
+  static Duration nodeTimeout(StoreOptions options) {
+    Duration wanted = options.commandTimeout().multipliedBy(NODE_TIMEOUT_FACTOR);
+    // Connecting can wait for a silent seed and then for another node, and must still end in time.
+    Duration share = options.connectTimeout().dividedBy(3);
+    return Collections.min(
+        List.of(
+            atLeast(MIN_NODE_TIMEOUT, wanted),
+            atLeast(DEFAULT_NODE_TIMEOUT, share),
+            options.connectTimeout()));
+  }
+
+  private static Duration atLeast(Duration minimum, Duration value) {
+    return value.compareTo(minimum) < 0 ? minimum : value;
   }
 
   private static StatefulRedisClusterConnection<byte[], byte[]> connect(

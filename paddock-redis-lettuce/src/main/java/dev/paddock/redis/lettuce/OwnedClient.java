@@ -195,6 +195,13 @@ final class OwnedClient implements NettyCustomizer {
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
   CompletionStage<Void> shutdown() {
+    if (client instanceof RedisClusterClient cluster) {
+      // Turn the periodic refresh off, or a topology read that ends after this would restart it.
+      cluster.setOptions(
+          ClusterClientOptions.builder(cluster.getOptions())
+              .topologyRefreshOptions(ClusterTopologyRefreshOptions.create())
+              .build());
+    }
     return channelTracker
         .closeAll(client.getResources().eventExecutorGroup())
         .exceptionally(failure -> null)

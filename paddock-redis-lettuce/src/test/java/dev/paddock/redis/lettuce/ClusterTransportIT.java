@@ -32,10 +32,18 @@ import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisClusterProcess.SlotMigration;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.TransportTesting;
+import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.resource.ClientResources;
+import io.netty.util.concurrent.DefaultEventExecutorGroup;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -184,6 +192,72 @@ final class ClusterTransportIT {
       }
     } finally {
       store.close();
+    }
+  }
+
+  @Test
+  void silentReplica_withACommandTimeoutOfHalfTheConnectTimeout_connects() throws Exception {
+    List<RedisServerProcess> masters = cluster.masters();
+    RedisURI seed = RedisURI.create(masters.get(0).uri());
+    var options = new StoreOptions(Duration.ofSeconds(10), Duration.ofSeconds(5));
+    RedisServerProcess replica =
+        cluster.nodes().stream().filter(node -> !masters.contains(node)).findAny().orElseThrow();
+    replica.pause();
+    try {
+      ClusterTransport opened =
+          new ClusterStoreFactory(null, List.of(seed)).openTransport(environment, options);
+      transport.close();
+      transport = opened;
+
+      assertThat(count(pair("beside a silent replica"))).isEqualTo("1");
+    } finally {
+      replica.resume();
+      cluster.awaitStable();
+    }
+  }
+
+  @Test
+  void topologyReadEndingAfterTheClose_leavesNoRefreshOnTheApplicationsThreads() throws Exception {
+    List<Future<?>> periodicTasks = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> closed = new CompletableFuture<>();
+    var threads =
+        new DefaultEventExecutorGroup(1) {
+          /** Holds back the task in which Lettuce handles the seed's reply. */
+          @Override
+          public void execute(Runnable task) {
+            var unused = closed.thenRun(() -> super.execute(task));
+          }
+
+          @Override
+          public ScheduledFuture<?> scheduleAtFixedRate(
+              Runnable task, long delay, long period, TimeUnit unit) {
+            ScheduledFuture<?> scheduled = super.scheduleAtFixedRate(task, delay, period, unit);
+            periodicTasks.add(scheduled);
+            return scheduled;
+          }
+        };
+    ClientResources shared = ClientResources.builder().eventExecutorGroup(threads).build();
+    periodicTasks.clear();
+    try {
+      OwnedClient client =
+          new OwnedClient(
+              new ClientTemplate(shared, ClientOptions.create()),
+              environment,
+              TransportTesting.TEST_TIMEOUT,
+              LONG_TIMEOUT_OPTIONS,
+              List.of(RedisURI.create(cluster.masters().get(0).uri())));
+      CompletionStage<Void> read = client.clusterClient().refreshPartitionsAsync();
+      waitUntil(() -> closed.getNumberOfDependents() > 0);
+
+      get(client.shutdown());
+      closed.complete(null);
+
+      get(read);
+      assertThat(periodicTasks).allMatch(Future::isCancelled);
+    } finally {
+      closed.complete(null);
+      shared.shutdown().syncUninterruptibly();
+      threads.shutdownGracefully(0, 2, TimeUnit.SECONDS).syncUninterruptibly();
     }
   }
 
