@@ -4,7 +4,7 @@
 # Facts about the project and its dependencies, for scripts to source.
 # shellcheck shell=bash disable=SC2034
 
-released_commit=a3ad5255a179961717b64f0b6c9cf090252fbfd7
+released_commit=cb0977565f696d1bd0174498e2f1aa4b2e33b46a
 
 # Maven options that build jars without compiling tests or linting.
 jars_only=(-Dmaven.test.skip=true -DskipITs -Dchecks=off -Dspotless.check.skip -Denforcer.skip)

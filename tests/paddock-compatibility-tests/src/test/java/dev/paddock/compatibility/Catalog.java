@@ -4,6 +4,7 @@
  */
 package dev.paddock.compatibility;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +25,9 @@ public class Catalog {
       return new Book(title, new BigDecimal("12.50"), Instant.EPOCH, List.of("Zoë"));
     }
   }
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Offer(String title, Long discount) {}
 
   /** A JavaBean whose property name differs from its field name. */
   public static class Shelf {
@@ -56,6 +60,12 @@ public class Catalog {
   @Cacheable(cacheNames = "fields", key = "#id")
   public FieldValues fields(long id, String title) {
     return FieldValues.sample(title);
+  }
+
+  /** Returns a value whose JSON omits a null number in one of its objects. */
+  @Cacheable(cacheNames = "offers", key = "#id")
+  public List<Offer> offers(long id, String title) {
+    return new ArrayList<>(List.of(new Offer(title, 5L), new Offer(title, null)));
   }
 
   @CacheEvict("books")

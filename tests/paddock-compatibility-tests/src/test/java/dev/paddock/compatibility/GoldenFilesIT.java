@@ -13,6 +13,7 @@ import static org.awaitility.Awaitility.await;
 import dev.paddock.Cache;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.compatibility.Catalog.Book;
+import dev.paddock.compatibility.Catalog.Offer;
 import dev.paddock.jdbc.FenceTable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,6 +138,10 @@ final class GoldenFilesIT {
     assertThat(catalog.shelf(1, "new").getLabel()).isEqualTo("old");
     if (release != Release.FIRST) {
       assertValueStoredByFieldsIsAHit();
+    }
+    if (release.compareTo(Release.THIRTEENTH) >= 0) {
+      assertThat(catalog.offers(1, "new"))
+          .containsExactly(new Offer("old", 5L), new Offer("old", null));
     }
   }
 

@@ -151,6 +151,7 @@ public final class Recorder {
     catalog.future(1, "old").join();
     catalog.shelf(1, "old");
     catalog.fields(1, "old");
+    catalog.offers(1, "old");
     application
         .context
         .getBean(CacheManager.class)

@@ -52,7 +52,10 @@ enum Release {
   ELEVENTH("ae43c767e3328cb16f3d9383286b5894e8ee9b3c"),
 
   /** Added no stored format. */
-  TWELFTH("a3ad5255a179961717b64f0b6c9cf090252fbfd7");
+  TWELFTH("a3ad5255a179961717b64f0b6c9cf090252fbfd7"),
+
+  /** Added no stored format, but stored values by fields if their JSON omits a null number. */
+  THIRTEENTH("cb0977565f696d1bd0174498e2f1aa4b2e33b46a");
 
   final String commit;
 

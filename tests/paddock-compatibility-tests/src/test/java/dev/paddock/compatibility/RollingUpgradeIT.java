@@ -58,7 +58,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "ELEVENTH, true",
   "ELEVENTH, false",
   "TWELFTH, true",
-  "TWELFTH, false"
+  "TWELFTH, false",
+  "THIRTEENTH, true",
+  "THIRTEENTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
