@@ -101,11 +101,12 @@ final class JedisExecutor {
     threadPool.shutdownNow();
   }
 
-  /** Waits up to the given time for the pool to end, and as long for each dedicated thread. */
-  void awaitTermination(long millis) throws InterruptedException {
+  /** Waits up to the given time in all for the pool and the dedicated threads to end. */
+  void awaitTermination(Environment environment, long millis) throws InterruptedException {
+    long deadline = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
     threadPool.awaitTermination(millis, TimeUnit.MILLISECONDS);
     for (Thread thread : dedicatedThreads) {
-      thread.join(millis);
+      TimeUnit.NANOSECONDS.timedJoin(thread, deadline - environment.nanoTime());
     }
   }
 }

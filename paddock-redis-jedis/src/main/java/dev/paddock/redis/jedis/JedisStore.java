@@ -92,6 +92,9 @@ public final class JedisStore implements StoreFactory {
    * Limits the worker threads that send commands for asynchronous calls, loads and timers. Commands
    * wait if none is free. Idle workers end after 10 seconds.
    *
+   * <p>A Cluster shard that goes silent holds four of these threads until its commands time out, so
+   * allow more than four for each shard that may fail at the same time.
+   *
    * <p>Each pub/sub connection has its own thread besides these. With Sentinel, there is also one
    * thread for each Sentinel, and one more.
    *

@@ -11,6 +11,7 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.CommandRouter;
 import dev.paddock.redis.internal.KeyScanner;
+import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 final class JedisTransport implements RedisTransport, KeyScanner {
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
+  private final Environment environment;
   private final JedisExecutor workers;
   private final Routes routes;
   private final CommandRouter<Node> router;
@@ -40,12 +42,12 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   private final AtomicBoolean closing = new AtomicBoolean();
 
   JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager authManager) {
+    this.environment = context.environment();
     this.workers = context.workers();
     this.routes = routes;
     this.authManager = authManager;
     this.router =
-        new CommandRouter<>(
-            context.environment(), routes, context.options().commandTimeout().toNanos());
+        new CommandRouter<>(environment, routes, context.options().commandTimeout().toNanos());
     if (authManager != null) {
       authManager.addPostAuthenticationHook(onTokenRenewal);
     }
@@ -210,7 +212,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       return;
     }
     try {
-      workers.awaitTermination(CLOSE_TIMEOUT_MILLIS);
+      workers.awaitTermination(environment, CLOSE_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
