@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +66,29 @@ final class OutboxTablesIT {
     }
   }
 
+  /** A pool that waits for its database without a timeout. */
+  private static final class SilentDatabase extends DelegatingDataSource {
+    private volatile CompletableFuture<Void> answers = CompletableFuture.completedFuture(null);
+
+    SilentDatabase(DataSource database) {
+      super(database);
+    }
+
+    void goSilent() {
+      answers = new CompletableFuture<>();
+    }
+
+    void recover() {
+      answers.complete(null);
+    }
+
+    @Override
+    public Connection getConnection() throws SQLException {
+      answers.join();
+      return super.getConnection();
+    }
+  }
+
   @AfterEach
   void stop() {
     started.forEach(Instance::close);
@@ -78,6 +100,17 @@ final class OutboxTablesIT {
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
     return database;
+  }
+
+  private DataSource withTenantSchema(DataSource database) {
+    return new DelegatingDataSource(database) {
+      @Override
+      public Connection getConnection() throws SQLException {
+        Connection connection = super.getConnection();
+        connection.setSchema(tenant.get() == null ? "PUBLIC" : tenant.get());
+        return connection;
+      }
+    };
   }
 
   private DataSourceTransactionManager manager(DataSource source) {
@@ -177,20 +210,7 @@ final class OutboxTablesIT {
       new JdbcTemplate(database).execute("CREATE SCHEMA " + schema);
       Outbox.createTable(database, schema + ".paddock_outbox");
     }
-    AtomicBoolean silent = new AtomicBoolean();
-    CompletableFuture<Void> recovered = new CompletableFuture<>();
-    DataSource source =
-        new DelegatingDataSource(database) {
-          @Override
-          public Connection getConnection() throws SQLException {
-            if (silent.get()) {
-              recovered.join();
-            }
-            Connection connection = super.getConnection();
-            connection.setSchema(tenant.get() == null ? "PUBLIC" : tenant.get());
-            return connection;
-          }
-        };
+    SilentDatabase source = new SilentDatabase(withTenantSchema(database));
     // Poll rarely, so that marking the delivered rows is left to the shutdown.
     Instance app =
         start(
@@ -203,15 +223,34 @@ final class OutboxTablesIT {
       app.context.getBean(Writer.class).change(schema);
     }
 
-    silent.set(true);
+    source.goSilent();
     try {
       // One table after the other would take 30 seconds.
       assertThat(CompletableFuture.runAsync(app.context::close))
           .succeedsWithin(Duration.ofSeconds(20));
     } finally {
-      recovered.complete(null);
+      source.recover();
     }
     assertThat(output).contains("cannot mark its last rows");
+  }
+
+  @Test
+  void silentDatabase_doesNotKeepASchemaOfAnotherFromGettingARelay() throws SQLException {
+    SilentDatabase main = new SilentDatabase(database());
+    DataSource healthy = withTenantSchema(database());
+    new JdbcTemplate(healthy).execute("CREATE SCHEMA north");
+    Outbox.createTable(healthy, "north.paddock_outbox");
+    Instance app = start(main, healthy, "paddock.outbox.other-data-sources=written");
+    main.goSilent();
+    try {
+      tenant.set("NORTH");
+
+      crashInChange(app, "k");
+
+      awaitEviction("k");
+    } finally {
+      main.recover();
+    }
   }
 
   @Test
@@ -257,15 +296,7 @@ final class OutboxTablesIT {
       new JdbcTemplate(database).execute("CREATE SCHEMA " + schema);
       Outbox.createTable(database, schema + ".paddock_outbox");
     }
-    DataSource source =
-        new DelegatingDataSource(database) {
-          @Override
-          public Connection getConnection() throws SQLException {
-            Connection connection = super.getConnection();
-            connection.setSchema(tenant.get() == null ? "PUBLIC" : tenant.get());
-            return connection;
-          }
-        };
+    DataSource source = withTenantSchema(database);
     Instance first = start(source, source);
     tenant.set("NORTH");
     crashInChange(first, "written");

@@ -5,14 +5,19 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.runAsync;
 
 import dev.paddock.internal.async.DaemonThreads;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spi.Environment;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +42,10 @@ final class Relays {
 
   private static final Log log = Logs.of(Relays.class);
   private static final long DISCOVERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** How long one database's search may delay the next. Healthy ones are searched one at a time. */
+  private static final Duration SEARCH_HEAD_START = Duration.ofSeconds(1);
+
   private static final int MAX_TABLES = 1_000;
 
   /** Builds the outbox of one table. The label is null for the first table that is opened. */
@@ -63,8 +72,8 @@ final class Relays {
   private final OutboxOpener opener;
   private final Runnable changeLogKeepAlive;
 
-  /** Guards table discovery. That can be slow, so a transaction must never take this lock. */
-  private final ReentrantLock discoveryLock = new ReentrantLock();
+  /** The latest search of each database. Each search begins when the one before it has ended. */
+  private final Map<DataSource, CompletableFuture<?>> searches = new ConcurrentHashMap<>();
 
   private final Map<TableLocation, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Map<List<Object>, Outbox> outboxByRelayedTable = new ConcurrentHashMap<>();
@@ -101,7 +110,8 @@ final class Relays {
       firstOutbox = opener.open(targets.values().iterator().next(), tableSettings.table, null);
       unqualifiedTableOutbox = firstOutbox;
     }
-    discoverTables();
+    targets.forEach((label, source) -> search(label, source, targets.size() == 1));
+    warnOfSchemasWithoutTable();
     if (firstOutbox == null) {
       // No table was found. Open one anyway, to get the exception that says what is missing.
       firstOutbox = opener.open(targets.values().iterator().next(), tableSettings.table, null);
@@ -148,7 +158,11 @@ final class Relays {
   }
 
   private void onUnknownLocation(TableLocation location) {
-    discoverTables();
+    // Search even the databases that are being searched, as those searches may miss the location.
+    var unused = searchAll(source -> true).thenRun(() -> warnIfUrlIsUnknown(location));
+  }
+
+  private void warnIfUrlIsUnknown(TableLocation location) {
     if (databases.values().stream().noneMatch(each -> each.url().equals(location.url))) {
       warnOnce(
           location.url,
@@ -166,7 +180,7 @@ final class Relays {
                   runInBackground(
                       () -> {
                         changeLogKeepAlive.run();
-                        discoverTables();
+                        var unused = searchAll(source -> lastSearchOf(source).isDone());
                         scheduleDiscovery();
                       }),
               DISCOVERY_INTERVAL_NANOS);
@@ -186,42 +200,64 @@ final class Relays {
   }
 
   /**
-   * Starts relays for tables that have none yet. It runs periodically, because databases may be
-   * down at startup and tenants may be added later.
+   * Searches the chosen databases, and completes when those searches have ended. It runs
+   * periodically, because databases may be down at startup and tenants may be added later. Each
+   * search is a task of its own, so that a dead database does not hold up the others.
    */
-  private void discoverTables() {
-    discoveryLock.lock();
+  private CompletableFuture<?> searchAll(Predicate<DataSource> chosen) {
+    Map<String, DataSource> targets = Database.expandRoutingDataSources(tableSettings.sources);
+    databases.keySet().retainAll(targets.values());
+    searches.keySet().retainAll(targets.values());
+    List<CompletableFuture<?>> begun = new ArrayList<>();
+    targets.forEach(
+        (label, source) -> {
+          if (chosen.test(source)) {
+            CompletableFuture<?> next =
+                searchAfterPrevious(source, () -> search(label, source, targets.size() == 1));
+            begun.add(next);
+            ThreadUtils.awaitQuietly(next, SEARCH_HEAD_START);
+          }
+        });
+    return CompletableFuture.allOf(begun.toArray(CompletableFuture[]::new));
+  }
+
+  private CompletableFuture<?> lastSearchOf(DataSource source) {
+    return searches.getOrDefault(source, completedFuture(true));
+  }
+
+  private CompletableFuture<?> searchAfterPrevious(DataSource source, Runnable search) {
+    return searches.compute(
+        source,
+        (same, previous) ->
+            requireNonNullElse(previous, completedFuture(true))
+                .handle((result, failure) -> true)
+                .thenRunAsync(search, env.executor()));
+  }
+
+  /** Starts relays for those tables of one database that have none yet. */
+  private void search(String label, DataSource source, boolean onlyDatabase) {
     try {
-      Map<String, DataSource> targets = Database.expandRoutingDataSources(tableSettings.sources);
-      databases.keySet().retainAll(targets.values());
-      for (Map.Entry<String, DataSource> target : targets.entrySet()) {
-        try {
-          if (!closed) {
-            discoverTables(
-                Database.inspect(target.getKey(), target.getValue(), tableSettings.table),
-                targets.size() == 1);
-          }
-        } catch (SQLException | RuntimeException e) {
-          if (!databases.containsKey(target.getValue())) {
-            warnOnce(
-                target.getKey(),
-                "cannot reach " + target.getKey() + " and will retry: " + e.getClass().getName());
-          }
-        }
+      if (!closed) {
+        discoverTables(Database.inspect(label, source, tableSettings.table), onlyDatabase);
       }
-      for (String schema : tableSettings.schemas) {
-        if (outboxes.keySet().stream().noneMatch(each -> each.schema.equalsIgnoreCase(schema))) {
-          warnOnce(
-              schema,
-              "finds no writable table "
-                  + tableSettings.table
-                  + " in schema "
-                  + schema
-                  + " of paddock.outbox.schemas.");
-        }
+    } catch (SQLException | RuntimeException e) {
+      if (!databases.containsKey(source)) {
+        warnOnce(label, "cannot reach " + label + " and will retry: " + e.getClass().getName());
       }
-    } finally {
-      discoveryLock.unlock();
+    }
+  }
+
+  private void warnOfSchemasWithoutTable() {
+    for (String schema : tableSettings.schemas) {
+      if (outboxes.keySet().stream().noneMatch(each -> each.schema.equalsIgnoreCase(schema))) {
+        warnOnce(
+            schema,
+            "finds no writable table "
+                + tableSettings.table
+                + " in schema "
+                + schema
+                + " of paddock.outbox.schemas.");
+      }
     }
   }
 
@@ -294,10 +330,9 @@ final class Relays {
       outboxByRelayedTable.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
       firstOutbox = firstOutbox == null ? outbox : firstOutbox;
-      unqualifiedTableOutbox =
-          unqualifiedTableOutbox == null && table.equals(tableSettings.table)
-              ? outbox
-              : unqualifiedTableOutbox;
+      if (unqualifiedTableOutbox == null && table.equals(tableSettings.table)) {
+        unqualifiedTableOutbox = outbox;
+      }
       return;
     }
     skippedTables.add(id);
