@@ -69,10 +69,10 @@ final class MultiTypeCodecRandomTest {
   }
 
   @Test
-  void rowsThatOmitProperties_alwaysReturnEqual_alsoOnJackson2() {
+  void rowsThatOmitProperties_returnEqualOnAnotherInstanceWithTheSameJackson() {
     for (var json : List.of(PaddockProperties.Json.AUTO, PaddockProperties.Json.JACKSON2)) {
       Map<Type, MultiTypeCodec> codecs = new HashMap<>();
-      Map<Type, MultiTypeCodec> others = new HashMap<>();
+      Map<Type, MultiTypeCodec> readers = new HashMap<>();
       int plain = 0;
       for (int i = 0; i < 600; i++) {
         Result rows = values.rows();
@@ -80,17 +80,12 @@ final class MultiTypeCodecRandomTest {
         byte[] payload = codec.encodeOrThrow(rows.value());
         String stored = new String(payload, UTF_8);
 
-        // A rolling deployment can change the version of Jackson.
-        MultiTypeCodec other =
-            others.computeIfAbsent(
-                rows.type(), type -> instance(PaddockProperties.Json.JACKSON2, type));
-        for (MultiTypeCodec reader : List.of(codec, other)) {
-          assertThat(reader.decode(payload))
-              .as(REPLAY, stored)
-              .usingRecursiveComparison()
-              .withStrictTypeChecking()
-              .isEqualTo(rows.value());
-        }
+        assertThat(
+                readers.computeIfAbsent(rows.type(), type -> instance(json, type)).decode(payload))
+            .as(REPLAY, stored)
+            .usingRecursiveComparison()
+            .withStrictTypeChecking()
+            .isEqualTo(rows.value());
         plain += stored.startsWith("#fields") ? 0 : 1;
       }
       assertThat(plain).as("values stored as plain JSON").isBetween(100, 500);

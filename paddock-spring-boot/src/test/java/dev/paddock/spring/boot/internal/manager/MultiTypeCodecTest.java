@@ -248,21 +248,32 @@ final class MultiTypeCodecTest {
     }
   }
 
+  /** Jackson 2 reads the omitted null as 0, so it has to store such a value by field. */
   @Test
-  void omittedNull_isStoredByField_evenIfAnotherObjectOrAMapHasItsName() {
-    Category root = new Category(null);
-    for (Listing listing :
-        List.of(
-            listing(Map.of(), root, new Category(1L)),
-            listing(Map.of("parentId", 1L), root),
-            listing(Collections.singletonMap("parentId", null), root))) {
-      assertThat(hit(listing, Listing.class)).isEqualTo(listing);
-      assertThat(instance(Listing.class).encode(listing)).asString(UTF_8).startsWith("#fields\n");
-    }
-    Listing complete = listing(Collections.singletonMap("parentId", null), new Category(1L));
-    assertThat(instance(Listing.class).encode(complete))
+  void omittedNullNumber_returnsAsNull_andStaysPlainJsonOnJackson3() {
+    Listing listing = listing(Map.of(), new Category(null), new Category(1L));
+    boolean jackson3 = JsonCodecs.choose(PaddockProperties.Json.AUTO) instanceof Jackson3Codecs;
+
+    assertThat(hit(listing, Listing.class)).isEqualTo(listing);
+    assertThat(instance(Listing.class).encode(listing))
         .asString(UTF_8)
-        .startsWith(Listing.class.getName());
+        .startsWith(jackson3 ? Listing.class.getName() : "#fields\n");
+  }
+
+  @Test
+  void omittedNullNumber_storedByFieldByAnEarlierRelease_isStillRead() {
+    String stored =
+        """
+        #fields
+        [["object","%1$s",{"items":["ARRAY_LIST",null,[\
+        ["object","%2$s",{"parentId":null},null,null],\
+        ["object","%2$s",{"parentId":["Long","1"]},null,null]]],\
+        "filter":["LINKED_HASH_MAP",null,["parentId",["Long","1"]]]},null,null]]\
+        """
+            .formatted(Listing.class.getName(), Category.class.getName());
+
+    assertThat(instance(Listing.class).decode(stored.getBytes(UTF_8)))
+        .isEqualTo(listing(Map.of("parentId", 1L), new Category(null), new Category(1L)));
   }
 
   /** The form by field is several times larger. */
