@@ -13,6 +13,7 @@ import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.LoadDepth;
 import dev.paddock.internal.claim.Protector;
 import java.time.Duration;
@@ -60,6 +61,8 @@ public final class ActiveLoad {
     RUN_BY_ENGINE
   }
 
+  private record NestedPut(Runnable put, BooleanSupplier rolledBack) {}
+
   private final AppKey<?> key;
   private final @Nullable ActiveLoad parent;
   private final @Nullable Grant grant;
@@ -76,8 +79,7 @@ public final class ActiveLoad {
 
   private volatile @Nullable CompletableFuture<Fill> fillResult;
 
-  /** The put of a nested call for the same key. It runs only if this load stores nothing. */
-  public volatile @Nullable Runnable nestedPut;
+  private volatile @Nullable NestedPut nestedPut;
 
   ActiveLoad(
       AppKey<?> key,
@@ -189,7 +191,31 @@ public final class ActiveLoad {
     ActiveLoad load = findEnclosingLoad(id, CURRENT.get());
     if (load != null) {
       load.changedItsKey = true;
+      load.nestedPut = null;
     }
+  }
+
+  /** Drops the held puts of nested calls that a write of this thread is about to outdate. */
+  public static void dropNestedPuts(KeyRange written) {
+    for (ActiveLoad load = CURRENT.get(); load != null; load = load.parent) {
+      if (load.nestedPut != null && written.matcher().test(KeyRange.key(load.key.engineKey()))) {
+        load.nestedPut = null;
+      }
+    }
+  }
+
+  /**
+   * Holds the put of a nested call for the same key, in case this load has no result to store.
+   * Sending that put would revoke this load's lease, and could undo another caller's eviction.
+   */
+  public void holdNestedPut(Runnable put, BooleanSupplier rolledBack) {
+    nestedPut = new NestedPut(put, rolledBack);
+  }
+
+  /** Returns the held put, or null if there is none or a write or rollback has outdated it. */
+  public @Nullable Runnable nestedPut() {
+    NestedPut held = nestedPut;
+    return held == null || held.rolledBack.getAsBoolean() ? null : held.put;
   }
 
   public static Executor permitScopeOf(@Nullable ActiveLoad load) {

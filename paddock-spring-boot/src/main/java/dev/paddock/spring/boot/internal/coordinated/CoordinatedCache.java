@@ -190,6 +190,9 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   public <T extends @Nullable Object> T revokeThenWrite(@Nullable Object key, Supplier<T> write) {
     UnprotectedMode mode = unprotectedMode();
     KeyRange range = mode == null || mode.revokesLeases() ? rangeToRevoke(key) : null;
+    if (range != null) {
+      ActiveLoad.dropNestedPuts(range);
+    }
     if (range != null && mode != null) {
       CommitRevocations.revokeNowAndLater(this, List.of(range));
     } else if (range != null) {

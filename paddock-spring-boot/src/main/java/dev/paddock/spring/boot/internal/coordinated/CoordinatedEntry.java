@@ -174,7 +174,7 @@ final class CoordinatedEntry extends ClaimableEntry implements AppKey.SignalledV
             load.notifyAfterWrite(true);
           } else if (storesAtCommit()) {
             ExpectedPut.runAndIntercept(
-                id(), load, (value, ttl) -> load.notifyAfterWrite(true), put);
+                this, load, (value, ttl) -> load.notifyAfterWrite(true), put);
           } else {
             load.writeAndNotify(
                 () -> {

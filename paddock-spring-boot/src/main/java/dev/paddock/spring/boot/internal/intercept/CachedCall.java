@@ -26,6 +26,7 @@ import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.manager.OwnCacheEntry;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
+import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import dev.paddock.spring.boot.internal.writer.AdoptedEntry;
 import dev.paddock.spring.boot.internal.writer.CustomWriterEntry;
 import dev.paddock.spring.boot.internal.writer.EarlyRefreshHit;
@@ -44,7 +45,6 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
-import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ObjectUtils;
 
@@ -393,11 +393,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
                         read.observer
                             .copyForDecoding(bytes)
                             .<Cache.@Nullable ValueWrapper>observe(() -> read.cache.get(read.key)));
-    boolean defersPut = read.cache instanceof TransactionAwareCacheDecorator;
+    WriteTiming putTiming = WriteTiming.of(read.operation.cacheForPut(read.cache));
     if (!miss.writerKey().writer().allowsDirectAccess()) {
       // Protect only blocking methods, because a custom writer may need the caller's thread.
       if (ReturnKind.of(method) == ReturnKind.BLOCKING) {
-        addTarget(read, new CustomWriterEntry(miss, defersPut, decoder));
+        addTarget(read, new CustomWriterEntry(miss, putTiming, decoder));
       }
       return;
     }
@@ -405,7 +405,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Intercept
         new AdoptedEntry(
             miss,
             read.operation.isSync(),
-            defersPut,
+            putTiming,
             decoder,
             error -> scope().run(() -> reportPutError(read, error)),
             refreshHit);

@@ -177,13 +177,14 @@ final class MethodLoad {
   }
 
   private SharedLoad addSharedLoad(Target target, @Nullable ActiveLoad outerLoad) {
+    Cache cache = target.operation.cacheForPut(target.cache);
     SharedLoad load =
         new SharedLoad(
             target.entry,
             caller,
             outerLoad,
             value -> storingOperations.contains(target.operation),
-            value -> interceptor.putLoadedValue(target.cache, target.key, value));
+            value -> interceptor.putLoadedValue(cache, target.key, value));
     sharedLoads.add(load);
     return load;
   }

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.coordinated.CoordinatedCache;
 import dev.paddock.spring.boot.internal.coordinated.CoordinatedCaches;
 import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
@@ -36,6 +37,7 @@ import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
 import org.springframework.cache.interceptor.CachePutOperation;
 import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
@@ -410,7 +412,17 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   void putLoadedValue(Cache cache, Object key, @Nullable Object value) {
-    WriteIntent.FILL.run(cache, () -> super.doPut(cache, key, value));
+    WriteIntent.FILL.run(
+        cache,
+        () -> {
+          // Spring's doPut would not report a failure that the error handler ignores.
+          try {
+            cache.put(key, value);
+          } catch (RuntimeException e) {
+            ExpectedPut.onPutFailed();
+            getErrorHandler().handleCachePutError(e, cache, key, value);
+          }
+        });
   }
 
   void evict(Cache cache, Object key) {
@@ -459,6 +471,20 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
     boolean isSync() {
       return getOperation() instanceof CacheableOperation cacheable && cacheable.isSync();
+    }
+
+    /**
+     * Returns the cache to which this operation's result goes. Spring stores the result of a {@code
+     * sync} method without waiting for a commit, so its transaction-aware decorator is skipped. A
+     * subclass is not, because it may change keys or values. Neither is the decorator of an
+     * asynchronous method, whose value a rollback would not evict.
+     */
+    Cache cacheForPut(Cache cache) {
+      return cache.getClass() == TransactionAwareCacheDecorator.class
+              && isSync()
+              && ReturnKind.of(getMethod()) == ReturnKind.BLOCKING
+          ? ((TransactionAwareCacheDecorator) cache).getTargetCache()
+          : cache;
     }
 
     /** Returns whether this is a {@code CachePut} that may make the method run even on a hit. */

@@ -41,6 +41,11 @@ public final class ExpectedPut implements TransactionSynchronization {
   private final ActiveLoad load;
   private final FillAction fill;
   private boolean reachedWriter;
+  private boolean failed;
+
+  /** Whether the put reached the writer under another key, as when a method changes its key. */
+  private boolean wroteOtherKey;
+
   private boolean committing;
 
   private int supersededPutCount;
@@ -52,10 +57,18 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /** Runs Spring's put, and redirects its bytes to {@code fill}, now or at the commit. */
-  public static void runAndIntercept(Object id, ActiveLoad load, FillAction fill, Runnable put) {
+  public static void runAndIntercept(
+      ClaimableEntry entry, ActiveLoad load, FillAction fill, Runnable put) {
+    Object id = entry.id();
     ExpectedPut expected = new ExpectedPut(id, load, fill);
     CURRENT.runWith(expected, put);
-    if (expected.reachedWriter || !TransactionSynchronizationManager.isSynchronizationActive()) {
+    // Do not await a put that will never come, or the key's next put would be mistaken for it.
+    // A transaction-aware cache that has written another key, such as a copy, still owes its put.
+    boolean ended =
+        expected.reachedWriter
+            || expected.failed
+            || (expected.wroteOtherKey && !entry.storesAtCommit());
+    if (ended || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
     if (!TransactionSynchronizationManager.hasResource(DeferredPuts.class)) {
@@ -66,6 +79,24 @@ public final class ExpectedPut implements TransactionSynchronization {
     expected.supersededPutCount = revoked == null ? 0 : revoked.supersededPutCount + 1;
     load.deferUntilCommit();
     TransactionSynchronizationManager.registerSynchronization(expected);
+  }
+
+  /** Runs the put of a nested call, and leaves its bytes with the outer load of the same key. */
+  static void runAndHold(Object id, ActiveLoad outer, Runnable put) {
+    FillAction hold =
+        (value, ttl) -> outer.holdNestedPut(() -> tryStoreAsFill(id, value, ttl), () -> false);
+    CURRENT.runWith(new ExpectedPut(id, outer, hold), put);
+  }
+
+  /**
+   * Records that this thread's put has thrown, so that it is not awaited at the commit. If the
+   * error handler repeats the put, that one is still stored under the lease.
+   */
+  public static void onPutFailed() {
+    ExpectedPut expected = CURRENT.get();
+    if (expected != null) {
+      expected.failed = true;
+    }
   }
 
   private static Map<Object, ExpectedPut> deferredPuts() {
@@ -81,6 +112,9 @@ public final class ExpectedPut implements TransactionSynchronization {
    */
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
+    if (now != null && !now.keyId.equals(id)) {
+      now.wroteOtherKey = true;
+    }
     ExpectedPut expected =
         now != null && !now.reachedWriter && now.keyId.equals(id) ? now : deferredPuts().get(id);
     if (expected == null || WriteIntent.current() == WriteIntent.UPDATE) {

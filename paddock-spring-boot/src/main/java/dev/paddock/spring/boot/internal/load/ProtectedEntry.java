@@ -49,6 +49,11 @@ public interface ProtectedEntry {
     put.run();
   }
 
+  /** Returns whether a put made now would be serialized now, and reach {@link ExpectedPut}. */
+  default boolean interceptsPutImmediately() {
+    return false;
+  }
+
   /** Prepares to store a load's result. It is called on the thread that will run the method. */
   ResultStorer newResultStorer(ActiveLoad load);
 }

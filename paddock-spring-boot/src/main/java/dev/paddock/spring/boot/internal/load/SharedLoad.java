@@ -12,6 +12,7 @@ import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.context.CallerScope;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -122,7 +123,7 @@ public final class SharedLoad {
       return ThreadUtils.callOrFailedFuture(
               () ->
                   scope.<@Nullable Object>resumeAsync(() -> method.apply(enclosingLoad), executor))
-          .thenApply(value -> deferToOuterLoad(outer, value));
+          .thenApply(value -> scope.<@Nullable Object>call(() -> deferToOuterLoad(outer, value)));
     }
     return ThreadUtils.callOrFailedFuture(
         () ->
@@ -160,7 +161,7 @@ public final class SharedLoad {
     if (!failed && isCacheable.test(value)) {
       return storer.put(() -> cachePut.accept(value));
     }
-    Runnable nested = load.nestedPut;
+    Runnable nested = load.nestedPut();
     CompletableFuture<?> written = nested == null ? completedFuture(true) : storer.put(nested);
     if (!failed) {
       storer.onUncacheable(value);
@@ -173,8 +174,15 @@ public final class SharedLoad {
   }
 
   private @Nullable Object deferToOuterLoad(ActiveLoad outerLoad, @Nullable Object value) {
-    if (isCacheable.test(value)) {
-      outerLoad.nestedPut = () -> cachePut.accept(value);
+    if (!isCacheable.test(value)) {
+      return value;
+    }
+    Runnable put = () -> cachePut.accept(value);
+    if (entry.interceptsPutImmediately()) {
+      // Serialize the value now, because the outer method may go on to change it.
+      ExpectedPut.runAndHold(entry.id(), outerLoad, put);
+    } else {
+      outerLoad.holdNestedPut(put, CacheTransaction.watchForRollback());
     }
     return value;
   }

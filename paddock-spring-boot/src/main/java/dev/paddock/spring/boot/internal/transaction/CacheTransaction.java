@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -47,6 +48,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   final DeferredWrites deferredWrites = new DeferredWrites();
 
   private volatile boolean completionStarted;
+  private volatile boolean rolledBack;
 
   private CacheTransaction() {}
 
@@ -97,6 +99,12 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     if (isReadWrite()) {
       getOrRegister().rollbackActions.put(key, step);
     }
+  }
+
+  /** Returns a check of whether this thread's read-write transaction has since rolled back. */
+  public static BooleanSupplier watchForRollback() {
+    CacheTransaction transaction = isReadWrite() ? getOrRegister() : null;
+    return () -> transaction != null && transaction.rolledBack;
   }
 
   /** Registers an action that runs after a commit or a rollback. Equal actions run only once. */
@@ -190,6 +198,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
       }
       runWritesAndFills();
     } else {
+      rolledBack = true;
       List.copyOf(deferredFills.keySet()).forEach(this::dropFill);
       runAll(rollbackActions.values());
     }

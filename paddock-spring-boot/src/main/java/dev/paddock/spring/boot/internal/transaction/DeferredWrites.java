@@ -4,12 +4,13 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.client.ActiveLoad;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
 /**
  * The keys that a transaction's annotated methods have evicted or updated in transaction-aware
@@ -27,9 +28,14 @@ public final class DeferredWrites {
 
   private final Set<Write> writes = new HashSet<>();
 
-  /** Records a write that Spring defers until the commit. A null key means a clear. */
+  /** Records a write, if Spring defers it until the commit. A null key means a clear. */
   public static void add(Cache cache, @Nullable Object key) {
-    if (cache instanceof TransactionAwareCacheDecorator && CacheTransaction.isReadWrite()) {
+    WriteTiming timing = WriteTiming.of(cache);
+    if (timing.mayDeferWrite()) {
+      // The Redis key is not known before the commit, so assume that any key is written.
+      ActiveLoad.dropNestedPuts(KeyRange.ALL);
+    }
+    if (timing == WriteTiming.AT_COMMIT && CacheTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().deferredWrites.writes.add(Write.of(cache, key));
     }
   }

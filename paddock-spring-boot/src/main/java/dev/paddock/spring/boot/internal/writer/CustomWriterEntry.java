@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
+import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,7 @@ public final class CustomWriterEntry extends ClaimableEntry
 
   private final WriterKey writerKey;
   private final byte @Nullable [] unreadableBytes;
-  private final boolean defersPut;
+  private final WriteTiming putTiming;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
 
   /** Whether the lease request could not reach Redis, so another command might time out too. */
@@ -38,7 +39,7 @@ public final class CustomWriterEntry extends ClaimableEntry
 
   public CustomWriterEntry(
       ReadObserver.Reply miss,
-      boolean defersPut,
+      WriteTiming putTiming,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder) {
     super(
         miss.writerKey().cache().engine(),
@@ -47,13 +48,18 @@ public final class CustomWriterEntry extends ClaimableEntry
         SharingScope.FLEET);
     this.writerKey = miss.writerKey();
     this.unreadableBytes = miss.value();
-    this.defersPut = defersPut;
+    this.putTiming = putTiming;
     this.decoder = decoder;
   }
 
   @Override
   public boolean storesAtCommit() {
-    return defersPut;
+    return putTiming == WriteTiming.AT_COMMIT;
+  }
+
+  @Override
+  public boolean interceptsPutImmediately() {
+    return !putTiming.mayDeferWrite();
   }
 
   @Override
@@ -123,7 +129,7 @@ public final class CustomWriterEntry extends ClaimableEntry
             load.discardValue();
           }
         };
-    return newSynchronousStorer(put -> ExpectedPut.runAndIntercept(id(), load, fill, put));
+    return newSynchronousStorer(put -> ExpectedPut.runAndIntercept(this, load, fill, put));
   }
 
   private boolean write(byte[] value, @Nullable Duration ttl) {

@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.UnprotectedMode;
 import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.claim.WriteSequencer.Change;
 import dev.paddock.internal.claim.WriteSequencer.Command;
+import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -58,6 +59,7 @@ final class InterceptedWrites {
 
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> command)
       throws Throwable {
+    ActiveLoad.dropNestedPuts(writes.toEngineRange(KeyRange.key(key)));
     AdoptedPut put = new AdoptedPut(writes, key, value, ttl, command);
     UnprotectedMode mode = unprotectedModeForPut(key);
     if (mode == null) {
@@ -101,6 +103,7 @@ final class InterceptedWrites {
   }
 
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
+    ActiveLoad.dropNestedPuts(writes.toEngineRange(range));
     UnprotectedMode mode = unprotectedModeForWrite(range);
     if (mode != null) {
       if (mode.revokesLeases()) {

@@ -24,6 +24,7 @@ import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import dev.paddock.spring.boot.internal.writer.ReadObserver.ReadOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -257,11 +258,11 @@ final class ProtectedRead {
         !miss.allowsSharedLoad()
             ? new UnsharedEntry(cache.engine(), false)
             : !writer.allowsDirectAccess()
-                ? new CustomWriterEntry(miss, false, copy)
+                ? new CustomWriterEntry(miss, WriteTiming.IMMEDIATE, copy)
                 : new AdoptedEntry(
                     miss,
                     /* isSyncMethod= */ true,
-                    /* defersPut= */ false,
+                    WriteTiming.IMMEDIATE,
                     copy,
                     error -> {
                       throw error;

@@ -1,0 +1,252 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.loads;
+
+import static dev.paddock.spring.boot.fixture.Instance.TRANSACTION;
+import static dev.paddock.spring.boot.fixture.Library.later;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.fixture.CacheKind;
+import dev.paddock.spring.boot.fixture.HomeMade;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.core.StringRedisTemplate;
+
+/** Tests what is stored when only a nested call for the same key has a result to store. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
+final class NestedResultsIT {
+  @AutoClose private static final RedisServerProcess redis = RedisServerProcess.start();
+
+  static class Shelves {
+    @Cacheable(cacheNames = "lists", key = "#p0", unless = "true")
+    public List<String> lookUp(String id, Supplier<List<String>> body) {
+      return body.get();
+    }
+  }
+
+  /** Returns what is cached after an outer method has run its body and stored nothing. */
+  private static @Nullable String cachedAfter(Instance app, Consumer<String> body) {
+    String id = UUID.randomUUID().toString();
+    app.library.unless(
+        id,
+        () -> {
+          body.accept(id);
+          return "draft";
+        });
+    app.awaitIdle();
+    return app.cache("books").get(id, String.class);
+  }
+
+  private static Consumer<String> readThen(Library library, Consumer<String> change) {
+    return id -> {
+      library.find(id, () -> "nested");
+      change.accept(id);
+    };
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER", "COORDINATED"})
+  void nestedResult_isStored_unlessItsKeyIsWrittenAfterwards(CacheKind kind) {
+    try (Instance app = kind.start(redis.port(), context -> {})) {
+      Library library = app.library;
+      Cache books = app.cache("books");
+
+      assertThat(cachedAfter(app, readThen(library, id -> {}))).isEqualTo("nested");
+      assertThat(cachedAfter(app, readThen(library, id -> library.evict("other"))))
+          .isEqualTo("nested");
+      assertThat(
+              cachedAfter(
+                  app,
+                  id -> {
+                    library.evict(id);
+                    library.find(id, () -> "nested");
+                  }))
+          .isEqualTo("nested");
+
+      assertThat(cachedAfter(app, readThen(library, library::evict))).isNull();
+      assertThat(cachedAfter(app, readThen(library, books::evict))).isNull();
+      assertThat(cachedAfter(app, readThen(library, id -> library.evictAll()))).isNull();
+      assertThat(cachedAfter(app, readThen(library, id -> library.save(id, "put"))))
+          .isEqualTo("put");
+      assertThat(
+              cachedAfter(
+                  app, readThen(library, id -> later(() -> books.evictIfPresent(id)).join())))
+          .isNull();
+    }
+  }
+
+  @Test
+  void nestedResult_thatACacheAsideDeletesBeforeTheOuterMethodThrows_staysDeleted() {
+    try (Instance app = new Instance(redis.port(), Instance.ADOPTED)) {
+      var aside =
+          app.context
+              .getBean(CacheAsideFactory.class)
+              .create("raw", app.context.getBean(StringRedisTemplate.class));
+      List<Consumer<String>> deletes =
+          List.of(
+              id -> aside.delete("books::" + id),
+              id -> aside.deleteAll(List.of("books::" + id)),
+              id -> aside.deleteMatching("books::*"));
+      for (Consumer<String> delete : deletes) {
+        String id = UUID.randomUUID().toString();
+        Library.Query expired =
+            () -> {
+              readThen(app.library, delete).accept(id);
+              throw new NoSuchElementException();
+            };
+
+        assertThatThrownBy(() -> app.library.find(id, expired))
+            .isInstanceOf(NoSuchElementException.class);
+        app.awaitIdle();
+        assertThat(app.cache("books").get(id)).isNull();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER"})
+  void nestedResult_thatTheOuterMethodChanges_isStoredUnchanged(CacheKind kind) {
+    try (Instance app = kind.start(redis.port(), context -> context.register(Shelves.class))) {
+      String id = UUID.randomUUID().toString();
+      app.context
+          .getBean(Shelves.class)
+          .lookUp(
+              id,
+              () -> {
+                List<String> titles = app.library.list(id, () -> "Tides");
+                titles.add("private note");
+                return titles;
+              });
+      app.awaitIdle();
+
+      assertThat(app.library.list(id, () -> "uncached")).containsExactly("Tides");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nestedResult_inATransactionAwareCache_yieldsToEvictionsAndRollbacks(boolean wrapped) {
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            Instance.manager(
+                factory -> {
+                  CacheManager aware =
+                      RedisCacheManager.builder(factory).transactionAware().build();
+                  return wrapped
+                      ? new HomeMade.Manager(name -> new Wrapper(aware.getCache(name)))
+                      : aware;
+                }))) {
+      Library library = app.library;
+
+      assertThat(cachedAfterCommit(app, readThen(library, id -> {}))).isEqualTo("nested");
+      assertThat(cachedAfterCommit(app, readThen(library, library::evict))).isNull();
+      assertThat(
+              cachedAfter(
+                  app,
+                  id ->
+                      TRANSACTION.executeWithoutResult(
+                          status -> {
+                            library.find(id, () -> "uncommitted");
+                            status.setRollbackOnly();
+                          })))
+          .isNull();
+
+      // Neither the nested nor the outer put may outlive another request's eviction.
+      String id = UUID.randomUUID().toString();
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            library.find(id, () -> library.find(id, () -> "old"));
+            later(() -> app.cache("books").evictIfPresent(id)).join();
+          });
+      app.awaitIdle();
+      assertThat(app.cache("books").get(id)).isNull();
+    }
+  }
+
+  private static @Nullable String cachedAfterCommit(Instance app, Consumer<String> body) {
+    String id = UUID.randomUUID().toString();
+    TRANSACTION.executeWithoutResult(
+        status ->
+            app.library.unless(
+                id,
+                () -> {
+                  body.accept(id);
+                  return "draft";
+                }));
+    app.awaitIdle();
+    return app.cache("books").get(id, String.class);
+  }
+
+  /** Hides from Paddock that its target is transaction-aware. */
+  private record Wrapper(Cache target) implements Cache {
+    @Override
+    public String getName() {
+      return target.getName();
+    }
+
+    @Override
+    public Object getNativeCache() {
+      return target.getNativeCache();
+    }
+
+    @Override
+    public @Nullable ValueWrapper get(Object key) {
+      return target.get(key);
+    }
+
+    @Override
+    public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
+      return target.get(key, type);
+    }
+
+    @Override
+    public <T> @Nullable T get(Object key, Callable<T> loader) {
+      return target.get(key, loader);
+    }
+
+    @Override
+    public void put(Object key, @Nullable Object value) {
+      target.put(key, value);
+    }
+
+    @Override
+    public void evict(Object key) {
+      target.evict(key);
+    }
+
+    @Override
+    public boolean evictIfPresent(Object key) {
+      return target.evictIfPresent(key);
+    }
+
+    @Override
+    public void clear() {
+      target.clear();
+    }
+  }
+}
