@@ -78,6 +78,24 @@ compare_shops() {
   logged "$log" "$kinds" '^herd [a-zA-Z]+: loads 1, then old; with an eviction: loads 2, then new$'
 }
 
+# Runs DifferentialIT's programs where Spring has no hooks for lookups. PADDOCK_SEED draws others.
+compare_programs() {
+  local boot libraries annotations=("$work"/repository/org/jspecify/jspecify/*/jspecify-*[0-9].jar)
+  for boot in "$oldest_boot" "$(printf '%s\n' "${boot_versions[@]}" | grep '^3\.3\.')"; do
+    echo "== Random programs on Spring Boot $boot, with and without Paddock"
+    libraries=$adoption/programs-$boot
+    class_path "$boot" paddock,lettuce "$libraries"
+    # Compiled once, against the first and oldest class path.
+    [ -d "$adoption/programs" ] || "${java}c" -J-XX:TieredStopAtLevel=1 -proc:none -d "$adoption/programs" \
+      -cp "$(<"$libraries"):${annotations[0]}" \
+      paddock-spring-boot/src/test/java/dev/paddock/spring/boot/adoption/programs/*.java
+    redis-cli -p "$redis_port" flushall >/dev/null
+    expect '^The programs agree' "$java" "${short_jvm[@]}" -cp "$adoption/programs:$(<"$libraries")" \
+      dev.paddock.spring.boot.adoption.programs.RandomPrograms "$redis_port" "${PADDOCK_SEED:-1}"
+  done
+  redis-cli -p "$redis_port" flushall >/dev/null
+}
+
 # Jedis 3 can send a cluster no script without keys. Follows compare_shops for that class path.
 run_shop_on_cluster() {
   local shop=$adoption/jedis-$oldest_boot-with port bus

@@ -47,6 +47,7 @@ run_batch() { # NAME SEED
         paddock-spring-boot 'SchedulesIT#*drawn*' \
         -Dpaddock.schedule.first="$seed" -Dpaddock.schedule.count=8
       ;;
+    differential) run_tests "$by_hand" paddock-spring-boot DifferentialIT -Dpaddock.seed="$seed" ;;
     stores)
       run_tests "$by_hand" paddock-testkit \
         RedlockSimulationTest,ModelAgainstServersIT,RedisFillStoreIT,RedisLeaseStoreIT \
@@ -90,7 +91,7 @@ esac
 trap 'exit 130' INT TERM
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 mkdir -p target
-batches=(simulation schedules stores threads patterns near endings bystander values parsers)
+batches=(simulation schedules differential stores threads patterns near endings bystander values parsers)
 for ((count = 0; count < ${#batches[@]} || SECONDS < 10#$minutes * 60; count++)); do
   run_batch "${batches[count % ${#batches[@]}]}" $((RANDOM << 30 | RANDOM << 15 | RANDOM))
 done

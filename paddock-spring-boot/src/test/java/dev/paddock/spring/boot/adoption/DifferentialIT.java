@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.adoption.programs.CacheSetup;
+import dev.paddock.spring.boot.adoption.programs.RandomPrograms;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
@@ -51,7 +53,7 @@ import org.springframework.util.ReflectionUtils;
  * Makes the same random calls to an application with and without Paddock, and compares answers,
  * exceptions, loads, statistics, and the keys, bytes and TTLs in Redis after each of them.
  * Paddock's protection is switched between on, observe and off at random moments, also within
- * calls.
+ * calls. {@link RandomPrograms} adds nested calls, and several calls in one transaction.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("ci")
@@ -117,6 +119,12 @@ final class DifferentialIT {
   @EnumSource
   void randomCacheCalls_giveTheSameResultsWithAndWithoutPaddock(Setup setup) {
     assertSame(trace(setup, false), trace(setup, true));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void nestedCallsAndTransactions_giveTheSameResultsWithAndWithoutPaddock(CacheSetup setup) {
+    RandomPrograms.compare(redis.port(), setup, SEED);
   }
 
   @ParameterizedTest
