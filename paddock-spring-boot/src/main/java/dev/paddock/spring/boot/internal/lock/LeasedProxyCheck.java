@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.internal.Logs;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -27,17 +28,19 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans with a {@link Leased} method that would run without its lease. For valid beans, it
- * looks up the {@code LeaseLock} early, adds the {@link CommitWatchAdvisor} and corrects the {@link
- * RetryOrder}.
+ * Rejects beans with a {@link Leased} method that would run without its lease, or warns if the
+ * cause is a dependency cycle. For valid beans, it looks up the {@code LeaseLock} early, adds the
+ * {@link CommitWatchAdvisor} and corrects the {@link RetryOrder}.
  *
  * <p>This class is an {@link AopInfrastructureBean}, so Spring does not try to proxy it. Trying
  * would create the application's advisors and their dependencies before all post-processors exist.
@@ -80,8 +83,35 @@ public final class LeasedProxyCheck
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (findInterceptor(bean) != null) {
       checkLeasedMethods(bean);
+    } else if (!AopUtils.isAopProxy(bean)) {
+      methodsByClass.getOrDefault(bean.getClass(), List.of()).stream()
+          .filter(LeasedProxyCheck::isJobOrListener)
+          .forEach(LeasedProxyCheck::warnOfCycle);
     }
     return bean;
+  }
+
+  private static boolean isJobOrListener(Method method) {
+    MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    // The listener annotations of JMS, Kafka and RabbitMQ are marked with MessageMapping. A method
+    // that has it directly belongs to a controller, whose proxy Spring looks up later.
+    return annotations.isPresent(Scheduled.class)
+        || annotations.stream("org.springframework.messaging.handler.annotation.MessageMapping")
+            .anyMatch(MergedAnnotation::isMetaPresent);
+  }
+
+  /**
+   * Warns of a method that Spring will call without its proxy. In a dependency cycle, other beans
+   * get the proxy, but the post-processors that register jobs and listeners get the plain object.
+   * Giving them the proxy instead would fail the startup of a bean that has a private job.
+   */
+  private static void warnOfCycle(Method method) {
+    Logs.of(Leased.class)
+        .warn(
+            LeasedMethod.messagePrefix(method)
+                + "this job or listener takes no lock, because its bean is in a dependency cycle,"
+                + " where Spring calls it without its proxy. Move the method to a bean that no"
+                + " other bean injects, or break the cycle with @Lazy on an injected field.");
   }
 
   /** Checks the beans that were created before this one, or proxied in a dependency cycle. */
