@@ -10,6 +10,7 @@ import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,9 @@ final class LeasedCall {
   private final long startNanos = System.nanoTime();
   private final CompletableFuture<Boolean> leaseLost = new CompletableFuture<>();
 
+  /** The thread that is running the method's own code, or null before and after that. */
+  private volatile @Nullable Thread methodThread;
+
   @SuppressWarnings("UnnecessaryLambda") // Removing the listener needs the same instance.
   private final Runnable lossListener = () -> leaseLost.complete(true);
 
@@ -69,14 +73,28 @@ final class LeasedCall {
     }
     LeaseStack.Scope scope = LeaseStack.enter(heldLeases);
     LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
+    methodThread = Thread.currentThread();
     try {
       stopOnLeaseLoss(interrupter::interrupt);
       // Aspects inside the lock need the current invocation, which a later thread does not have.
       return ExposeInvocationInterceptor.INSTANCE.invoke(invocation);
     } finally {
+      methodThread = null;
       scope.exit();
       interrupter.end();
     }
+  }
+
+  /**
+   * Returns whether the method is blocked by the shutdown that the current thread runs. Either it
+   * is closing the context itself, or it has called {@code System.exit}, which never returns.
+   */
+  boolean isWaitingForShutdown() {
+    Thread thread = methodThread;
+    return thread != null
+        && (thread.equals(Thread.currentThread())
+            || Arrays.stream(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown")));
   }
 
   void warnIfJoinsTransaction() {

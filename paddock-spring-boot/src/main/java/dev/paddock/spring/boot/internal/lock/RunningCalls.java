@@ -20,9 +20,13 @@ final class RunningCalls {
     var unused = call.ended.thenRun(() -> calls.remove(call));
   }
 
+  /** Leaves out a call that has begun the shutdown, because that call cannot end any sooner. */
   CompletableFuture<?> whenAllEnd() {
     return CompletableFuture.allOf(
-        calls.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+        calls.stream()
+            .filter(call -> !call.isWaitingForShutdown())
+            .map(call -> call.ended)
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Records that a cancelled call is still cleaning up under its lock. */
