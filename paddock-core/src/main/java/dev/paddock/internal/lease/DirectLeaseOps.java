@@ -74,7 +74,7 @@ public final class DirectLeaseOps {
   /** Frees a lease whose holder has run out of time, and reports it as lost. */
   public static void expire(Lease lease) {
     if (lease instanceof HeldLease held) {
-      held.markLost(null);
+      held.expire();
     }
     var unused = lease.releaseAsync();
   }

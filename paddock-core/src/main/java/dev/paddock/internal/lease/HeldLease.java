@@ -18,6 +18,7 @@ import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LossWatch;
 import dev.paddock.spi.ShortLock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +62,7 @@ final class HeldLease implements Lease {
   private State state = State.HELD;
   private volatile LeaseEvent.@Nullable LossReason lossReason;
   private volatile boolean renewsAfterLoss;
-  private @Nullable RenewalAfterLoss renewalAfterLoss;
+  private volatile @Nullable RenewalAfterLoss renewalAfterLoss;
   private Environment.@Nullable Timer lossTimer;
   private @Nullable Runnable cancelLossWatch;
   private @Nullable CompletableFuture<LeaseOutcome> releaseResult;
@@ -236,6 +237,7 @@ final class HeldLease implements Lease {
     LeaseEvent.LossReason why;
     List<Runnable> toNotify;
     Runnable cancel;
+    RenewalAfterLoss renewal;
     lock.lock();
     try {
       if (state != State.HELD) {
@@ -245,6 +247,8 @@ final class HeldLease implements Lease {
       state = State.LOST;
       engine.forget(this);
       cancelTimers();
+      // Decide this before the callbacks run, because the warning says whether the lock is kept.
+      renewal = prepareRenewalAfterLoss();
       toNotify = lossNotices.takeCallbacks();
       cancel = cancelLossWatch;
       cancelLossWatch = null;
@@ -258,36 +262,63 @@ final class HeldLease implements Lease {
       engine.events().emit(new LeaseEvent.Lost(name, token, why));
     }
     toNotify.forEach(engine::runCallback);
-    startRenewalAfterLoss();
+    if (renewal != null) {
+      startAndWarn(renewal);
+    }
+  }
+
+  /** Reports the loss of a lease whose holder has run out of time. Its lock is not kept. */
+  void expire() {
+    renewsAfterLoss = false;
+    markLost(null);
   }
 
   /**
-   * Asks for a {@link RenewalAfterLoss} if the lease runs out. Call this only if the end of the
-   * work releases the lease, because an application may simply drop a lease that it has lost.
+   * Asks for a {@link RenewalAfterLoss} if the lease runs out. Call this only if the lease is sure
+   * to be released, because an application may simply drop a lease that it has lost.
    */
   void keepOthersOutUntilReleased() {
-    if (mayRenewAfterLoss) {
-      renewsAfterLoss = true;
-      // The lease may have run out before its work could start.
-      startRenewalAfterLoss();
+    if (!mayRenewAfterLoss) {
+      return;
     }
-  }
-
-  private void startRenewalAfterLoss() {
-    RenewalAfterLoss started;
+    RenewalAfterLoss renewal;
     lock.lock();
     try {
-      boolean ranOut = state == State.LOST && lossReason == LeaseEvent.LossReason.RAN_OUT;
-      if (!ranOut || !renewsAfterLoss || !renewals.isAutomatic() || renewalAfterLoss != null) {
-        return;
-      }
-      started =
-          new RenewalAfterLoss(engine, grant, renewals.untilNanos(), renewals::clampedLeaseMillis);
-      renewalAfterLoss = started;
+      renewsAfterLoss = true;
+      // The lease may have run out before its work could start.
+      renewal = prepareRenewalAfterLoss();
     } finally {
       lock.unlock();
     }
-    started.renew();
+    if (renewal != null) {
+      startAndWarn(renewal);
+    }
+  }
+
+  /** Returns the renewal that the caller must start after unlocking, or null if none is due. */
+  private @Nullable RenewalAfterLoss prepareRenewalAfterLoss() {
+    boolean ranOut = state == State.LOST && lossReason == LeaseEvent.LossReason.RAN_OUT;
+    boolean renewable = renewals.isAutomatic() && renewals.untilNanos() - env.nanoTime() > 0;
+    if (!ranOut || !renewsAfterLoss || !renewable || renewalAfterLoss != null) {
+      return null;
+    }
+    renewalAfterLoss =
+        new RenewalAfterLoss(engine, grant, renewals.untilNanos(), renewals::clampedLeaseMillis);
+    return renewalAfterLoss;
+  }
+
+  private void startAndWarn(RenewalAfterLoss renewal) {
+    renewal.renew();
+    boolean warn;
+    lock.lock();
+    try {
+      warn = lossNotices.claimWarningOfKeptLock();
+    } finally {
+      lock.unlock();
+    }
+    if (warn) {
+      lossNotices.warn();
+    }
   }
 
   /** Emits the event of a loss and logs it, unless each has been done before. */
@@ -318,6 +349,12 @@ final class HeldLease implements Lease {
 
   LeaseEvent.LossReason lossReason() {
     return requireNonNull(lossReason, "the lease has not been lost");
+  }
+
+  /** Returns the time up to which the lock is renewed after its loss, or null if it is not. */
+  @Nullable Instant keptUntil() {
+    RenewalAfterLoss renewal = renewalAfterLoss;
+    return renewal == null ? null : renewal.until();
   }
 
   /** Returns why the latest extension failed, or null if it succeeded or none was sent. */

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  * lock guards all methods that change this object.
  *
  * <p>The release logs a loss that no callback of the application has heard of. It is not logged
- * earlier, because a lease that is never released may be meant to expire.
+ * earlier, because a lease that is never released may be meant to expire. A lock that is kept after
+ * its loss is logged immediately, because its work may hang and no callback hears that it blocks
+ * others.
  */
 final class LossNotices {
   private final List<Runnable> callbacks = new ArrayList<>();
@@ -45,7 +47,7 @@ final class LossNotices {
   /** Returns the callbacks that have not run yet. The caller must run them. */
   List<Runnable> takeCallbacks() {
     applicationHasHeard = applicationListens;
-    logged = ownWarning != null;
+    logged |= ownWarning != null;
     List<Runnable> taken = List.copyOf(callbacks);
     callbacks.clear();
     return taken;
@@ -57,8 +59,13 @@ final class LossNotices {
 
   /** Returns true once, unless a callback has heard of the loss. The caller must then warn. */
   boolean claimWarning() {
-    boolean needed = !applicationHasHeard && !logged;
-    logged |= needed;
+    return !applicationHasHeard && claimWarningOfKeptLock();
+  }
+
+  /** Returns true unless the loss has been logged. The caller must then warn. */
+  boolean claimWarningOfKeptLock() {
+    boolean needed = !logged;
+    logged = true;
     return needed;
   }
 

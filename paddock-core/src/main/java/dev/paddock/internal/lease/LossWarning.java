@@ -5,6 +5,7 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
+import java.time.Instant;
 import java.util.function.Consumer;
 
 /**
@@ -16,6 +17,8 @@ public final class LossWarning implements Consumer<Lease> {
   static final LossWarning DEFAULT =
       new LossWarning(
           message -> System.getLogger("dev.paddock").log(System.Logger.Level.WARNING, message));
+
+  private static final String NOT_KEPT = "; another process may now run it too";
 
   private final Consumer<String> log;
 
@@ -30,8 +33,19 @@ public final class LossWarning implements Consumer<Lease> {
             + lease.name()
             + "\" (token "
             + lease.fencingToken()
-            + ") was lost before its work ended; another process may now run it too"
-            + (lease instanceof HeldLease held ? ". " + describeCause(held) : ""));
+            + ") was lost before its work ended"
+            + (lease instanceof HeldLease held ? describeLoss(held) : NOT_KEPT));
+  }
+
+  private static String describeLoss(HeldLease lease) {
+    Instant keptUntil = lease.keptUntil();
+    if (keptUntil == null) {
+      return NOT_KEPT + ". " + describeCause(lease);
+    }
+    return "; the lock is kept and blocks others until the work ends, or until "
+        + keptUntil
+        + " at the latest (if the store has dropped it, the work can still run twice). "
+        + describeCause(lease);
   }
 
   private static String describeCause(HeldLease lease) {

@@ -9,6 +9,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LossWatch;
+import java.time.Instant;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ final class RenewalAfterLoss {
   private final LeaseEngine engine;
   private final LeaseEngine.Grant grant;
   private final long untilNanos;
+  private final Instant until;
   private final LongSupplier leaseMillis;
   private volatile boolean stopped;
   private volatile Environment.@Nullable Timer timer;
@@ -32,6 +34,9 @@ final class RenewalAfterLoss {
     this.engine = engine;
     this.grant = grant;
     this.untilNanos = untilNanos;
+    this.until =
+        Instant.ofEpochMilli(
+            engine.env().wallMillis() + (untilNanos - engine.env().nanoTime()) / 1_000_000L);
     this.leaseMillis = leaseMillis;
   }
 
@@ -44,6 +49,10 @@ final class RenewalAfterLoss {
     return store instanceof LossWatch
         && !options.isInterruptOnLoss()
         && !LeaseDurations.isRenewedWithoutLimit(options);
+  }
+
+  Instant until() {
+    return until;
   }
 
   /** Renews the lock now, and again until it is stopped, gone from the store or out of time. */

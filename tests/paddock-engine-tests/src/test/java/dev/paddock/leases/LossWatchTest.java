@@ -13,6 +13,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lease.LossWarning;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
@@ -21,19 +22,28 @@ import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LossWatch;
 import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a store that detects lost leases itself, as a session-based store does. */
 final class LossWatchTest {
   private static final LeaseOptions OPTIONS =
       LeaseOptions.defaults().leaseTime(Duration.ofSeconds(10));
   private static final LeaseOptions JOB = OPTIONS.renewFor(Duration.ofMinutes(1));
+  private static final String KEPT = "the lock is kept";
+  private static final String NOT_KEPT = "another process may now run it too";
 
   private final VirtualEnvironment env = new VirtualEnvironment(1);
   private final Store store = new Store();
@@ -44,6 +54,25 @@ final class LossWatchTest {
           .environment(env)
           .listener(events::add)
           .build();
+
+  private final Logger logger = Logger.getLogger("dev.paddock");
+  private final List<String> warnings = new ArrayList<>();
+
+  @BeforeEach
+  void captureEngineLog() {
+    logger.setFilter(
+        record -> {
+          if (record.getLevel().equals(Level.WARNING) && record.getMessage().contains("\"job\"")) {
+            warnings.add(record.getMessage());
+          }
+          return true;
+        });
+  }
+
+  @AfterEach
+  void stopCapturing() {
+    logger.setFilter(null);
+  }
 
   private Lease acquire(LeaseOptions options) {
     return env.await(lock.tryAcquireAsync("job", options), Duration.ofSeconds(5)).orElseThrow();
@@ -222,6 +251,82 @@ final class LossWatchTest {
     env.await(lease.extendAsync(Duration.ofMinutes(5)), Duration.ofSeconds(5));
 
     assertThat(renewalsInTenSeconds()).containsExactly(30_000L, 30_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "warning", "options", "lease"})
+  void lockIsKeptForHungWork_whateverTheCallback_oneWarningSaysUntilWhen(String callback) {
+    Instant limit = Instant.ofEpochMilli(env.wallMillis()).plusSeconds(60);
+    LeaseOptions options =
+        switch (callback) {
+          case "warning" -> JOB.onLost(new LossWarning(warnings::add));
+          case "options" -> JOB.onLost(lost -> {});
+          default -> JOB;
+        };
+    CompletableFuture<String> work = new CompletableFuture<>();
+    CompletableFuture<Lease> started = new CompletableFuture<>();
+    var run =
+        lock.callIfAcquiredAsync(
+            "job",
+            options,
+            lease -> {
+              started.complete(lease);
+              return work;
+            });
+    outlastLeaseTime();
+    if (callback.equals("lease")) {
+      started.join().onLost(() -> {});
+    }
+
+    assertThat(warnings)
+        .singleElement()
+        .asString()
+        .contains("was lost before its work ended", "The last renewal failed: ")
+        .contains(KEPT, "until " + limit + " at the latest")
+        .doesNotContain(NOT_KEPT);
+
+    work.complete("done");
+    env.await(run, Duration.ofSeconds(5));
+    assertThat(warnings).hasSize(1);
+  }
+
+  @Test
+  void leaseRunsOutBeforeItsWorkStarts_warnsThatTheLockIsKept() {
+    Lease lease = acquire(JOB);
+    outlastLeaseTime();
+    assertThat(warnings).isEmpty();
+
+    DirectLeaseOps.keepOthersOutUntilReleased(lease);
+
+    assertThat(warnings).singleElement().asString().contains(KEPT);
+  }
+
+  @Test
+  void lossThatEndsTheRenewals_doesNotSayThatTheLockIsKept() {
+    LeaseOptions logged = JOB.onLost(new LossWarning(warnings::add));
+    startHungWork(logged);
+    env.run();
+    signals().accept(LossWatch.Signal.LOST);
+    startHungWork(logged.interruptOnLoss());
+    startHungWork(logged.renewUntilReleased());
+    outlastLeaseTime();
+    startHungWork(logged);
+    env.advance(Duration.ofMinutes(2));
+
+    assertThat(warnings).hasSize(4).allMatch(line -> line.contains(NOT_KEPT));
+  }
+
+  @Test
+  void holderEndsItsLeaseEarly_lockIsNeitherKeptNorSaidToBe() {
+    Lease lease = acquire(JOB.onLost(new LossWarning(warnings::add)));
+    DirectLeaseOps.keepOthersOutUntilReleased(lease);
+
+    DirectLeaseOps.expire(lease);
+    env.run();
+
+    assertThat(store.released).isTrue();
+    assertThat(store.extensions).isEmpty();
+    assertThat(warnings).singleElement().asString().contains(NOT_KEPT);
   }
 
   /** Starts work that never ends, even if it is cancelled. */
