@@ -154,6 +154,11 @@ final class DelayedRelease {
         new LeaseEngine.UnsentRelease(name, owner, releaseRetryWindowNanos, then));
   }
 
+  /** Returns whether the store is known to keep the named lock for this release. */
+  boolean keeps(String lockName) {
+    return name.equals(lockName) && storeExpiryNanos - engine.env().nanoTime() > 0;
+  }
+
   /** Warns if closing the {@code LeaseLock} frees the lease earlier or later than requested. */
   void onClose() {
     if (!extensionConfirmed && storeExpiryNanos - releaseAtNanos > 0) {

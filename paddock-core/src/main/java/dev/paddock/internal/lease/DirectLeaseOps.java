@@ -84,6 +84,12 @@ public final class DirectLeaseOps {
     return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;
   }
 
+  /** Returns whether and why this process holds a lock. The cost grows with its leases. */
+  public static LocalHold localHold(LeaseLock lock, String name) {
+    LeaseEngineOpener opener = openerOf.apply(lock);
+    return opener == null ? LocalHold.NONE : opener.localHold(name);
+  }
+
   /** Submits a task to a lock's executor. Returns false if the lock is closed or is a mock. */
   public static boolean tryExecute(LeaseLock lock, Runnable task) {
     LeaseEngineOpener opener = openerOf.apply(lock);

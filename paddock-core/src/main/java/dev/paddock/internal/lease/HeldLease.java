@@ -302,9 +302,11 @@ final class HeldLease implements Lease {
     if (!ranOut || !renewsAfterLoss || !renewable || renewalAfterLoss != null) {
       return null;
     }
-    renewalAfterLoss =
+    RenewalAfterLoss renewal =
         new RenewalAfterLoss(engine, grant, renewals.untilNanos(), renewals::clampedLeaseMillis);
-    return renewalAfterLoss;
+    renewalAfterLoss = renewal;
+    engine.renewalsAfterLoss().add(renewal);
+    return renewal;
   }
 
   private void startAndWarn(RenewalAfterLoss renewal) {

@@ -61,6 +61,7 @@ public final class LeaseEngine {
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
   private final Set<DelayedRelease> delayedReleases = ConcurrentHashMap.newKeySet();
+  private final Set<RenewalAfterLoss> renewalsAfterLoss = ConcurrentHashMap.newKeySet();
   private final Queue<BackgroundRelease> pausedBackgroundReleases = new ConcurrentLinkedQueue<>();
   private final Queue<SentBackgroundRelease> sentBackgroundReleases = new ConcurrentLinkedQueue<>();
   private final LeaseIdentity identity;
@@ -144,6 +145,10 @@ public final class LeaseEngine {
 
   Set<DelayedRelease> delayedReleases() {
     return delayedReleases;
+  }
+
+  Set<RenewalAfterLoss> renewalsAfterLoss() {
+    return renewalsAfterLoss;
   }
 
   LeaseStore store() {
@@ -573,6 +578,17 @@ public final class LeaseEngine {
         .sorted(Comparator.comparing(HeldLease::name).thenComparingLong(HeldLease::fencingToken))
         .<Lease>map(lease -> lease)
         .toList();
+  }
+
+  /** Searches all of this engine's leases, and sends no command. */
+  LocalHold localHold(String name) {
+    if (held.stream().anyMatch(lease -> lease.name().equals(name) && lease.isValid())
+        || renewalsAfterLoss.stream().anyMatch(renewal -> renewal.keeps(name))) {
+      return LocalHold.IN_USE;
+    }
+    return delayedReleases.stream().anyMatch(release -> release.keeps(name))
+        ? LocalHold.MINIMUM_HOLD
+        : LocalHold.NONE;
   }
 
   void forget(HeldLease lease) {

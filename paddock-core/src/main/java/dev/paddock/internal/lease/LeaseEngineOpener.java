@@ -95,6 +95,11 @@ public final class LeaseEngineOpener {
     return engine == null ? List.of() : engine.held();
   }
 
+  LocalHold localHold(String name) {
+    LeaseEngine engine = opener.openedStore();
+    return engine == null ? LocalHold.NONE : engine.localHold(name);
+  }
+
   public void close() {
     LeaseEngine engine = opener.stopRetrying();
     if (engine == null) {

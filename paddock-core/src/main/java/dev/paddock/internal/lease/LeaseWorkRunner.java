@@ -50,9 +50,9 @@ public final class LeaseWorkRunner {
   private LeaseTimeoutException timeoutException(String name, long startNanos) {
     Duration waited = Duration.ofNanos(engine.env().nanoTime() - startNanos);
     return new LeaseTimeoutException(
-        "another owner holds the lease "
+        "the lease "
             + name
-            + ", and this caller has waited for "
+            + " is still taken, and this caller has waited for "
             + waited.toMillis()
             + " ms: raise waitTime, or use runIfAcquired to skip the work",
         waited);

@@ -51,6 +51,10 @@ final class RenewalAfterLoss {
         && !LeaseDurations.isRenewedWithoutLimit(options);
   }
 
+  boolean keeps(String lockName) {
+    return grant.name().equals(lockName) && untilNanos - engine.env().nanoTime() > 0;
+  }
+
   Instant until() {
     return until;
   }
@@ -59,6 +63,7 @@ final class RenewalAfterLoss {
   void renew() {
     long leftMillis = (untilNanos - engine.env().nanoTime()) / 1_000_000L;
     if (stopped || leftMillis <= 0 || engine.isClosed()) {
+      stop();
       return;
     }
     long fullMillis = leaseMillis.getAsLong();
@@ -81,6 +86,7 @@ final class RenewalAfterLoss {
 
   void stop() {
     stopped = true;
+    engine.renewalsAfterLoss().remove(this);
     Environment.Timer next = timer;
     if (next != null) {
       next.cancel();

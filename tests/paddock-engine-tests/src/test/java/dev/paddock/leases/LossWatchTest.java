@@ -13,6 +13,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lease.LocalHold;
 import dev.paddock.internal.lease.LossWarning;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
@@ -327,6 +328,45 @@ final class LossWatchTest {
     assertThat(store.released).isTrue();
     assertThat(store.extensions).isEmpty();
     assertThat(warnings).singleElement().asString().contains(NOT_KEPT);
+  }
+
+  @Test
+  void keptLock_countsAsHeldHere_untilItsWorkEndsOrItsRenewalsStop() {
+    CompletableFuture<String> work = new CompletableFuture<>();
+    var unused = lock.callIfAcquiredAsync("job", JOB, lease -> work);
+    outlastLeaseTime();
+    assertThat(DirectLeaseOps.localHold(lock, "job")).isEqualTo(LocalHold.IN_USE);
+    assertThat(DirectLeaseOps.localHold(lock, "other")).isEqualTo(LocalHold.NONE);
+    work.complete("done");
+    env.run();
+    assertThat(DirectLeaseOps.localHold(lock, "job")).as("released").isEqualTo(LocalHold.NONE);
+
+    startHungWork(JOB);
+    outlastLeaseTime();
+    env.advance(Duration.ofSeconds(46));
+    assertThat(DirectLeaseOps.localHold(lock, "job")).as("renewFor").isEqualTo(LocalHold.NONE);
+
+    startHungWork(JOB);
+    outlastLeaseTime();
+    store.extension = LeaseExtension.LOST;
+    env.advance(Duration.ofSeconds(5));
+    assertThat(DirectLeaseOps.localHold(lock, "job")).as("dropped").isEqualTo(LocalHold.NONE);
+  }
+
+  @Test
+  void minimumHold_countsAsHeldHere_onlyWhileTheStoreIsKnownToKeepIt() {
+    var unused = acquire(OPTIONS).releaseAfter(Duration.ofMinutes(1));
+    env.advance(Duration.ofSeconds(59));
+    assertThat(DirectLeaseOps.localHold(lock, "job")).isEqualTo(LocalHold.MINIMUM_HOLD);
+    assertThat(DirectLeaseOps.localHold(lock, "other")).isEqualTo(LocalHold.NONE);
+    env.advance(Duration.ofSeconds(2));
+    assertThat(DirectLeaseOps.localHold(lock, "job")).as("over").isEqualTo(LocalHold.NONE);
+
+    Lease lease = acquire(OPTIONS);
+    store.silent = true;
+    unused = lease.releaseAfter(Duration.ofMinutes(1));
+    env.advance(Duration.ofSeconds(11));
+    assertThat(DirectLeaseOps.localHold(lock, "job")).as("unconfirmed").isEqualTo(LocalHold.NONE);
   }
 
   /** Starts work that never ends, even if it is cancelled. */

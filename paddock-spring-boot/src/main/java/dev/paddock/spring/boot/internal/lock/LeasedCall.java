@@ -68,6 +68,9 @@ final class LeasedCall {
   }
 
   @Nullable Object invokeMethod() throws Throwable {
+    if (!reusesEnclosingLease) {
+      method.logRun(lease);
+    }
     if (CacheTransaction.isReadWrite()) {
       warnIfJoinsTransaction();
     }

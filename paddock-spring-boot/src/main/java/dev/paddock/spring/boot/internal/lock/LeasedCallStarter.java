@@ -67,7 +67,7 @@ final class LeasedCallStarter {
     if (lease.isPresent()) {
       return beginCall(lease.get()).runAndRelease();
     }
-    method.failOrLogSkip(lockName);
+    skipOrFail();
     Object nothing = method.returnType == Optional.class ? Optional.empty() : null;
     return method.returnType == Future.class ? CompletableFuture.completedFuture(null) : nothing;
   }
@@ -130,7 +130,7 @@ final class LeasedCallStarter {
                     return scope.resume(
                         () -> ThreadUtils.callOrFailedFuture(call::runAndReleaseAsync));
                   } else {
-                    method.failOrLogSkip(lockName);
+                    skipOrFail();
                   }
                   return CompletableFuture.<@Nullable Object>completedFuture(null);
                 })
@@ -244,6 +244,10 @@ final class LeasedCallStarter {
                   }
                 },
                 DirectLeaseOps.executor(cancelled.lease)));
+  }
+
+  void skipOrFail() {
+    method.skipOrFail(lock, lockName);
   }
 
   Executor executor() {

@@ -4,8 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.lock;
 
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
+import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lease.LocalHold;
 import dev.paddock.internal.lease.LossWarning;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
@@ -187,14 +191,32 @@ public final class LeasedMethod {
     }
   }
 
-  void failOrLogSkip(String name) {
+  void logRun(Lease lease) {
+    if (log.isDebugEnabled()) {
+      log.debug("running: took the lease \"" + lease.name() + "\", token " + lease.fencingToken());
+    }
+  }
+
+  /** Logs a call that has found its lock taken, and then throws or warns if the method asks to. */
+  void skipOrFail(LeaseLock lock, String name) {
+    if (log.isDebugEnabled()) {
+      log.debug(describeSkip(DirectLeaseOps.localHold(lock, name), name));
+    }
     if (failWhenHeld) {
       throw newTimeoutException(name);
     }
     if (warnOnSkip) {
       skipWarning.onSkip(name);
     }
-    log.debug("skipped: another owner holds the lease \"" + name + "\"");
+  }
+
+  private static String describeSkip(LocalHold hold, String name) {
+    String heldHere = "skipped: this process holds the lease \"" + name + "\"";
+    return switch (hold) {
+      case NONE -> "skipped: another owner holds the lease \"" + name + "\"";
+      case IN_USE -> heldHere + " for work that is still running";
+      case MINIMUM_HOLD -> heldHere + " for the minimum hold of an earlier run";
+    };
   }
 
   void warnOfUnfinishedTransaction() {
@@ -223,10 +245,7 @@ public final class LeasedMethod {
 
   LeaseTimeoutException newTimeoutException(String name) {
     return new LeaseTimeoutException(
-        "another owner held the lease \""
-            + name
-            + "\" for the whole waitTime of "
-            + options.waitTime(),
+        "the lease \"" + name + "\" stayed taken for the whole waitTime of " + options.waitTime(),
         options.waitTime());
   }
 

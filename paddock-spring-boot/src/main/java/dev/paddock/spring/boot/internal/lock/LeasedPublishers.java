@@ -65,7 +65,7 @@ final class LeasedPublishers {
     }
     Optional<SharedLease> former = starter.releasedEnclosingLease();
     if (former.isEmpty()) {
-      return acquireAndRun(method, starter, scope, () -> method.failOrLogSkip(starter.lockName));
+      return acquireAndRun(method, starter, scope, starter::skipOrFail);
     }
     // The enclosing call has ended, so wait until its lease is released and acquire a new one. If
     // another owner has taken the lock by then, fail instead of skipping the nested work.
