@@ -52,7 +52,7 @@ public final class DirectLeaseOps {
     return lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
   }
 
-  /** Declares that Paddock runs the lease's work, and so is sure to release it afterwards. */
+  /** Declares that the lease is sure to be released, when its work or its time limit ends. */
   public static void keepOthersOutUntilReleased(Lease lease) {
     if (lease instanceof HeldLease held) {
       held.keepOthersOutUntilReleased();

@@ -6,9 +6,11 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockException;
+import dev.paddock.internal.lease.DirectLeaseOps;
 import dev.paddock.spring.boot.internal.lock.ExtensibleShedLock;
 import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
@@ -111,8 +113,10 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     LeaseOptions options =
         LeasedMethod.optionsThatLogLeaseLoss()
             .portableLeaseTime(TimedLease.leaseTimeFor(timeUntil(period.atMostUntil())));
-    return leases
-        .tryAcquire(name, options)
+    Optional<Lease> acquired = leases.tryAcquire(name, options);
+    // Even if ShedLock never unlocks it, the TimedLease releases the lease at lockAtMostFor.
+    acquired.ifPresent(DirectLeaseOps::keepOthersOutUntilReleased);
+    return acquired
         .map(lease -> new SharedLease(leases, lease, true))
         .map(
             lease ->

@@ -16,8 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /** The ways to run a job under a lock. */
@@ -87,6 +89,23 @@ enum JobRunner {
         running.copy().completeOnTimeout(null, time.toMillis() / 3, TimeUnit.MILLISECONDS).join();
       }
       held.ifPresent(SimpleLock::unlock);
+    }
+  },
+
+  /** The usual ShedLock job, whose lock is long enough to need no extension. */
+  SHEDLOCK_UNEXTENDED {
+    @Override
+    Job open(String uri, String id, LeaseOptions options) {
+      LeaseLock lock = connect(uri);
+      LockingTaskExecutor executor = new DefaultLockingTaskExecutor(new PaddockLockProvider(lock));
+      Duration atMost = options.holdTimeMax();
+      return new Job(
+          lock,
+          lock,
+          work ->
+              executor.executeWithLock(
+                  (Runnable) () -> work.accept(CurrentLease.get().orElseThrow()),
+                  new LockConfiguration(Instant.now(), lockName(id), atMost, Duration.ZERO)));
     }
   };
 

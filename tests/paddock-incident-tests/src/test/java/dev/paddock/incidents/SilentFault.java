@@ -13,6 +13,8 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -95,12 +97,14 @@ final class SilentFault {
     CompletableFuture<?> call = Application.inBackground(() -> job.runner().accept(this::work));
     CompletableFuture.anyOf(started, call).get(2, TimeUnit.MINUTES);
     assertThat(started).as("the job's start").isDone();
+    // An abandoned lock is free one lease time after the loss, and the store may choose that time.
+    Duration leaseTime = Collections.max(List.of(LEASE_TIME, started.join().remaining()));
     store.silence();
     eventually("the lease is lost", () -> !started.join().isValid());
     store.heal();
 
     if (keepsRivalOut && moment == Moment.WHILE_IT_RUNS) {
-      assertThat(rivalRuns(LEASE_TIME.multipliedBy(2))).as("a second run").isFalse();
+      assertThat(rivalRuns(leaseTime.plus(LEASE_TIME))).as("a second run").isFalse();
     } else {
       eventually("the rival runs beside the job", () -> rivalRuns(Duration.ZERO));
       if (keepsRivalOut) {
@@ -108,6 +112,12 @@ final class SilentFault {
             .as("the time until the rival replaces a hung job")
             .isGreaterThan(RENEW_FOR.minusSeconds(1));
       }
+    }
+
+    if (keepsRivalOut) {
+      assertThat(warnings.naming(id))
+          .as("warnings while the job runs")
+          .anyMatch(warning -> warning.contains("the lock is kept"));
     }
 
     long before = store.commands(id);

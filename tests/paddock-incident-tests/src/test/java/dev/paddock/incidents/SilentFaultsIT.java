@@ -12,6 +12,7 @@ import dev.paddock.incidents.SilentFault.Moment;
 import dev.paddock.testkit.internal.Aftermath;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ final class SilentFaultsIT {
   record Cell(JobRunner runner, Kind store, Moment moment) {
     /**
      * Returns whether the rival must stay out after the lease is lost. Redis drops the lock itself,
-     * and an adapter frees it because Paddock does not run the adapter's work.
+     * and a ShedLock job that extends its lock frees it when the next extension fails.
      */
     boolean keepsRivalOut() {
       return store.outlivesLeases() && runner != JobRunner.SHEDLOCK;
@@ -65,7 +66,7 @@ final class SilentFaultsIT {
 
   static List<Cell> cells() {
     List<Cell> cells = new ArrayList<>();
-    for (JobRunner runner : JobRunner.values()) {
+    for (JobRunner runner : EnumSet.complementOf(EnumSet.of(JobRunner.SHEDLOCK_UNEXTENDED))) {
       for (Kind store : Kind.values()) {
         for (Moment moment : Moment.values()) {
           cells.add(new Cell(runner, store, moment));
@@ -73,6 +74,8 @@ final class SilentFaultsIT {
       }
     }
     cells.removeIf(cell -> cell.moment() == Moment.LEAVING_IT_HUNG && !cell.keepsRivalOut());
+    // A long lock needs renewals on ZooKeeper, where a lease lasts at most half the session.
+    cells.add(new Cell(JobRunner.SHEDLOCK_UNEXTENDED, Kind.ZOOKEEPER, Moment.WHILE_IT_RUNS));
     return cells;
   }
 

@@ -1,0 +1,136 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.locks;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.LeaseInspection;
+import dev.paddock.LeaseLock;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.LeaseExtension;
+import dev.paddock.spi.LeaseReply;
+import dev.paddock.spi.LeaseRequest;
+import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.LossWatch;
+import dev.paddock.spring.boot.PaddockLockProvider;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A ShedLock lock of ten minutes has lost its lease, on a store that still has the lock. */
+@Timeout(60)
+final class ShedLockAfterOutageTest {
+  private static final Duration AT_MOST = Duration.ofMinutes(10);
+
+  private final VirtualEnvironment time = new VirtualEnvironment(1);
+  private final SessionStore store = new SessionStore();
+  private SimpleLock lock;
+
+  @BeforeEach
+  void loseTheLease() {
+    LeaseLock leases =
+        LeaseLock.newBuilder().environment(time).store((env, options) -> store).build();
+    var job = new LockConfiguration(Instant.now(), "job", AT_MOST, Duration.ZERO);
+    lock = new PaddockLockProvider(leases).lock(job).orElseThrow();
+    store.silent = true;
+    time.advance(Duration.ofSeconds(20));
+    store.silent = false;
+  }
+
+  private boolean isRenewed() {
+    store.renewed = false;
+    time.advance(Duration.ofSeconds(10));
+    return store.renewed;
+  }
+
+  @Test
+  void hungJob_keepsItsLockUntilLockAtMostFor() {
+    time.advance(AT_MOST.minusMinutes(2));
+    assertThat(isRenewed()).isTrue();
+
+    time.advance(Duration.ofMinutes(2));
+    assertThat(isRenewed()).isFalse();
+    lock.unlock();
+  }
+
+  @Test
+  void extension_failsAndFreesTheLock() {
+    assertThat(isRenewed()).isTrue();
+
+    assertThat(lock.extend(AT_MOST, Duration.ZERO)).isEmpty();
+
+    assertThat(store.released).isTrue();
+    assertThat(isRenewed()).isFalse();
+  }
+
+  /** Grants leases of at most 15 seconds, as ZooKeeper does. */
+  private static final class SessionStore implements LeaseStore, LossWatch {
+    boolean silent;
+    boolean renewed;
+    boolean released;
+
+    @Override
+    public String kind() {
+      return "test";
+    }
+
+    @Override
+    public Duration leaseTimeMin() {
+      return Duration.ofSeconds(1);
+    }
+
+    @Override
+    public Duration leaseTimeMax() {
+      return Duration.ofSeconds(15);
+    }
+
+    @Override
+    public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
+      return () -> {};
+    }
+
+    @Override
+    public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
+      return completedFuture(new LeaseReply(LeaseReply.Status.GRANTED, 1, request.leaseMillis()));
+    }
+
+    @Override
+    public CompletionStage<LeaseExtension> extend(
+        String name, String owner, long token, long leaseMillis) {
+      renewed = true;
+      return silent
+          ? new CompletableFuture<>()
+          : completedFuture(new LeaseExtension(true, leaseMillis));
+    }
+
+    @Override
+    public CompletionStage<Boolean> release(String name, String owner) {
+      released = true;
+      return completedFuture(true);
+    }
+
+    @Override
+    public HintSubscription subscribe(String name, Runnable onHint) {
+      throw new AssertionError("nobody waits");
+    }
+
+    @Override
+    public CompletionStage<LeaseInspection> inspect(String name) {
+      throw new AssertionError("nobody asks");
+    }
+
+    @Override
+    public void close() {}
+  }
+}
