@@ -77,7 +77,9 @@ final class KeyWatch {
     }
     lock.lock();
     try {
-      if (!closed) {
+      // If the stream has already failed, its restart may have found no watcher to close. jetcd
+      // would then resume this one and keep it for good.
+      if (!closed && !streamListener.ended.get()) {
         watcher = created;
         return;
       }
