@@ -11,19 +11,25 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Aftermath;
 import io.netty.channel.epoll.Epoll;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.data.redis.connection.RedisSocketConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /** This test is in this module because Lettuce needs a native transport for a Unix socket. */
 @Tag("ci")
+@ExtendWith(Aftermath.OfClass.class)
 final class UnixSocketIT {
   @Test
-  void leasedMethod_factoryOnAUnixSocket_locksOnThatServer(@TempDir Path folder) {
+  void leasedMethod_factoryOnAUnixSocket_locksOnThatServer_andShutsDownCleanly(
+      @TempDir Path folder) {
     assumeTrue(Epoll.isAvailable(), "epoll is not available");
     String socket = folder.resolve("redis").toString();
     try (RedisServerProcess redis = RedisServerProcess.start("--unixsocket", socket);
@@ -42,6 +48,13 @@ final class UnixSocketIT {
 
       assertThatThrownBy(() -> application.shop().lock("7"))
           .isInstanceOf(LeaseTimeoutException.class);
+
+      // Leave a subscription open, which the lock closes only after the factory has stopped.
+      LeaseOptions waiting = LeaseOptions.defaults().waitTime(Duration.ofMinutes(10));
+      var unused = application.context.getBean(LeaseLock.class).tryAcquireAsync("order:7", waiting);
+      RealIncident.eventually(
+          "the waiter has subscribed",
+          () -> !((List<?>) redis.console().command("PUBSUB", "CHANNELS")).isEmpty());
     }
   }
 }

@@ -12,7 +12,9 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.event.DefaultEventPublisherOptions;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultEventLoopGroupProvider;
+import io.lettuce.core.resource.Transports;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A copy of the application's Lettuce client for one extra connection, with its own I/O thread.
@@ -31,13 +33,15 @@ record SideClient(RedisClient client, ThreadEndGuard guard) {
     }
     ClientResources shared = original.getResources();
     ThreadEndGuard guard = new ThreadEndGuard(new SmallBuffers(shared.nettyCustomizer()));
+    DefaultEventLoopGroupProvider ownThread = new DefaultEventLoopGroupProvider(1);
     // Set the shared resources explicitly, so that Lettuce does not shut them down with the copy.
     ClientResources resources =
         shared
             .mutate()
-            .eventLoopGroupProvider(new DefaultEventLoopGroupProvider(1))
+            .eventLoopGroupProvider(ownThread)
             .nettyCustomizer(guard)
-            .eventExecutorGroup(shared.eventExecutorGroup())
+            // Closing needs this executor, and the application's may have ended with its factory.
+            .eventExecutorGroup(ownThread.allocate(Transports.eventLoopGroupClass()))
             .timer(shared.timer())
             .commandLatencyRecorder(shared.commandLatencyRecorder())
             .commandLatencyPublisherOptions(DefaultEventPublisherOptions.disabled())
@@ -47,8 +51,16 @@ record SideClient(RedisClient client, ThreadEndGuard guard) {
     return new SideClient(copy, guard);
   }
 
-  /** Closes the connection, even if it is still being opened, and ends the thread. */
+  /** Closes the connection, even if it is still being opened, and ends the thread. Call it once. */
   CompletableFuture<?> shutDown() {
-    return guard.shutDown(client);
+    CompletableFuture<?> closed = guard.shutDown(client);
+    // Give up the executor's share of the thread only now that the guard has taken its own.
+    ClientResources resources = client.getResources();
+    long timeout = ThreadEndGuard.SHUTDOWN_TIMEOUT.toSeconds();
+    var unused =
+        resources
+            .eventLoopGroupProvider()
+            .release(resources.eventExecutorGroup(), 0, timeout, TimeUnit.SECONDS);
+    return closed;
   }
 }
