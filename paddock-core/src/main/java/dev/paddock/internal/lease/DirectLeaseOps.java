@@ -52,7 +52,7 @@ public final class DirectLeaseOps {
     return lease instanceof HeldLease held ? held.releaseUnused() : lease.releaseAsync();
   }
 
-  /** Declares that Paddock runs the lease's work, and so is sure to release it afterwards. */
+  /** Declares that the lease is sure to be released, when its work or its time limit ends. */
   public static void keepOthersOutUntilReleased(Lease lease) {
     if (lease instanceof HeldLease held) {
       held.keepOthersOutUntilReleased();
@@ -74,7 +74,7 @@ public final class DirectLeaseOps {
   /** Frees a lease whose holder has run out of time, and reports it as lost. */
   public static void expire(Lease lease) {
     if (lease instanceof HeldLease held) {
-      held.markLost(null);
+      held.expire();
     }
     var unused = lease.releaseAsync();
   }
@@ -82,6 +82,12 @@ public final class DirectLeaseOps {
   /** Returns the executor on which to pass a result on to the application. */
   public static Executor executor(Lease lease) {
     return lease instanceof HeldLease held ? held.completionExecutor() : Runnable::run;
+  }
+
+  /** Returns whether and why this process holds a lock. The cost grows with its leases. */
+  public static LocalHold localHold(LeaseLock lock, String name) {
+    LeaseEngineOpener opener = openerOf.apply(lock);
+    return opener == null ? LocalHold.NONE : opener.localHold(name);
   }
 
   /** Submits a task to a lock's executor. Returns false if the lock is closed or is a mock. */

@@ -9,6 +9,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LossWatch;
+import java.time.Instant;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ final class RenewalAfterLoss {
   private final LeaseEngine engine;
   private final LeaseEngine.Grant grant;
   private final long untilNanos;
+  private final Instant until;
   private final LongSupplier leaseMillis;
   private volatile boolean stopped;
   private volatile Environment.@Nullable Timer timer;
@@ -32,6 +34,9 @@ final class RenewalAfterLoss {
     this.engine = engine;
     this.grant = grant;
     this.untilNanos = untilNanos;
+    this.until =
+        Instant.ofEpochMilli(
+            engine.env().wallMillis() + (untilNanos - engine.env().nanoTime()) / 1_000_000L);
     this.leaseMillis = leaseMillis;
   }
 
@@ -46,10 +51,19 @@ final class RenewalAfterLoss {
         && !LeaseDurations.isRenewedWithoutLimit(options);
   }
 
+  boolean keeps(String lockName) {
+    return grant.name().equals(lockName) && untilNanos - engine.env().nanoTime() > 0;
+  }
+
+  Instant until() {
+    return until;
+  }
+
   /** Renews the lock now, and again until it is stopped, gone from the store or out of time. */
   void renew() {
     long leftMillis = (untilNanos - engine.env().nanoTime()) / 1_000_000L;
     if (stopped || leftMillis <= 0 || engine.isClosed()) {
+      stop();
       return;
     }
     long fullMillis = leaseMillis.getAsLong();
@@ -72,6 +86,7 @@ final class RenewalAfterLoss {
 
   void stop() {
     stopped = true;
+    engine.renewalsAfterLoss().remove(this);
     Environment.Timer next = timer;
     if (next != null) {
       next.cancel();
