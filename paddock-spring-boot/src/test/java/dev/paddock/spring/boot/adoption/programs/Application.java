@@ -46,6 +46,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ReflectionUtils;
 
 /** An application with or without Paddock, each on a Redis database of its own. */
+@SuppressWarnings("UnnecessaryStringBuilder") // The cached values have to be mutable.
 final class Application implements AutoCloseable {
   static final String LOADED = "loaded ";
   static final String MISSING = "not cached ";
