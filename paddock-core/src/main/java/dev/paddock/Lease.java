@@ -137,7 +137,7 @@ public interface Lease extends AutoCloseable {
    * <p>The callback runs immediately if the lease is already lost, and is not triggered once the
    * lease has been released. You can register several callbacks, and each runs at most once. If no
    * callback has run for a loss, the release logs a warning, unless the loss came from closing the
-   * {@link LeaseLock}.
+   * {@link LeaseLock}. A lock that Paddock keeps after its loss is always logged.
    */
   void onLost(Runnable callback);
 

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * A distributed lock with leases and fencing tokens.
  *
  * <pre>{@code
- * LeaseOptions options = LeaseOptions.defaults().renewFor(Duration.ofMinutes(10));
+ * LeaseOptions options =
+ *     LeaseOptions.defaults().renewFor(Duration.ofHours(3)).holdAtLeast(Duration.ofHours(2));
  * try (LeaseLock lock = LeaseLock.connect("redis://localhost:6379")) {
  *   lock.runIfAcquired("nightly-report", options, lease -> reports.write(lease.fencingToken()));
  * }

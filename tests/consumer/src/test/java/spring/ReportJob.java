@@ -29,7 +29,7 @@ class ReportJob {
   }
 
   @Scheduled(cron = "0 0 3 * * *")
-  @Leased(value = "nightly-report", atLeastFor = "1h")
+  @Leased(value = "nightly-report", atLeastFor = "2h")
   public void report() {
     reports.write();
   }

@@ -17,7 +17,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <pre>
  * &#64;Scheduled(cron = "0 0 3 * * *")
- * &#64;Leased(value = "nightly-report", atLeastFor = "1h")
+ * &#64;Leased(value = "nightly-report", atLeastFor = "2h")
  * public void report() {
  *   reports.write(CurrentLease.get().orElseThrow().fencingToken());
  * }

@@ -70,7 +70,7 @@ final class ListenerAndRetryExamplesTest {
     }
 
     @Scheduled(cron = "0 0 3 * * *")
-    @Leased(value = "nightly-report", atLeastFor = "1h")
+    @Leased(value = "nightly-report", atLeastFor = "2h")
     @Retryable(maxRetries = 3)
     public void report() {
       reports.write();

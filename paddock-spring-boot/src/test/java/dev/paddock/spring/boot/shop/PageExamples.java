@@ -31,7 +31,7 @@ final class PageExamples {
   }
 
   @Scheduled(cron = "0 0 3 * * *")
-  @Leased(value = "nightly-report", atLeastFor = "1h")
+  @Leased(value = "nightly-report", atLeastFor = "2h")
   public void report() {
     reports.write(CurrentLease.get().orElseThrow().fencingToken());
   }
