@@ -35,7 +35,6 @@ final class RenewalSchedule {
   private final long leaseTimeMillis;
   private final long minHoldEndNanos;
   private boolean automatic;
-  private boolean fullDurationRequired;
   private long untilNanos;
   private boolean inProgress;
   private boolean limitReached;
@@ -60,9 +59,9 @@ final class RenewalSchedule {
     this.minHoldEndNanos = acquiredNanos + options.holdAtLeast().toNanos();
     Duration renewFor = options.holdTimeMax();
     long wantedMillis = LeaseDurations.wantedLeaseMillis(options);
-    this.fullDurationRequired =
+    boolean exceedsStoreLimit =
         wantedMillis > LeaseDurations.clampToStore(wantedMillis, engine.store());
-    this.automatic = renewFor != null || fullDurationRequired;
+    this.automatic = renewFor != null || exceedsStoreLimit;
     this.untilNanos =
         grant.sentNanos()
             + Math.max(wantedMillis, renewFor == null ? 0 : Checks.millisRoundedUp(renewFor))
@@ -143,7 +142,6 @@ final class RenewalSchedule {
       return;
     }
     untilNanos = newUntilNanos;
-    fullDurationRequired = true;
     if (!lastsLongEnough()) {
       automatic = true;
       limitReached = false;
@@ -189,11 +187,8 @@ final class RenewalSchedule {
 
   /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean lastsLongEnough() {
-    // If the holder needs the full duration, the lease may end early by about 1% of a lease time.
-    // Otherwise, allow 10%, because the renewFor option is only an upper bound.
-    long leaseMillis = clampedLeaseMillis();
-    long slackNanos =
-        fullDurationRequired ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
+    // Stores deduct about 1% of a lease time for drift.
+    long slackNanos = clampedLeaseMillis() * 10_000L + 5_000_000L;
     return untilNanos - validity.untilNanos() < slackNanos;
   }
 

@@ -138,6 +138,20 @@ final class RenewalTest {
     assertThat(b.tryAcquire("job", TEN_SECONDS)).isPresent();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {10, 20, 30, 60})
+  void renewalLimit_isReached_whereverItFallsBetweenTwoRenewals(int leaseSeconds) {
+    Duration leaseTime = Duration.ofSeconds(leaseSeconds);
+    for (int seconds = leaseSeconds + 1; seconds <= 2 * leaseSeconds; seconds++) {
+      Duration limit = Duration.ofSeconds(seconds);
+      Lease lease = a.acquire("job", JOB.leaseTime(leaseTime).renewFor(limit));
+      // Allow for the clock drift that the store deducts.
+      fleet.advance(limit.minus(leaseTime.dividedBy(80)));
+
+      assertThat(a.release(lease)).as("renewFor %s", limit).isEqualTo(LeaseOutcome.RELEASED);
+    }
+  }
+
   @Test
   void failedRenewals_areRetriedWhileTheLeaseIsValid() {
     Lease lease = a.acquire("job", RENEWED);
