@@ -7,6 +7,7 @@ package dev.paddock.jdbc;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spi.Environment;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -46,10 +47,17 @@ final class OutboxLogger {
     Exception error = failure.getCause() instanceof SQLException cause ? cause : failure;
     String state = error instanceof SQLException sql ? sql.getSQLState() : null;
     Throwable cause = error.getCause();
-    return (state == null ? "" : describeRefusal(state))
+    return (state == null ? describePoolTimeout(error) : describeRefusal(state))
         + error.getClass().getName()
         + (state == null ? "" : " (SQLState " + state + ")")
         + (cause == null ? "" : ", caused by " + cause.getClass().getName());
+  }
+
+  /** HikariCP's timeout has no SQLState if none of its attempts to connect has failed. */
+  private static String describePoolTimeout(Exception error) {
+    return error instanceof SQLTransientConnectionException
+        ? "the pool had no free connection: "
+        : "";
   }
 
   private static String describeRefusal(String state) {

@@ -93,6 +93,14 @@ final class OutboxStartupTest {
   }
 
   @Test
+  void exhaustedPool_isNamedAsTheReason() {
+    var timeout = new SQLTransientConnectionException("request timed out after 30000ms");
+
+    assertThatThrownBy(() -> start(failingWith(timeout)))
+        .hasMessageContaining("the pool had no free connection");
+  }
+
+  @Test
   void refusedConnection_namesItsCause() {
     var refused = new SQLException("Connection refused", "08001", new ConnectException());
 

@@ -19,6 +19,15 @@ final class SecretsTest {
       RedisUris.redactorFor(RedisUris.parse("redis://user:hun%2Fter22@localhost"));
 
   @Test
+  void echoedHello_isWithheldOnlyIfItHoldsALogin() {
+    String echo = "ERR unknown command 'HELLO', with args beginning with: '3' ";
+
+    assertThat(Redactor.noOp().redact(echo)).isEqualTo(echo);
+    assertThat(Redactor.noOp().redact(echo + "'AUTH' 'u' 'tok"))
+        .isEqualTo(Redactor.REDACTED_MESSAGE);
+  }
+
+  @Test
   void causeWithoutThePassword_isNotRedacted() {
     Exception harmless = new IllegalStateException("refused", new RuntimeException("closed"));
 

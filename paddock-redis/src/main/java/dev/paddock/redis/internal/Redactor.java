@@ -19,15 +19,16 @@ import org.jspecify.annotations.Nullable;
  * error reply repeats the command's arguments, including the password. The client then puts that
  * reply in a message, cause or suppressed exception.
  *
- * <p>Redis's own form of that reply is always withheld, because it cuts a long password short, and
- * because the passwords of a credentials provider or an application's client are not known here.
+ * <p>Redis's own form of that reply is withheld whenever it holds a login, because it cuts a long
+ * password short, and because the passwords of a credentials provider or an application's client
+ * are not known here.
  */
 public final class Redactor {
   public static final String REDACTED_MESSAGE =
       "the reason is not shown, because it contains the password";
 
   private static final Pattern ECHOED_LOGIN =
-      Pattern.compile("(?i)unknown command .(AUTH|HELLO)., with args");
+      Pattern.compile("(?i)unknown command .(AUTH., with args|HELLO., with args.*AUTH)");
 
   private final List<String> passwords;
 
