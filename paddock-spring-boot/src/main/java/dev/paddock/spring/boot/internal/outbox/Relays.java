@@ -9,7 +9,6 @@ import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.runAsync;
 
-import dev.paddock.internal.async.DaemonThreads;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spi.Environment;
 import dev.paddock.spring.boot.internal.Logs;
@@ -24,8 +23,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
@@ -47,6 +46,8 @@ final class Relays {
   private static final Duration SEARCH_HEAD_START = Duration.ofSeconds(1);
 
   private static final int MAX_TABLES = 1_000;
+  private static final int MAX_CONCURRENT_CLOSES = 16;
+  private static final long CLOSE_TIMEOUT_SECONDS = 6;
 
   /** Builds the outbox of one table. The label is null for the first table that is opened. */
   interface OutboxOpener {
@@ -373,13 +374,20 @@ final class Relays {
     requireNonNull(firstOutbox).close();
   }
 
-  /** Closes the outboxes concurrently, so that their waits for a dead database do not add up. */
+  /**
+   * Closes several outboxes at a time, so that their waits for a dead database do not add up. Those
+   * that remain after the timeout are closed in the background.
+   */
   static void closeAll(Collection<Outbox> outboxes) {
-    ThreadFactory threads = DaemonThreads.named("paddock-outbox-close");
-    outboxes.stream()
-        .map(each -> runAsync(each::close, task -> threads.newThread(task).start()))
-        .toList()
-        .forEach(CompletableFuture::join);
+    List<Outbox> all = List.copyOf(outboxes);
+    ExecutorService closers =
+        ThreadUtils.newDaemonPool("paddock-outbox-close-", MAX_CONCURRENT_CLOSES, all.size() + 1);
+    CompletableFuture<?>[] closes =
+        all.stream().map(each -> runAsync(each::close, closers)).toArray(CompletableFuture[]::new);
+    closers.shutdown();
+    CompletableFuture.allOf(closes)
+        .completeOnTimeout(null, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .join();
   }
 
   void close() {
