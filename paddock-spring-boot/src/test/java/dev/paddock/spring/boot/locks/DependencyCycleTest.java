@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
@@ -18,7 +19,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Primary;
 import org.springframework.context.event.EventListener;
 import org.springframework.jms.annotation.JmsListener;
 import org.springframework.messaging.handler.annotation.MessageMapping;
@@ -69,13 +72,55 @@ final class DependencyCycleTest {
     }
   }
 
+  @EnableScheduling
   static class JobWithTwoSchedules {
     @Autowired JobWithTwoSchedules self;
 
-    @Scheduled(cron = "0 0 3 * * *")
+    @Scheduled(cron = Scheduled.CRON_DISABLED)
     @Scheduled(cron = "0 0 15 * * *")
     @Leased("job")
     public void work() {}
+  }
+
+  @EnableScheduling
+  static class DisabledJobs {
+    @Autowired DisabledJobs self;
+
+    @Scheduled(cron = Scheduled.CRON_DISABLED)
+    @Leased("job")
+    public void work() {}
+
+    @Scheduled(cron = "${report.cron:-}")
+    @Leased("job")
+    public void report() {}
+  }
+
+  static class JobWithoutScheduling {
+    @Autowired JobWithoutScheduling self;
+
+    @Scheduled(cron = "${undefined.cron}")
+    @Leased("job")
+    public void work() {}
+  }
+
+  static class JobBesideItsLock {
+    @Autowired Runs runs;
+
+    @Bean
+    @Primary
+    LeaseLock ownLock() {
+      return LeasedApplication.newLock();
+    }
+
+    @Scheduled(fixedDelay = 3_600_000)
+    @Leased("job")
+    public void work() {}
+
+    @Scheduled(fixedDelay = 3_600_000)
+    @SuppressWarnings("UnusedMethod") // Spring calls it.
+    private void tidy() {
+      runs.privateJobRan.complete(true);
+    }
   }
 
   static class Listener {
@@ -109,6 +154,22 @@ final class DependencyCycleTest {
       assertThat(runs.privateJobRan).succeedsWithin(LIMIT);
     }
     assertThat(output).containsOnlyOnce(WARNING).contains("Job.work(): " + WARNING, "@Lazy");
+  }
+
+  @Test
+  void jobInTheClassThatDeclaresTheLock_stillStarts_andTheAdviceFits(CapturedOutput output) {
+    try (var application = new LeasedApplication(Runs.class, JobBesideItsLock.class)) {
+      assertThat(application.getBean(Runs.class).privateJobRan).succeedsWithin(LIMIT);
+    }
+    assertThat(output).containsOnlyOnce(WARNING).contains("has no @Bean methods");
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {DisabledJobs.class, JobWithoutScheduling.class})
+  void jobThatSpringNeverCalls_getsNoWarning(Class<?> type, CapturedOutput output) {
+    new LeasedApplication(type).close();
+
+    assertThat(output).doesNotContain(WARNING);
   }
 
   @ParameterizedTest

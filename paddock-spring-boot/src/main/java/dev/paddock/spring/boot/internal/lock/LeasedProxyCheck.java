@@ -32,6 +32,7 @@ import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ObjectUtils;
@@ -85,25 +86,35 @@ public final class LeasedProxyCheck
       checkLeasedMethods(bean);
     } else if (!AopUtils.isAopProxy(bean)) {
       methodsByClass.getOrDefault(bean.getClass(), List.of()).stream()
-          .filter(LeasedProxyCheck::isJobOrListener)
+          .filter(this::isJobOrListener)
           .forEach(LeasedProxyCheck::warnOfCycle);
     }
     return bean;
   }
 
-  private static boolean isJobOrListener(Method method) {
+  private boolean isJobOrListener(Method method) {
     MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
     // The listener annotations of JMS, Kafka and RabbitMQ are marked with MessageMapping. A method
     // that has it directly belongs to a controller, whose proxy Spring looks up later.
-    return annotations.isPresent(Scheduled.class)
+    return annotations.stream(Scheduled.class).anyMatch(this::isEnabled)
         || annotations.stream("org.springframework.messaging.handler.annotation.MessageMapping")
             .anyMatch(MergedAnnotation::isMetaPresent);
+  }
+
+  private boolean isEnabled(MergedAnnotation<Scheduled> schedule) {
+    // Without scheduling, an application starts even if its cron's placeholder cannot be resolved.
+    return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length
+            > 0
+        && !Scheduled.CRON_DISABLED.equals(beans.resolveEmbeddedValue(schedule.getString("cron")));
   }
 
   /**
    * Warns of a method that Spring will call without its proxy. In a dependency cycle, other beans
    * get the proxy, but the post-processors that register jobs and listeners get the plain object.
    * Giving them the proxy instead would fail the startup of a bean that has a private job.
+   *
+   * <p>The early lookup of the lock also closes a cycle, if the bean itself declares the lock.
+   * Skipping that lookup would give those post-processors the proxy, with the same risk.
    */
   private static void warnOfCycle(Method method) {
     Logs.of(Leased.class)
@@ -111,7 +122,8 @@ public final class LeasedProxyCheck
             LeasedMethod.messagePrefix(method)
                 + "this job or listener takes no lock, because its bean is in a dependency cycle,"
                 + " where Spring calls it without its proxy. Move the method to a bean that no"
-                + " other bean injects, or break the cycle with @Lazy on an injected field.");
+                + " other bean injects and that has no @Bean methods, or break the cycle with @Lazy"
+                + " on an injected field.");
   }
 
   /** Checks the beans that were created before this one, or proxied in a dependency cycle. */
