@@ -71,10 +71,18 @@ public final class DirectLeaseOps {
     }
   }
 
+  /** Undoes {@link #keepOthersOutUntilReleased}, and corrects a warning that the lock is kept. */
+  public static void stopKeeping(Lease lease) {
+    if (lease instanceof HeldLease held) {
+      held.stopKeeping();
+    }
+  }
+
   /** Frees a lease whose holder has run out of time, and reports it as lost. */
   public static void expire(Lease lease) {
     if (lease instanceof HeldLease held) {
-      held.expire();
+      held.stopKeeping();
+      held.markLost(null);
     }
     var unused = lease.releaseAsync();
   }

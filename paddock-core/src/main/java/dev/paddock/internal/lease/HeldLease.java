@@ -247,7 +247,6 @@ final class HeldLease implements Lease {
       state = State.LOST;
       engine.forget(this);
       cancelTimers();
-      // Decide this before the callbacks run, because the warning says whether the lock is kept.
       renewal = prepareRenewalAfterLoss();
       toNotify = lossNotices.takeCallbacks();
       cancel = cancelLossWatch;
@@ -263,14 +262,17 @@ final class HeldLease implements Lease {
     }
     toNotify.forEach(engine::runCallback);
     if (renewal != null) {
-      startAndWarn(renewal);
+      renewal.renew();
     }
   }
 
-  /** Reports the loss of a lease whose holder has run out of time. Its lock is not kept. */
-  void expire() {
+  /** Stops keeping the lock after a loss, although the holder's work may still be running. */
+  void stopKeeping() {
     renewsAfterLoss = false;
-    markLost(null);
+    RenewalAfterLoss renewal = renewalAfterLoss;
+    if (renewal != null) {
+      renewal.giveUp();
+    }
   }
 
   /**
@@ -291,7 +293,7 @@ final class HeldLease implements Lease {
       lock.unlock();
     }
     if (renewal != null) {
-      startAndWarn(renewal);
+      renewal.renew();
     }
   }
 
@@ -303,23 +305,32 @@ final class HeldLease implements Lease {
       return null;
     }
     RenewalAfterLoss renewal =
-        new RenewalAfterLoss(engine, grant, renewals.untilNanos(), renewals::clampedLeaseMillis);
+        new RenewalAfterLoss(
+            engine,
+            grant,
+            renewals.untilNanos(),
+            renewals::clampedLeaseMillis,
+            this::reportKeeping);
     renewalAfterLoss = renewal;
     engine.renewalsAfterLoss().add(renewal);
     return renewal;
   }
 
-  private void startAndWarn(RenewalAfterLoss renewal) {
-    renewal.renew();
+  /** Reports until when a lost lock is kept. Null means that it may no longer be kept. */
+  private void reportKeeping(@Nullable Instant keptUntil) {
     boolean warn;
     lock.lock();
     try {
-      warn = lossNotices.claimWarningOfKeptLock();
+      warn =
+          keptUntil == null
+              ? lossNotices.claimWarningOfFreeLock()
+              : state == State.LOST && lossNotices.claimWarningOfKeptLock();
     } finally {
       lock.unlock();
     }
     if (warn) {
-      lossNotices.warn();
+      // This is the timer's or the store's thread, where a slow log would stop the renewals.
+      engine.runCallback(() -> lossNotices.warn(keptUntil));
     }
   }
 
@@ -339,7 +350,7 @@ final class HeldLease implements Lease {
     }
     if (warn) {
       // Log on this thread, because the process may exit as soon as the release returns.
-      lossNotices.warn();
+      lossNotices.warn(null);
     }
   }
 
@@ -351,12 +362,6 @@ final class HeldLease implements Lease {
 
   LeaseEvent.LossReason lossReason() {
     return requireNonNull(lossReason, "the lease has not been lost");
-  }
-
-  /** Returns the time up to which the lock is renewed after its loss, or null if it is not. */
-  @Nullable Instant keptUntil() {
-    RenewalAfterLoss renewal = renewalAfterLoss;
-    return renewal == null ? null : renewal.until();
   }
 
   /** Returns why the latest extension failed, or null if it succeeded or none was sent. */
@@ -578,17 +583,21 @@ final class HeldLease implements Lease {
       completeRelease(result, LeaseOutcome.LOST, leftNanos);
     } else {
       Consumer<@Nullable Boolean> then =
-          released ->
-              completeRelease(
-                  result,
-                  over
-                      ? LeaseOutcome.EXPIRED
-                      : released == null
-                          ? LeaseOutcome.UNKNOWN
-                          : released
-                              ? LeaseOutcome.RELEASED
-                              : lockAndCheckExpired() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
-                  leftNanos);
+          released -> {
+            if (renewalAfterLoss != null && Boolean.FALSE.equals(released)) {
+              reportKeeping(null);
+            }
+            completeRelease(
+                result,
+                over
+                    ? LeaseOutcome.EXPIRED
+                    : released == null
+                        ? LeaseOutcome.UNKNOWN
+                        : released
+                            ? LeaseOutcome.RELEASED
+                            : lockAndCheckExpired() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
+                leftNanos);
+          };
       // After an outage, etcd restarts a lease's TTL. A failed release is therefore retried for at
       // least the whole minimum hold, even if part of the hold has already passed.
       long retryNanos =

@@ -5,6 +5,7 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,11 +16,19 @@ import org.jspecify.annotations.Nullable;
  * lock guards all methods that change this object.
  *
  * <p>The release logs a loss that no callback of the application has heard of. It is not logged
- * earlier, because a lease that is never released may be meant to expire. A lock that is kept after
- * its loss is logged immediately, because its work may hang and no callback hears that it blocks
- * others.
+ * earlier, because a lease that is never released may be meant to expire.
+ *
+ * <p>If the store confirms that it keeps a lost lock, that is logged once, because the work may
+ * hang and no callback hears that it blocks others. One more warning follows if that may no longer
+ * be true before the work has ended.
  */
 final class LossNotices {
+  private enum Keeping {
+    UNCONFIRMED,
+    LOGGED,
+    OVER
+  }
+
   private final List<Runnable> callbacks = new ArrayList<>();
   private final Lease lease;
 
@@ -28,6 +37,7 @@ final class LossNotices {
 
   private boolean applicationListens;
   private boolean applicationHasHeard;
+  private Keeping keeping = Keeping.UNCONFIRMED;
   private volatile boolean logged;
 
   LossNotices(Lease lease, @Nullable Consumer<Lease> onLost) {
@@ -59,19 +69,31 @@ final class LossNotices {
 
   /** Returns true once, unless a callback has heard of the loss. The caller must then warn. */
   boolean claimWarning() {
-    return !applicationHasHeard && claimWarningOfKeptLock();
-  }
-
-  /** Returns true unless the loss has been logged. The caller must then warn. */
-  boolean claimWarningOfKeptLock() {
-    boolean needed = !logged;
-    logged = true;
+    boolean needed = !applicationHasHeard && !logged;
+    logged |= needed;
     return needed;
   }
 
-  void warn() {
+  /** Returns true for the store's first confirmation of a lost lock. The caller must then warn. */
+  boolean claimWarningOfKeptLock() {
+    if (keeping != Keeping.UNCONFIRMED) {
+      return false;
+    }
+    keeping = Keeping.LOGGED;
+    logged = true;
+    return true;
+  }
+
+  /** Like {@link #claimWarning}, but also returns true if the log says that the lock is kept. */
+  boolean claimWarningOfFreeLock() {
+    boolean saidToBeKept = keeping == Keeping.LOGGED;
+    keeping = Keeping.OVER;
+    return saidToBeKept || claimWarning();
+  }
+
+  void warn(@Nullable Instant keptUntil) {
     LossWarning warning = ownWarning != null ? ownWarning : LossWarning.DEFAULT;
-    LeaseEngine.runAndLogFailure(() -> warning.accept(lease));
+    LeaseEngine.runAndLogFailure(() -> warning.log(lease, keptUntil));
   }
 
   boolean isLogged() {

@@ -7,6 +7,7 @@ package dev.paddock.internal.lease;
 import dev.paddock.Lease;
 import java.time.Instant;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An {@code onLost} callback that logs the loss and its cause. Unlike an application's callback, it
@@ -18,8 +19,6 @@ public final class LossWarning implements Consumer<Lease> {
       new LossWarning(
           message -> System.getLogger("dev.paddock").log(System.Logger.Level.WARNING, message));
 
-  private static final String NOT_KEPT = "; another process may now run it too";
-
   private final Consumer<String> log;
 
   public LossWarning(Consumer<String> log) {
@@ -28,24 +27,26 @@ public final class LossWarning implements Consumer<Lease> {
 
   @Override
   public void accept(Lease lease) {
+    log(lease, null);
+  }
+
+  /** Logs the loss. The time is null unless the store has confirmed that it keeps the lock. */
+  void log(Lease lease, @Nullable Instant keptUntil) {
+    String consequence =
+        keptUntil == null
+            ? "another process may now run it too"
+            : "the store has confirmed that the lock is kept and blocks others. Paddock renews it"
+                + " until the work ends, or until "
+                + keptUntil
+                + " at the latest";
     log.accept(
         "Lease \""
             + lease.name()
             + "\" (token "
             + lease.fencingToken()
-            + ") was lost before its work ended"
-            + (lease instanceof HeldLease held ? describeLoss(held) : NOT_KEPT));
-  }
-
-  private static String describeLoss(HeldLease lease) {
-    Instant keptUntil = lease.keptUntil();
-    if (keptUntil == null) {
-      return NOT_KEPT + ". " + describeCause(lease);
-    }
-    return "; the lock is kept and blocks others until the work ends, or until "
-        + keptUntil
-        + " at the latest (if the store has dropped it, the work can still run twice). "
-        + describeCause(lease);
+            + ") was lost before its work ended; "
+            + consequence
+            + (lease instanceof HeldLease held ? ". " + describeCause(held) : ""));
   }
 
   private static String describeCause(HeldLease lease) {

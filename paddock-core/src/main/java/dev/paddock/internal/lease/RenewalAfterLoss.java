@@ -10,6 +10,7 @@ import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LossWatch;
 import java.time.Instant;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +27,24 @@ final class RenewalAfterLoss {
   private final long untilNanos;
   private final Instant until;
   private final LongSupplier leaseMillis;
+  private final Consumer<@Nullable Instant> report;
   private volatile boolean stopped;
+
+  /** When the latest confirmed renewal runs out, or null if the store has confirmed none. */
+  private volatile @Nullable Long confirmedUntilNanos;
+
   private volatile Environment.@Nullable Timer timer;
 
+  /**
+   * Takes a callback that gets the renewals' time limit whenever the store confirms one, and null
+   * whenever the lock may have become free before its release.
+   */
   RenewalAfterLoss(
-      LeaseEngine engine, LeaseEngine.Grant grant, long untilNanos, LongSupplier leaseMillis) {
+      LeaseEngine engine,
+      LeaseEngine.Grant grant,
+      long untilNanos,
+      LongSupplier leaseMillis,
+      Consumer<@Nullable Instant> report) {
     this.engine = engine;
     this.grant = grant;
     this.untilNanos = untilNanos;
@@ -38,6 +52,7 @@ final class RenewalAfterLoss {
         Instant.ofEpochMilli(
             engine.env().wallMillis() + (untilNanos - engine.env().nanoTime()) / 1_000_000L);
     this.leaseMillis = leaseMillis;
+    this.report = report;
   }
 
   /**
@@ -55,21 +70,26 @@ final class RenewalAfterLoss {
     return grant.name().equals(lockName) && untilNanos - engine.env().nanoTime() > 0;
   }
 
-  Instant until() {
-    return until;
-  }
-
   /** Renews the lock now, and again until it is stopped, gone from the store or out of time. */
   void renew() {
-    long leftMillis = (untilNanos - engine.env().nanoTime()) / 1_000_000L;
-    if (stopped || leftMillis <= 0 || engine.isClosed()) {
+    if (stopped || engine.isClosed()) {
       stop();
       return;
+    }
+    long now = engine.env().nanoTime();
+    long leftMillis = (untilNanos - now) / 1_000_000L;
+    if (leftMillis <= 0) {
+      giveUp();
+      return;
+    }
+    Long confirmed = confirmedUntilNanos;
+    if (confirmed != null && confirmed - now <= 0) {
+      report.accept(null);
     }
     long fullMillis = leaseMillis.getAsLong();
     long millis = Math.min(fullMillis, leftMillis);
     // Don't wait for the reply, because a command's timeout can be longer than the lease time.
-    timer = engine.schedule(this::renew, fullMillis * 1_000_000L / 3);
+    timer = engine.schedule(this::renew, Math.min(fullMillis * 1_000_000L / 3, untilNanos - now));
     engine
         .gateway()
         .<LeaseExtension>call(
@@ -77,11 +97,31 @@ final class RenewalAfterLoss {
             grant.name(),
             () -> engine.store().extend(grant.name(), grant.owner(), grant.token(), millis),
             (reply, error) -> {
-              if (reply != null && !reply.extended()) {
-                stop();
+              if (reply != null && !stopped) {
+                onReply(reply, now);
               }
             },
             null);
+  }
+
+  private void onReply(LeaseExtension reply, long sentNanos) {
+    if (!reply.extended()) {
+      giveUp();
+      return;
+    }
+    long confirmed = sentNanos + reply.millis() * 1_000_000L;
+    if (confirmed - engine.env().nanoTime() > 0) {
+      confirmedUntilNanos = confirmed;
+      report.accept(until);
+    }
+  }
+
+  /** Ends the renewals before the lock's release, and reports that it is no longer kept. */
+  void giveUp() {
+    if (!stopped) {
+      stop();
+      report.accept(null);
+    }
   }
 
   void stop() {

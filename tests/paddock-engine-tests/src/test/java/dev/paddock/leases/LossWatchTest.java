@@ -279,6 +279,13 @@ final class LossWatchTest {
       started.join().onLost(() -> {});
     }
 
+    // Until the store answers, only a callback that logs the loss has anything to say.
+    assertThat(warnings)
+        .hasSize(callback.equals("warning") ? 1 : 0)
+        .allMatch(line -> line.contains(NOT_KEPT));
+    warnings.clear();
+
+    env.advance(Duration.ofSeconds(20));
     assertThat(warnings)
         .singleElement()
         .asString()
@@ -292,14 +299,68 @@ final class LossWatchTest {
   }
 
   @Test
-  void leaseRunsOutBeforeItsWorkStarts_warnsThatTheLockIsKept() {
+  void leaseRunsOutBeforeItsWorkStarts_executorWarnsThatTheLockIsKept() {
     Lease lease = acquire(JOB);
     outlastLeaseTime();
-    assertThat(warnings).isEmpty();
 
     DirectLeaseOps.keepOthersOutUntilReleased(lease);
 
+    assertThat(warnings).as("lines on the thread that renews").isEmpty();
+    env.run();
     assertThat(warnings).singleElement().asString().contains(KEPT);
+  }
+
+  @Test
+  void storeDroppedTheLockDuringTheOutage_warnsThatOthersMayRun_andNeverThatItIsKept() {
+    startHungWork(JOB);
+    outlastLeaseTime();
+    store.extension = LeaseExtension.LOST;
+
+    env.advance(Duration.ofSeconds(5));
+
+    assertThat(warnings).singleElement().asString().contains(NOT_KEPT).doesNotContain(KEPT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"dropped", "silent", "renewFor", "expired", "gone at the release"})
+  void keptLockMayBeFreeAgain_evenWithACallback_warnsOnceThatOthersMayRun(String how) {
+    Lease lease = acquire(JOB.onLost(lost -> {}));
+    DirectLeaseOps.keepOthersOutUntilReleased(lease);
+    outlastLeaseTime();
+    env.advance(Duration.ofSeconds(5));
+    assertThat(warnings).singleElement().asString().contains(KEPT);
+    warnings.clear();
+
+    switch (how) {
+      case "dropped" -> store.extension = LeaseExtension.LOST;
+      case "silent" -> store.silent = true;
+      case "renewFor" -> env.advance(Duration.ofSeconds(25));
+      case "expired" -> DirectLeaseOps.expire(lease);
+      default -> {
+        store.extension = LeaseExtension.LOST;
+        var unused = lease.releaseAsync();
+      }
+    }
+    env.advance(Duration.ofSeconds(15));
+    assertThat(warnings).singleElement().asString().contains(NOT_KEPT).doesNotContain(KEPT);
+
+    store.silent = false;
+    env.advance(Duration.ofSeconds(5));
+    env.await(lease.releaseAsync(), Duration.ofSeconds(5));
+    assertThat(warnings).hasSize(1);
+  }
+
+  @Test
+  void workStopsInItsCallback_logsNothing() {
+    CompletableFuture<String> work = new CompletableFuture<>();
+    var run =
+        lock.callIfAcquiredAsync("job", JOB.onLost(lost -> work.complete("stop")), lease -> work);
+
+    outlastLeaseTime();
+    env.advance(Duration.ofMinutes(2));
+
+    assertThat(run).isDone();
+    assertThat(warnings).isEmpty();
   }
 
   @Test
@@ -439,7 +500,8 @@ final class LossWatchTest {
     @Override
     public CompletionStage<Boolean> release(String name, String owner) {
       released |= !silent;
-      return silent ? new CompletableFuture<>() : CompletableFuture.completedFuture(true);
+      boolean held = extension == null || extension.extended();
+      return silent ? new CompletableFuture<>() : CompletableFuture.completedFuture(held);
     }
 
     @Override

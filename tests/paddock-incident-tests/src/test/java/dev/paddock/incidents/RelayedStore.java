@@ -55,6 +55,10 @@ final class RelayedStore implements AutoCloseable {
     }
   }
 
+  Kind kind() {
+    return kind;
+  }
+
   String uri() {
     String scheme = kind.name().toLowerCase(Locale.ROOT) + "://";
     return relays.stream()

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /** One job, its rival and a lock store that goes silent. */
 final class SilentFault {
@@ -38,6 +39,7 @@ final class SilentFault {
     }
   }
 
+  private static final String LOST = "was lost before its work ended";
   private static final Duration LEASE_TIME = Duration.ofSeconds(4);
   private static final Duration RENEW_FOR = Duration.ofSeconds(16);
 
@@ -46,6 +48,7 @@ final class SilentFault {
 
   private final String id;
   private final Moment moment;
+  private final JobRunner runner;
   private final RelayedStore store;
   private final PaddockWarnings warnings;
   private final JobRunner.Job job;
@@ -57,6 +60,7 @@ final class SilentFault {
       String id, Moment moment, JobRunner runner, RelayedStore store, PaddockWarnings warnings) {
     this.id = id;
     this.moment = moment;
+    this.runner = runner;
     this.store = store;
     this.warnings = warnings;
     this.job = runner.open(store.uri(), id, moment.options);
@@ -114,10 +118,9 @@ final class SilentFault {
       }
     }
 
+    String afterOutage = moment == Moment.WHILE_IT_RUNS ? "kept" : "kept free";
     if (keepsRivalOut) {
-      assertThat(warnings.naming(id))
-          .as("warnings while the job runs")
-          .anyMatch(warning -> warning.contains("the lock is kept"));
+      eventually("the log says what became of the lock", () -> losses().endsWith(afterOutage));
     }
 
     long before = store.commands(id);
@@ -125,11 +128,28 @@ final class SilentFault {
     call.get(2, TimeUnit.MINUTES);
     assertThat(rivalRuns(LEASE_TIME.dividedBy(2))).as("the lock is free").isTrue();
     awaitQuiet();
+    if (keepsRivalOut) {
+      // @Leased and ShedLock log the loss at once, before the store can confirm anything.
+      boolean plain = runner == JobRunner.RUN_IF_ACQUIRED || runner == JobRunner.ASYNC;
+      assertThat(losses()).isEqualTo(plain ? afterOutage : "free " + afterOutage);
+    } else if (store.kind().outlivesLeases()) {
+      // A ShedLock job's lock may be kept for a moment, until its next extension fails.
+      assertThat(losses()).isIn("free", "free kept free");
+    } else {
+      assertThat(losses()).isEqualTo("free");
+    }
     assertThat(warnings.naming(id))
-        .doesNotHaveDuplicates()
-        .filteredOn(warning -> warning.contains("was lost before its work ended"))
-        .hasSize(1);
+        .filteredOn(warning -> !warning.contains(LOST))
+        .doesNotHaveDuplicates();
     return store.commands(id) - before;
+  }
+
+  /** Returns one word for each warning of the loss, in the order of the log. */
+  private String losses() {
+    return warnings.naming(id).stream()
+        .filter(warning -> warning.contains(LOST))
+        .map(warning -> warning.contains("the lock is kept") ? "kept" : "free")
+        .collect(Collectors.joining(" "));
   }
 
   private void work(Lease lease) {

@@ -27,9 +27,13 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** A ShedLock lock of ten minutes has lost its lease, on a store that still has the lock. */
 @Timeout(60)
+@ExtendWith(OutputCaptureExtension.class)
 final class ShedLockAfterOutageTest {
   private static final Duration AT_MOST = Duration.ofMinutes(10);
 
@@ -72,6 +76,19 @@ final class ShedLockAfterOutageTest {
 
     assertThat(store.released).isTrue();
     assertThat(isRenewed()).isFalse();
+  }
+
+  @Test
+  void extension_correctsTheWarningThatTheLockIsKept(CapturedOutput output) {
+    time.advance(Duration.ofSeconds(10));
+    assertThat(output).containsOnlyOnce("the lock is kept");
+    int logged = output.length();
+
+    assertThat(lock.extend(AT_MOST, Duration.ZERO)).isEmpty();
+    time.run();
+
+    assertThat(output.toString().substring(logged))
+        .containsOnlyOnce("another process may now run it too");
   }
 
   /** Grants leases of at most 15 seconds, as ZooKeeper does. */

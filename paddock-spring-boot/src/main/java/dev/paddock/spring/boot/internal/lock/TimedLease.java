@@ -58,6 +58,10 @@ public final class TimedLease {
       return ExtensionOutcome.LOST;
     }
     ExtensionOutcome outcome = DirectLeaseOps.extend(lease, leaseTimeFor(timeToLive)).join();
+    if (outcome == ExtensionOutcome.LOST) {
+      // The holder gives up a lock that it cannot extend, although its work goes on.
+      DirectLeaseOps.stopKeeping(lease);
+    }
     return outcome != ExtensionOutcome.EXTENDED || scheduleExpiry(end)
         ? outcome
         : ExtensionOutcome.LOST;
