@@ -8,6 +8,7 @@ import dev.paddock.LeaseEvent;
 import dev.paddock.StoreException;
 import dev.paddock.internal.DeadlineTimer;
 import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.MemoryShortage;
 import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.StoreFailures;
@@ -130,11 +131,15 @@ final class LeaseGateway {
     Throwable cause = FutureErrors.unwrap(error);
     String subject = " of the lease " + name;
     if (!(cause instanceof StoreException known)) {
-      return StoreFailures.unknownOutcome(operation + subject + " failed", cause);
+      return StoreFailures.unknownOutcome(
+          MemoryShortage.explain(operation + subject + " failed", cause), cause);
     }
-    return String.valueOf(known.getMessage()).contains(subject)
+    String original = String.valueOf(known.getMessage());
+    String message =
+        MemoryShortage.explain(
+            original.contains(subject) ? original : operation + subject + ": " + original, known);
+    return message.equals(original)
         ? known
-        : new StoreException(
-            operation + subject + ": " + known.getMessage(), known, known.mayHaveHappened());
+        : new StoreException(message, known, known.mayHaveHappened());
   }
 }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.store;
 
+import dev.paddock.internal.MemoryShortage;
 import dev.paddock.internal.RedisError;
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.claim.ReadCircuitBreaker;
@@ -60,6 +61,7 @@ public final class AppReadBreaker implements ReadCircuitBreaker {
     if (RedisError.of(failure).isDenial()) {
       cause += " (NOPERM)";
     }
+    cause = MemoryShortage.explain(cause, failure);
     engine
         .gateway()
         .reportFailure(cache, "GET", key.get(), null, StoreFailures.noEffect(cause), false);

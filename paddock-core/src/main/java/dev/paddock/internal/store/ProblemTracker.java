@@ -6,6 +6,7 @@ package dev.paddock.internal.store;
 
 import dev.paddock.CacheProblem;
 import dev.paddock.CacheProblem.Kind;
+import dev.paddock.internal.MemoryShortage;
 import dev.paddock.internal.OptionWording;
 import dev.paddock.internal.RedisError;
 import dev.paddock.spi.Environment;
@@ -117,6 +118,10 @@ public final class ProblemTracker {
 
   private String message(Id id, String cause) {
     OptionWording wording = wordings.getOrDefault(id.cache, OptionWording.PLAIN_JAVA);
+    if ((id.kind == Kind.STORE_UNAVAILABLE || id.kind == Kind.WRITES_REJECTED)
+        && MemoryShortage.isExplained(cause)) {
+      return wording.reword(cause) + ".";
+    }
     boolean denied = RedisError.of(cause).isDenial();
     return wording.reword(cause)
         + ". "

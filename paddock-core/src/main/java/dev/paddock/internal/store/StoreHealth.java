@@ -6,6 +6,7 @@ package dev.paddock.internal.store;
 
 import dev.paddock.CacheProblem.Kind;
 import dev.paddock.StoreException;
+import dev.paddock.internal.MemoryShortage;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillStore;
@@ -44,7 +45,7 @@ final class StoreHealth {
     if (kind == Kind.STORE_UNAVAILABLE || !problems.has(cache, Kind.STORE_UNAVAILABLE)) {
       // Mask the key, which may be personal data.
       String cause = String.valueOf(error.getMessage()).replace(key.toString(), "<key>");
-      problems.report(cache, kind, store.shardOf(key), cause, null);
+      problems.report(cache, kind, store.shardOf(key), MemoryShortage.explain(cause, error), null);
     }
   }
 
