@@ -40,6 +40,7 @@ public final class FactoryStores {
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
+    DirectMemoryWarning.check(target);
     StoreFactory borrowing =
         (environment, options) ->
             RedisFillStore.open(
