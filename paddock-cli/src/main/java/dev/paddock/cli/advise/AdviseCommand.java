@@ -207,6 +207,12 @@ public final class AdviseCommand implements Callable<Integer> {
       kind = scrape.mode(name);
       p50Seen = scrape.loadMedian(name);
       p99Seen = scrape.loadQuantile(name, 0.99);
+      if (Double.isNaN(p50Seen) && p50 == null) {
+        // A p99 that the user has given is exact, and the mean of a long tail can exceed it.
+        p50Seen = p99 == null ? scrape.loadMean(name) : Math.min(scrape.loadMean(name), p99);
+        p99Seen = scrape.recentLoadMax(name);
+        notes.add(noteOnMissingBuckets(p99Seen > 0));
+      }
       if (p99 == null && scrape.isBeyondBuckets(name, 0.99)) {
         notes.add(
             "More than 1 % of loads took longer than the last bucket of the scrape, "
@@ -215,9 +221,7 @@ public final class AdviseCommand implements Callable<Integer> {
       }
       if (Double.isNaN(p50Seen) && p50 == null) {
         throw usageError(
-            "--metrics: no load of the cache \""
-                + name
-                + "\" has completed yet, or histograms are off: pass --load-p50");
+            "--metrics: no load of the cache \"" + name + "\" has completed yet: pass --load-p50");
       }
     } else if (cache != null || metricsPeriod != null || keyShare != null) {
       throw usageError("--cache, --over and --share require --metrics");
@@ -254,6 +258,18 @@ public final class AdviseCommand implements Callable<Integer> {
     }
     out().flush();
     return 0;
+  }
+
+  private String noteOnMissingBuckets(boolean hasRecentLoads) {
+    String note = "The scrape has no histogram buckets, so the mean stands in for the median";
+    if (p99 != null) {
+      return note + ".";
+    }
+    return note
+        + (hasRecentLoads
+            ? ", and the slowest recent load for the p99."
+            : ". No load has run recently, so it also stands in for the p99, which is probably higher.")
+        + " Pass --load-p99 if you know it.";
   }
 
   private static String describe(IOException e) {

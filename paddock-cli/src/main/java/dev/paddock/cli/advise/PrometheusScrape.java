@@ -21,7 +21,17 @@ final class PrometheusScrape {
   private static final String UPTIME_METRIC = "process_uptime_seconds";
   private static final String LOAD_BUCKET_METRIC = "paddock_load_seconds_bucket";
   private static final String LOAD_SUM_METRIC = "paddock_load_seconds_sum";
+  private static final String LOAD_COUNT_METRIC = "paddock_load_seconds_count";
+  private static final String LOAD_MAX_METRIC = "paddock_load_seconds_max";
   private static final String READ_METRIC = "paddock_read_total";
+  private static final Set<String> KEPT_METRICS =
+      Set.of(
+          UPTIME_METRIC,
+          LOAD_BUCKET_METRIC,
+          LOAD_SUM_METRIC,
+          LOAD_COUNT_METRIC,
+          LOAD_MAX_METRIC,
+          READ_METRIC);
   private static final int MAX_KEPT_CHARS = 10_000_000;
 
   private final List<Sample> samples = new ArrayList<>();
@@ -48,8 +58,7 @@ final class PrometheusScrape {
       return;
     }
     Sample sample = Sample.parse(line);
-    if (!List.of(READ_METRIC, LOAD_BUCKET_METRIC, LOAD_SUM_METRIC, UPTIME_METRIC)
-        .contains(sample.name())) {
+    if (!KEPT_METRICS.contains(sample.name())) {
       return;
     }
     keptChars += line.length();
@@ -139,14 +148,29 @@ final class PrometheusScrape {
    */
   double loadMedian(String cache) {
     double median = loadQuantile(cache, 0.5);
-    double total =
-        successfulLoads(LOAD_SUM_METRIC, cache).stream().mapToDouble(Sample::value).sum();
+    double total = sumOfSuccessfulLoads(LOAD_SUM_METRIC, cache);
     if (Double.isNaN(median) || total == 0) {
       return median;
     }
     NavigableMap<Double, Double> buckets = loadBuckets(cache);
     double mean = total / buckets.lastEntry().getValue();
     return Objects.equals(buckets.ceilingKey(mean), buckets.ceilingKey(median)) ? mean : median;
+  }
+
+  /** Returns the mean time of the successful loads in seconds, or NaN if it is unknown. */
+  double loadMean(String cache) {
+    double mean =
+        sumOfSuccessfulLoads(LOAD_SUM_METRIC, cache)
+            / sumOfSuccessfulLoads(LOAD_COUNT_METRIC, cache);
+    return mean > 0 && Double.isFinite(mean) ? mean : Double.NaN;
+  }
+
+  /** Returns the longest time of a successful load in the last few minutes, or 0 if none ran. */
+  double recentLoadMax(String cache) {
+    return successfulLoads(LOAD_MAX_METRIC, cache).stream()
+        .mapToDouble(Sample::value)
+        .max()
+        .orElse(0);
   }
 
   /** Returns whether the quantile exceeds the highest finite bucket, and so is underestimated. */
@@ -164,6 +188,10 @@ final class PrometheusScrape {
       buckets.merge(Sample.parseNumber(le), s.value(), Double::sum);
     }
     return buckets;
+  }
+
+  private double sumOfSuccessfulLoads(String metric, String cache) {
+    return successfulLoads(metric, cache).stream().mapToDouble(Sample::value).sum();
   }
 
   private List<Sample> successfulLoads(String metric, String cache) {

@@ -156,6 +156,48 @@ final class AdviseCommandTest {
     assertThat(err.toString()).contains(reason);
   }
 
+  private Path scrapeWithoutBuckets(int loads, double recentMax) throws IOException {
+    return Files.writeString(
+        folder.resolve("scrape"),
+        """
+        paddock_read_total{cache="posts",result="hit"} 6000.0
+        paddock_load_seconds_count{cache="posts",end="loaded"} %s
+        paddock_load_seconds_sum{cache="posts",end="loaded"} %s
+        paddock_load_seconds_max{cache="posts",end="loaded"} %s
+        paddock_load_seconds_count{cache="posts",end="failed"} 10
+        paddock_load_seconds_sum{cache="posts",end="failed"} 300.0
+        paddock_load_seconds_max{cache="posts",end="failed"} 30.0
+        process_uptime_seconds 60.0
+        """
+            .formatted(loads, loads * 0.5, recentMax));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "2|--ttl=5m|0.5|2.0|the slowest recent load for the p99",
+        "0|--ttl=5m|0.5|0.5|No load has run recently",
+        "2|--load-p99=9s|0.5|9.0|stands in for the median.",
+        "2|--load-p99=250ms|0.25|0.25|stands in for the median.",
+        "2|--load-p50=1s|1.0|1.0|remarks"
+      })
+  void scrapeWithoutBuckets_suppliesTheMeanAndTheSlowestRecentLoad_unlessOptionsGiveTheTimes(
+      double recentMax, String option, String p50, String p99, String note) throws IOException {
+    assertThat(execute("--metrics=" + scrapeWithoutBuckets(100, recentMax), option, "--json"))
+        .isZero();
+
+    assertThat(out.toString())
+        .contains("\"loadP50Seconds\":" + p50 + ",", "\"loadP99Seconds\":" + p99 + ",", note);
+  }
+
+  @Test
+  void scrapeWithoutBuckets_beforeTheFirstLoad_asksForTheLoadTime() throws IOException {
+    assertThat(execute("--metrics=" + scrapeWithoutBuckets(0, 0))).isEqualTo(2);
+
+    assertThat(err.toString()).contains("has completed yet: pass --load-p50");
+  }
+
   @Test
   void loadsSlowerThanTheLastHistogramBucket_addANoteToTheAdvice() throws IOException {
     String slow = SCRAPE.replace("le=\"+Inf\"} 100.0", "le=\"+Inf\"} 110.0");
