@@ -179,6 +179,23 @@ final class ShippedFilesTest {
   }
 
   @Test
+  void dashboard_showsTheMaximumInsteadOfEachP99_onlyIfThereAreNoBuckets() throws IOException {
+    String queries = String.join("\n", dashboard().findValuesAsString("expr"));
+    Pattern p99 = Pattern.compile("quantile\\(0\\.99, .*rate\\((\\w+_bucket\\{[^}]*\\})");
+
+    assertThat(p99.matcher(queries).results().map(match -> match.group(1)))
+        .isNotEmpty()
+        .allSatisfy(
+            buckets ->
+                assertThat(queries.lines())
+                    .filteredOn(query -> query.contains(buckets.replace("_bucket", "_max")))
+                    .singleElement()
+                    .asString()
+                    .contains(" unless on ")
+                    .endsWith(buckets));
+  }
+
+  @Test
   void alertRules_queryOnlyExportedMetrics() throws IOException {
     List<Map<String, Object>> rules = rules();
     assertThat(rules).hasSizeGreaterThan(8);

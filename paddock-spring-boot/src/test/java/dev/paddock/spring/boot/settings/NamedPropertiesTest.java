@@ -64,6 +64,8 @@ final class NamedPropertiesTest {
     }
     // Spring Boot derives this property from the name of the health indicator.
     known.add("management.health.paddock.enabled");
+    // The metadata has only the map, whose keys are the prefixes of meters.
+    known.add("management.metrics.distribution.percentiles-histogram.paddock");
     addEntry("paddock.caches", PaddockProperties.NamedCacheSettings.class);
     addEntry("paddock.load-limits", LoadLimitSettings.class);
   }

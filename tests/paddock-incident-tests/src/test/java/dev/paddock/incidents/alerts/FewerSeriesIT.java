@@ -14,14 +14,19 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests the meter filter of docs/operations/monitoring.md#fewer-time-series. */
+/** Tests the property of docs/operations/monitoring.md#fewer-time-series. */
 final class FewerSeriesIT {
+  private static final String HISTOGRAM = "management.metrics.distribution.percentiles-histogram";
+
   @Test
-  void filter_dropsOnlyTheBuckets_whichNoAlertUses() throws IOException {
+  void property_dropsOnlyTheBuckets_whichNoAlertUses() throws IOException {
     try (MonitoredApplication app = new MonitoredApplication(List.of())) {
+      // The setting for all meters must leave Paddock's buckets.
+      app.set(List.of(HISTOGRAM + ".all=false"));
       app.deploy();
       Set<String> all = app.scrape().keySet();
-      app.deploy(new FewerSeries().dropPaddocksBuckets());
+      app.set(List.of(HISTOGRAM + ".paddock=false"));
+      app.deploy();
 
       assertThat(app.scrape().keySet())
           .hasSizeLessThan(all.size() / 2)

@@ -13,7 +13,6 @@ import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
 import io.lettuce.core.resource.Delay;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
@@ -71,16 +70,20 @@ final class MonitoredApplication implements AutoCloseable {
     // A busy machine must not look like a failing Redis.
     properties.put("paddock.command-timeout", "10s");
     properties.put("paddock.connect-timeout", "30s");
+    set(settings);
+  }
+
+  /** Sets properties, each given as {@code name=value}, for the next deployment. */
+  void set(List<String> settings) {
     settings.stream()
         .map(each -> each.split("=", 2))
         .forEach(pair -> properties.put(pair[0], pair[1]));
   }
 
   /** Starts a new instance, which replaces the running one. */
-  void deploy(MeterFilter... filters) {
+  void deploy() {
     Application.close(context);
     registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    List.of(filters).forEach(registry.config()::meterFilter);
     context = new AnnotationConfigApplicationContext();
     context
         .getEnvironment()

@@ -12,12 +12,18 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 
 @ConditionalOnClass({PaddockMetrics.class, MeterRegistry.class})
 public final class MetricsConfiguration {
+  /** Only this key counts, so that a setting for {@code all} meters leaves Paddock's buckets. */
+  private static final String HISTOGRAM_PROPERTY =
+      "management.metrics.distribution.percentiles-histogram.paddock";
+
   MetricsConfiguration() {}
 
   @Bean
@@ -29,9 +35,13 @@ public final class MetricsConfiguration {
   @Bean
   @ConditionalOnBean(MeterRegistry.class)
   @ConditionalOnMissingBean
-  PaddockMetrics paddockMetrics(MeterRegistry registry, ConfigurableBeanFactory beans) {
+  PaddockMetrics paddockMetrics(
+      MeterRegistry registry, ConfigurableBeanFactory beans, Environment environment) {
+    boolean histograms =
+        Binder.get(environment).bind(HISTOGRAM_PROPERTY, Boolean.class).orElseGet(() -> true);
     // Omit the cache.gets meter if Paddock only adopts caches, because Spring Boot then reports it.
     return PaddockMetrics.newBuilder(registry)
+        .histograms(histograms)
         .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader()))
         .build();
   }
