@@ -8,7 +8,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
+import dev.paddock.spring.boot.internal.settings.CacheProperties;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -21,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,24 +74,12 @@ final class PropertiesPageTest {
   }
 
   private static String kindsThatRead(String name) {
-    boolean needsValues =
-        AdoptedOptions.NON_INHERITED_PROPERTIES.contains(name)
-            || AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(name);
-    return switch (name) {
-      case "enabled" -> "all";
-      case "adopt" -> "adopted, coordinated";
-      case "coordinate" -> "coordinated";
-      case "near-max-entries", "near-time-to-live" -> "adopted, own";
-      case "near-tracking", "evict-again-after" -> "adopted";
-      case "protection" -> "adopted, cache-aside, coordinated";
-      case "confirm-loads" -> "adopted, cache-aside, coordinated";
-      default -> {
-        if (needsValues) {
-          yield "adopted, cache-aside, own";
-        }
-        yield AdoptedOptions.INHERITED_PROPERTIES.contains(name) ? "all" : "own";
-      }
-    };
+    List<String> kinds =
+        Stream.of(Kind.values())
+            .filter(kind -> CacheProperties.isReadBy(name, kind))
+            .map(kind -> kind.name().toLowerCase(Locale.ROOT).replace('_', '-'))
+            .toList();
+    return kinds.size() == Kind.values().length ? "all" : String.join(", ", kinds);
   }
 
   /** Returns the rows of the page's tables, by the full name of their property. */

@@ -12,8 +12,10 @@ import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.PaddockProperties.Otherwise;
-import dev.paddock.spring.boot.internal.near.NearCopies;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheProperties;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Trait;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,49 +28,9 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The properties that apply to an adopted cache. TTL, jitter, early refresh, repeated evictions and
- * the near cache must be set for the cache by name, so that {@code paddock.defaults} never changes
- * an application's entries or makes its reads lag.
- */
+/** An adopted cache's values of the {@link CacheProperties}, with their defaults and conflicts. */
 public final class AdoptedOptions {
   public static final String EVICT_AGAIN_AFTER = "evict-again-after";
-
-  public static final Set<String> INHERITED_PROPERTIES =
-      Set.of(
-          "max-wait",
-          "otherwise",
-          "adaptive-waiting",
-          "confirm-loads",
-          "lease-time",
-          "lease-floor",
-          "lease-cap",
-          "renewal",
-          "max-load-time",
-          "cool-down",
-          "overload-exceptions",
-          "load-limit",
-          "max-queued-loads",
-          "max-queued-invalidations",
-          "return-when-queued");
-
-  public static final Set<String> NON_INHERITED_PROPERTIES =
-      Set.of(
-          "time-to-live",
-          "jitter",
-          EVICT_AGAIN_AFTER,
-          "early-refresh",
-          "early-refresh-at",
-          "near-max-entries",
-          "near-time-to-live",
-          "near-tracking");
-
-  /** The properties of {@link NearCopies}. The engine's own near cache stays off. */
-  public static final Set<String> NEAR_PROPERTIES =
-      Set.of("near-max-entries", "near-time-to-live", "near-tracking");
-
-  public static final Set<String> IGNORED_WHEN_COORDINATED =
-      Set.of("max-queued-invalidations", "return-when-queued");
 
   private static final Map<String, Object> REFRESH_OFF_SETTINGS =
       Map.of("early-refresh", 0.0, "early-refresh-at", 1.0);
@@ -208,11 +170,7 @@ public final class AdoptedOptions {
       boolean mayRefresh,
       boolean hasNearCache) {
     Map<String, Object> settings = CacheOptions.effectiveSettings(engine);
-    settings
-        .keySet()
-        .removeIf(
-            each ->
-                !INHERITED_PROPERTIES.contains(each) && !NON_INHERITED_PROPERTIES.contains(each));
+    settings.keySet().removeIf(each -> !CacheProperties.isReadBy(each, Kind.ADOPTED));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (runsMethodAfterWait) {
       settings.replace("otherwise", "fail", "run-method");
@@ -229,7 +187,7 @@ public final class AdoptedOptions {
     if (coordinated || timeToLive() == null) {
       settings.remove("time-to-live");
     }
-    settings.keySet().removeAll(NEAR_PROPERTIES);
+    settings.keySet().removeIf(each -> CacheProperties.has(each, Trait.NEAR));
     if (hasNearCache) {
       settings.put("near-max-entries", nearMaxEntries());
       settings.put("near-time-to-live", nearTimeToLive().toString());
@@ -250,19 +208,16 @@ public final class AdoptedOptions {
           evictAgainAfter,
           new IllegalArgumentException("it must be from 0 to 1 hour"));
     }
-    Set<String> common = new HashSet<>(INHERITED_PROPERTIES);
+    Set<String> skipped = new HashSet<>();
     LeaseBounds lease = LeaseBounds.of(name, properties);
     if (!lease.conflictWarnings().isEmpty()) {
-      common.removeAll(LeaseBounds.PROPERTY_NAMES);
+      skipped.addAll(LeaseBounds.PROPERTY_NAMES);
       lease.applyTo(builder);
     }
-    CacheOptions.applyToBuilder(name, properties, builder, common);
-    Set<String> own = new HashSet<>(NON_INHERITED_PROPERTIES);
-    own.removeAll(NEAR_PROPERTIES);
     if (hasEarlyRefreshBeta() && hasEarlyRefreshAt()) {
-      own.remove("early-refresh");
+      skipped.add("early-refresh");
     }
-    CacheOptions.applyIgnoringDefaults(name, properties, builder, own);
+    CacheOptions.applyToAdoptedBuilder(name, properties, builder, skipped);
     if (perCacheSetting(CacheSettings::getJitter) == null) {
       builder.jitter(0);
     }

@@ -5,6 +5,8 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.CacheProperties;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
 import java.util.Arrays;
 import java.util.Set;
@@ -51,11 +53,8 @@ final class AdoptedWording extends PropertyWording {
 
   @Override
   protected boolean supports(String property) {
-    return isCoordinatedOnly()
-        ? AdoptedOptions.INHERITED_PROPERTIES.contains(property)
-            && !AdoptedOptions.IGNORED_WHEN_COORDINATED.contains(property)
-        : AdoptedOptions.INHERITED_PROPERTIES.contains(property)
-            || AdoptedOptions.NON_INHERITED_PROPERTIES.contains(property);
+    return CacheProperties.isReadBy(
+        property, isCoordinatedOnly() ? Kind.COORDINATED : Kind.ADOPTED);
   }
 
   private boolean isCoordinatedOnly() {

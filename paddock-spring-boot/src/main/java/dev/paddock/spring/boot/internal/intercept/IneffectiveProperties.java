@@ -17,6 +17,9 @@ import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheProperties;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Trait;
 import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
 import dev.paddock.spring.boot.internal.settings.CacheSettingsMap.EnvironmentVariable;
 import dev.paddock.spring.boot.internal.template.TemplateAsideFactory;
@@ -48,19 +51,6 @@ import org.springframework.util.ObjectUtils;
 final class IneffectiveProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS_PREFIX = "paddock.defaults";
-  private static final String CONFIRM_LOADS_PROPERTY = "confirm-loads";
-  private static final Set<String> ON_OFF_PROPERTIES = Set.of("adopt", "coordinate", "enabled");
-
-  /** The properties that matter only on a method's first cache, where its callers read and wait. */
-  private static final Set<String> FIRST_CACHE_PROPERTIES =
-      Set.of(
-          "early-refresh",
-          "early-refresh-at",
-          "max-wait",
-          "otherwise",
-          "adaptive-waiting",
-          CONFIRM_LOADS_PROPERTY);
-
   private static final String MAX_CONCURRENT_LOADS_PROPERTY = "max-concurrent-loads";
   private static final String UNKNOWN_CACHE_MESSAGE =
       " names no cache that is known at startup; it applies only if one is created later";
@@ -178,39 +168,42 @@ final class IneffectiveProperties {
       addWarnings(
           settings, EVICT_AGAIN_AFTER::equals, "Paddock's own cache manager uses hold-off instead");
     }
-    Predicate<String> notAboutLoads =
-        name ->
-            !ON_OFF_PROPERTIES.contains(name)
-                && !name.equals("protection")
-                && !AdoptedOptions.INHERITED_PROPERTIES.contains(name);
     if (mayBeAdopted(verdict)) {
       addWarnings(settings, MAX_CONCURRENT_LOADS_PROPERTY::equals, LOAD_LIMIT_ADVICE);
       addWarnings(
           settings,
-          notAboutLoads.and(
-              name ->
-                  !name.equals(MAX_CONCURRENT_LOADS_PROPERTY)
-                      && !AdoptedOptions.NON_INHERITED_PROPERTIES.contains(name)),
+          isIgnoredBy(Kind.ADOPTED).and(name -> !name.equals(MAX_CONCURRENT_LOADS_PROPERTY)),
           "it applies only to Paddock's own cache manager");
       if (defaults) {
         addWarnings(
             settings,
-            AdoptedOptions.NON_INHERITED_PROPERTIES::contains,
+            has(Trait.BY_NAME),
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
       addWarnings(
           settings,
-          notAboutLoads.or(AdoptedOptions.IGNORED_WHEN_COORDINATED::contains),
+          isIgnoredBy(Kind.COORDINATED),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.OWN.equals(verdict)) {
       addWarnings(
           settings,
-          Set.of("adopt", "protection", "near-tracking", CONFIRM_LOADS_PROPERTY)::contains,
+          isIgnoredBy(Kind.OWN).and(name -> !name.equals(EVICT_AGAIN_AFTER)),
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !isUnknown(verdict)) {
-      addWarnings(settings, name -> !ON_OFF_PROPERTIES.contains(name), verdict.reason());
+      addWarnings(settings, has(Trait.SWITCH).negate(), verdict.reason());
     }
+  }
+
+  /**
+   * Never matches {@code coordinate}, which is an offer to protect a cache if nothing else does.
+   */
+  private static Predicate<String> isIgnoredBy(Kind kind) {
+    return name -> !CacheProperties.isReadBy(name, kind) && !name.equals("coordinate");
+  }
+
+  private static Predicate<String> has(Trait trait) {
+    return name -> CacheProperties.has(name, trait);
   }
 
   private void checkProcessLimits(Collection<Verdict> verdicts) {
@@ -231,7 +224,7 @@ final class IneffectiveProperties {
   private void checkFirstCacheProperties(List<Setting> settings, String firstCache) {
     List<Setting> ofFirst = perCacheSettings(firstCache);
     for (Setting setting : settings) {
-      if (FIRST_CACHE_PROPERTIES.contains(setting.property)
+      if (CacheProperties.has(setting.property, Trait.FIRST_CACHE)
           && ofFirst.stream()
               .noneMatch(
                   each ->
@@ -258,8 +251,7 @@ final class IneffectiveProperties {
   }
 
   private void checkNearCache(String name, List<Setting> settings, @Nullable Verdict verdict) {
-    if (settings.stream()
-        .noneMatch(each -> AdoptedOptions.NEAR_PROPERTIES.contains(each.property))) {
+    if (settings.stream().noneMatch(each -> CacheProperties.has(each.property, Trait.NEAR))) {
       return;
     }
     String obstacle = null;
@@ -272,7 +264,7 @@ final class IneffectiveProperties {
       }
     }
     if (obstacle != null) {
-      addWarnings(settings, AdoptedOptions.NEAR_PROPERTIES::contains, obstacle);
+      addWarnings(settings, has(Trait.NEAR), obstacle);
     }
   }
 

@@ -10,10 +10,11 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.LoadLimit;
-import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
+import dev.paddock.spring.boot.internal.settings.CacheProperty.Trait;
 import dev.paddock.spring.boot.internal.settings.CacheSettingsMap.EnvironmentVariable;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -30,173 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.core.Conventions;
 import org.springframework.util.DigestUtils;
-import org.springframework.util.unit.DataSize;
 
-/** Maps the {@code paddock.*} cache properties to {@link CacheBuilder} options. */
+/** Looks up a cache's values of the {@link CacheProperties}, and applies them to its builder. */
 public final class CacheOptions {
-  private static final List<Option<?>> ALL_OPTIONS =
-      List.of(
-          new Option<>(
-              "near-max-entries",
-              CacheSettings::getNearMaxEntries,
-              (b, value) -> b.nearMaxEntries(value),
-              c -> c.nearMaximum()),
-          new Option<>(
-              "near-time-to-live",
-              CacheSettings::getNearTimeToLive,
-              (b, value) -> b.nearTimeToLive(value),
-              c -> c.nearTimeToLive()),
-          new Option<>(
-              "tag-lag", CacheSettings::getTagLag, (b, value) -> b.tagLag(value), c -> c.tagLag()),
-          new Option<>(
-              "tag-skew",
-              CacheSettings::getTagSkew,
-              (b, value) -> b.tagSkew(value),
-              c -> c.tagSkew()),
-          new Option<>(
-              "enabled", CacheSettings::getEnabled, (b, value) -> b.enabled(value), c -> null),
-          new Option<>(
-              "time-to-live",
-              CacheSettings::getTimeToLive,
-              (b, value) -> b.timeToLive(value),
-              c -> c.timeToLive()),
-          new Option<>(
-              "serve-stale-for",
-              CacheSettings::getServeStaleFor,
-              (b, value) -> b.serveStaleFor(value),
-              c -> c.serveStaleFor()),
-          new Option<>(
-              "fail-safe-for",
-              CacheSettings::getFailSafeFor,
-              (b, value) -> b.failSafeFor(value),
-              c -> c.failSafeFor()),
-          new Option<>(
-              "always-fresh",
-              CacheSettings::getAlwaysFresh,
-              (b, on) -> {
-                if (on) {
-                  b.alwaysFresh();
-                }
-              },
-              c -> !c.staleAllowed()),
-          new Option<>(
-              "jitter", CacheSettings::getJitter, (b, value) -> b.jitter(value), c -> c.jitter()),
-          new Option<>(
-              "early-refresh",
-              CacheSettings::getEarlyRefresh,
-              (b, value) -> b.earlyRefresh(value),
-              c -> c.earlyRefresh()),
-          new Option<>(
-              "early-refresh-at",
-              CacheSettings::getEarlyRefreshAt,
-              (b, value) -> b.earlyRefreshAt(value),
-              c -> c.earlyRefreshAt()),
-          new Option<>(
-              "negative-time-to-live",
-              CacheSettings::getNegativeTimeToLive,
-              (b, value) -> b.negativeTimeToLive(value),
-              c -> c.negativeTimeToLive()),
-          new Option<>(
-              "max-wait",
-              CacheSettings::getMaxWait,
-              (b, value) -> b.maxWait(value),
-              c -> c.maxWait()),
-          new Option<>(
-              "adaptive-waiting",
-              CacheSettings::getAdaptiveWaiting,
-              (b, value) -> b.adaptiveWaiting(value),
-              c -> c.adaptiveWaiting()),
-          new Option<>(
-              "otherwise",
-              CacheSettings::getOtherwise,
-              CacheOptions::applyOtherwise,
-              CacheOptions::describeOtherwiseOption),
-          new Option<>(
-              "lease-time",
-              CacheSettings::getLeaseTime,
-              (b, value) -> b.leaseTime(value),
-              c -> c.leaseMeasured() ? "measured" : c.leaseTime()),
-          new Option<>(
-              "lease-floor",
-              CacheSettings::getLeaseFloor,
-              (b, value) -> b.leaseFloor(value),
-              c -> c.leaseFloor()),
-          new Option<>(
-              "lease-cap",
-              CacheSettings::getLeaseCap,
-              (b, value) -> b.leaseCap(value),
-              c -> c.leaseCap()),
-          new Option<>(
-              "renewal",
-              CacheSettings::getRenewal,
-              (b, value) -> b.renewal(value),
-              c -> c.renewal()),
-          new Option<>(
-              "max-load-time",
-              CacheSettings::getMaxLoadTime,
-              (b, value) -> b.maxLoadTime(value),
-              c -> c.maxLoadTime()),
-          new Option<>(
-              "soft-load-timeout",
-              CacheSettings::getSoftLoadTimeout,
-              (b, value) -> b.softLoadTimeout(value),
-              c -> c.softLoadTimeout()),
-          new Option<>(
-              "hard-load-timeout",
-              CacheSettings::getHardLoadTimeout,
-              (b, value) -> b.hardLoadTimeout(value),
-              c -> c.hardLoadTimeout()),
-          new Option<>(
-              "cool-down",
-              CacheSettings::getCoolDown,
-              (b, value) -> b.coolDown(value),
-              c -> c.coolDown()),
-          new Option<>(
-              "hold-off",
-              CacheSettings::getHoldOff,
-              (b, value) -> b.holdOff(value),
-              c -> c.holdOff()),
-          new Option<>(
-              "outage-time-to-live",
-              CacheSettings::getOutageTimeToLive,
-              (b, value) -> b.outageTimeToLive(value),
-              c -> c.outageTimeToLive()),
-          new Option<>(
-              "max-concurrent-loads",
-              CacheSettings::getMaxConcurrentLoads,
-              (b, value) -> b.maxConcurrentLoads(value),
-              c -> c.maxConcurrentLoads()),
-          new Option<>(
-              "max-queued-loads",
-              CacheSettings::getMaxQueuedLoads,
-              (b, value) -> b.maxQueuedLoads(value),
-              c -> c.maxQueuedLoads()),
-          new Option<>(
-              "max-queued-invalidations",
-              CacheSettings::getMaxQueuedInvalidations,
-              (b, value) -> b.maxQueuedInvalidations(value),
-              c -> c.maxQueuedInvalidations()),
-          new Option<>(
-              "return-when-queued",
-              CacheSettings::getReturnWhenQueued,
-              (b, value) -> b.returnWhenQueued(value),
-              c -> c.returnWhenQueued()),
-          new Option<>(
-              "key-prefix",
-              CacheSettings::getKeyPrefix,
-              (b, value) -> b.keyPrefix(value),
-              c -> c.keyPrefix()),
-          new Option<>(
-              "compress-above",
-              CacheSettings::getCompressAbove,
-              (b, size) -> b.compressAbove(toIntBytes(size)),
-              c -> c.compressAbove()),
-          new Option<>(
-              "max-value-size",
-              CacheSettings::getMaxValueSize,
-              (b, size) -> b.maxValueBytes(toIntBytes(size)),
-              c -> c.maxValueBytes()));
-
   private static final int MAX_NAME_LENGTH = 100;
 
   private CacheOptions() {}
@@ -216,54 +53,74 @@ public final class CacheOptions {
   }
 
   /**
-   * Applies the cache's properties to a builder, falling back to {@code paddock.defaults}.
+   * Applies the properties of a cache of Paddock's own manager to its builder.
    *
    * @throws InvalidPropertyException if a value is out of range
    */
   public static void applyToBuilder(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
     applyLoadLimit(cache, properties, builder);
-    for (Option<?> option : ALL_OPTIONS) {
-      option.applyToBuilder(cache, properties, builder, false);
-    }
-  }
-
-  public static void applyToBuilder(
-      String cache,
-      PaddockProperties properties,
-      CacheBuilder<Object, Object> builder,
-      Set<String> names) {
-    if (names.contains("load-limit")) {
-      applyLoadLimit(cache, properties, builder);
-    }
-    for (Option<?> option : ALL_OPTIONS) {
-      if (names.contains(option.name)) {
-        option.applyToBuilder(cache, properties, builder, false);
+    for (CacheProperty<?> property : CacheProperties.all()) {
+      if (property.readers().contains(Kind.OWN)) {
+        apply(property, cache, properties, builder, /* ignoreDefaults= */ false);
       }
     }
   }
 
-  public static void applyIgnoringDefaults(
+  /**
+   * Applies the properties of any other kind of cache to its builder.
+   *
+   * @param skipped the names of the properties that have lost a conflict, or are already applied
+   * @throws InvalidPropertyException if a value is out of range
+   */
+  public static void applyToAdoptedBuilder(
       String cache,
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
-      Set<String> names) {
-    for (Option<?> option : ALL_OPTIONS) {
-      if (names.contains(option.name)) {
-        option.applyToBuilder(cache, properties, builder, true);
+      Set<String> skipped) {
+    applyLoadLimit(cache, properties, builder);
+    for (CacheProperty<?> property : CacheProperties.all()) {
+      Set<Trait> traits = property.traits();
+      if (property.readers().contains(Kind.ADOPTED)
+          && !traits.contains(Trait.NEAR)
+          && !traits.contains(Trait.SWITCH)
+          && !skipped.contains(property.name())) {
+        apply(property, cache, properties, builder, traits.contains(Trait.BY_NAME));
       }
+    }
+  }
+
+  private static <T> void apply(
+      CacheProperty<T> property,
+      String cache,
+      PaddockProperties properties,
+      CacheBuilder<Object, Object> builder,
+      boolean ignoreDefaults) {
+    BiConsumer<CacheBuilder<Object, Object>, T> setter = property.setter();
+    if (setter == null) {
+      return;
+    }
+    Optional<T> value =
+        ignoreDefaults
+            ? getIgnoringDefaults(cache, properties, property.getter())
+            : get(cache, properties, property.getter());
+    try {
+      value.ifPresent(chosen -> setter.accept(builder, chosen));
+    } catch (IllegalArgumentException e) {
+      dropInvalidOrThrow(cache, properties, property.name(), property.getter(), e);
+      apply(property, cache, properties, builder, ignoreDefaults);
     }
   }
 
   /** Returns a cache's effective settings by property name, omitting unset and unlimited ones. */
   public static Map<String, Object> effectiveSettings(CacheConfiguration<?, ?> configuration) {
     Map<String, Object> settings = new TreeMap<>();
-    for (Option<?> option : ALL_OPTIONS) {
-      Object value = option.effectiveValue.apply(configuration);
+    for (CacheProperty<?> property : CacheProperties.all()) {
+      Object value = property.effectiveValue().apply(configuration);
       if (value instanceof Duration duration) {
-        settings.put(option.name, duration.toString());
+        settings.put(property.name(), duration.toString());
       } else if (value != null && !value.equals(Integer.MAX_VALUE)) {
-        settings.put(option.name, value);
+        settings.put(property.name(), value);
       }
     }
     LoadLimit limit = configuration.loadLimit();
@@ -284,25 +141,6 @@ public final class CacheOptions {
   public static List<Class<? extends Throwable>> overloadExceptions(
       String cache, PaddockProperties properties) {
     return get(cache, properties, CacheSettings::getOverloadExceptions).orElse(List.of());
-  }
-
-  /**
-   * Applies {@code otherwise}, except for {@code run-method}, which {@code AdoptedOptions} handles.
-   */
-  private static void applyOtherwise(
-      CacheBuilder<Object, Object> builder, PaddockProperties.Otherwise choice) {
-    if (choice == PaddockProperties.Otherwise.FAIL) {
-      builder.otherwise(Otherwise.fail());
-    } else if (choice == PaddockProperties.Otherwise.LOAD_DEGRADED) {
-      builder.otherwise(Otherwise.loadDegraded());
-    }
-  }
-
-  private static String describeOtherwiseOption(CacheConfiguration<?, ?> configuration) {
-    if (configuration.otherwise() instanceof Otherwise.UseFallback) {
-      return "fallback";
-    }
-    return configuration.otherwise() instanceof Otherwise.Fail ? "fail" : "load-degraded";
   }
 
   /** Passes a non-null value to a setter, and reports a rejection under {@code paddock.<name>}. */
@@ -412,21 +250,11 @@ public final class CacheOptions {
   /** Returns the property or environment variable for an option, or null for an unknown option. */
   static @Nullable String propertyNameForOption(
       String cache, PaddockProperties properties, String name) {
-    Function<CacheSettings, ? extends @Nullable Object> setting =
-        switch (name) {
-          case "schema-version" -> CacheSettings::getSchemaVersion;
-          case "overload-exceptions" -> CacheSettings::getOverloadExceptions;
-          default ->
-              ALL_OPTIONS.stream()
-                  .filter(option -> option.name.equals(name))
-                  .findAny()
-                  .map(Option::propertyGetter)
-                  .orElse(null);
-        };
-    if (setting == null) {
+    CacheProperty<?> property = CacheProperties.find(name);
+    if (property == null) {
       return null;
     }
-    return findEnvironmentVariable(cache, properties, setting)
+    return findEnvironmentVariable(cache, properties, property.getter())
         .map(EnvironmentVariable::name)
         .orElseGet(() -> cache.isEmpty() ? "paddock.defaults." + name : propertyName(cache, name));
   }
@@ -452,41 +280,5 @@ public final class CacheOptions {
       }
     }
     return text + "]";
-  }
-
-  private static int toIntBytes(DataSize size) {
-    long bytes = size.toBytes();
-    if (bytes < 0 || bytes > Integer.MAX_VALUE) {
-      throw new IllegalArgumentException("it must be between 0 and 2147483647 bytes, is " + bytes);
-    }
-    return (int) bytes;
-  }
-
-  private record Option<T>(
-      String name,
-      Function<CacheSettings, @Nullable T> propertyGetter,
-      BiConsumer<CacheBuilder<Object, Object>, T> builderSetter,
-      Function<CacheConfiguration<?, ?>, @Nullable Object> effectiveValue) {
-
-    void applyToBuilder(
-        String cache,
-        PaddockProperties properties,
-        CacheBuilder<Object, Object> builder,
-        boolean ownOnly) {
-      T chosen =
-          (ownOnly
-                  ? getIgnoringDefaults(cache, properties, propertyGetter)
-                  : get(cache, properties, propertyGetter))
-              .orElse(null);
-      if (chosen == null) {
-        return;
-      }
-      try {
-        builderSetter.accept(builder, chosen);
-      } catch (IllegalArgumentException e) {
-        dropInvalidOrThrow(cache, properties, name, propertyGetter, e);
-        applyToBuilder(cache, properties, builder, ownOnly);
-      }
-    }
   }
 }

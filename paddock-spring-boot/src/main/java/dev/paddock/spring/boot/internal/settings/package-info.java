@@ -7,6 +7,7 @@
  *
  * <ul>
  *   <li>{@code PropertyBinding} and {@code CacheSettingsMap} bind the properties leniently.
+ *   <li>{@code CacheProperties} says which kinds of cache read each property.
  *   <li>{@code CacheOptions} and {@code LoadLimits} apply them, or throw an {@code
  *       InvalidPropertyException}.
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which
