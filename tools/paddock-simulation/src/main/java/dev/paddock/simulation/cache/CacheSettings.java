@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** The cache options that all processes of a run share, and the options of single calls. */
@@ -77,6 +78,27 @@ public final class CacheSettings {
       }
     }
     maybeSetOption("adaptiveWaiting", true, CacheBuilder::adaptiveWaiting);
+    // Add each new option here, with maybeSetNewOption. Any other draw changes regression seeds.
+  }
+
+  /**
+   * Sets an option in some runs, without changing any other draw. For example:
+   *
+   * <pre>{@code
+   * maybeSetNewOption("maxTries", own -> own.nextInt(1, 4), CacheBuilder::maxTries);
+   * }</pre>
+   */
+  <T> boolean maybeSetNewOption(
+      String name,
+      Function<SplittableRandom, T> drawValue,
+      BiConsumer<CacheBuilder<String, String>, T> setter) {
+    String method = "CacheBuilder." + name;
+    boolean on = choices.shouldUseNew(method);
+    if (on) {
+      T value = drawValue.apply(choices.streamOf(method));
+      cacheOptions.add(builder -> setter.accept(builder, value));
+    }
+    return on;
   }
 
   private <T> boolean maybeSetOption(

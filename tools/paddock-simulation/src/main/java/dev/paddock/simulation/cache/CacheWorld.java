@@ -72,7 +72,7 @@ public final class CacheWorld extends World {
   public static World of(
       WorldType kind, long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     SplittableRandom random = new SplittableRandom(seed);
-    RandomChoices choices = new RandomChoices(kind, random.split());
+    RandomChoices choices = new RandomChoices(kind, seed, random.split());
     CacheSettings settings = new CacheSettings(choices, kind == WorldType.ADOPTED);
     Plan plan = CachePlans.generate(kind, settings.tagged, PROCESSES, random.split());
     return new CacheWorld(seed, planFilter.apply(plan), random, traced, choices, settings);

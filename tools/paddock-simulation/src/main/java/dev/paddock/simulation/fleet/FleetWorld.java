@@ -53,7 +53,7 @@ public abstract class FleetWorld extends World {
       CacheSettings settings) {
     public static Setup generate(WorldType kind, long seed, UnaryOperator<Plan> planFilter) {
       SplittableRandom random = new SplittableRandom(seed);
-      RandomChoices choices = new RandomChoices(kind, random.split());
+      RandomChoices choices = new RandomChoices(kind, seed, random.split());
       CacheSettings settings =
           new CacheSettings(
               choices,

@@ -67,12 +67,32 @@ public final class RandomChoices {
           "CallOptions.tags",
           0.5);
 
+  /**
+   * Lists, for each regression seed that may draw any option, the {@linkplain #shouldUseNew new
+   * options} that its run used when it was recorded. It gets no others, so it stays the same run.
+   */
+  private static final Map<Long, Set<String>> NEW_OPTIONS_BY_REGRESSION_SEED =
+      Map.ofEntries(
+          entry(2018L, Set.of()),
+          entry(390407368843L, Set.of()),
+          entry(606394916438L, Set.of()),
+          entry(708627781237L, Set.of()),
+          entry(883178590927L, Set.of()),
+          entry(890442818482L, Set.of()),
+          entry(988702615043L, Set.of()),
+          entry(995577111550L, Set.of()));
+
+  /** The stream that all older draws share. One more draw from it would change every run. */
   public final SplittableRandom random;
+
+  private final long seed;
+  private final Map<String, SplittableRandom> streamByMethod = new HashMap<>();
   private final Map<String, Double> chances = new HashMap<>();
   private final Set<String> usedMethods = new HashSet<>();
   private final double defaultChance;
 
-  public RandomChoices(WorldType kind, SplittableRandom random) {
+  public RandomChoices(WorldType kind, long seed, SplittableRandom random) {
+    this.seed = seed;
     this.random = random;
     boolean any =
         !Set.of(WorldType.CACHE, WorldType.BULK, WorldType.OPTIONS, WorldType.TAGS).contains(kind);
@@ -105,9 +125,29 @@ public final class RandomChoices {
     }
   }
 
-  /** Decides at random whether to call an API method, named as {@code Type.method}. */
+  /**
+   * Decides at random whether to call an API method, named as {@code Type.method}. For a method
+   * that is not drawn yet, use {@link #shouldUseNew}.
+   */
   public boolean shouldUse(String method) {
-    boolean on = random.nextDouble() < chances.getOrDefault(method, defaultChance);
+    return draw(method, random);
+  }
+
+  /** Like {@link #shouldUse}, but changes no other draw and no regression seed. */
+  public boolean shouldUseNew(String method) {
+    Set<String> recorded = NEW_OPTIONS_BY_REGRESSION_SEED.get(seed);
+    return (recorded == null || recorded.contains(method)) && draw(method, streamOf(method));
+  }
+
+  /** Returns a method's own random stream, which depends only on the seed and the method's name. */
+  public SplittableRandom streamOf(String method) {
+    return streamByMethod.computeIfAbsent(
+        method,
+        name -> new SplittableRandom(new SplittableRandom(seed).nextLong() + name.hashCode()));
+  }
+
+  private boolean draw(String method, SplittableRandom stream) {
+    boolean on = stream.nextDouble() < chances.getOrDefault(method, defaultChance);
     if (on) {
       recordUse(method);
     }

@@ -121,7 +121,7 @@ final class TrafficWorld extends FleetWorld {
       boolean traced,
       boolean isControl) {
     SplittableRandom random = new SplittableRandom(seed);
-    RandomChoices choices = new RandomChoices(WorldType.TRAFFIC, random.split());
+    RandomChoices choices = new RandomChoices(WorldType.TRAFFIC, seed, random.split());
     TrafficShape shape =
         incident == null ? new TrafficShape(kind, random.split()) : new TrafficShape(incident);
     SplittableRandom steps = random.split();

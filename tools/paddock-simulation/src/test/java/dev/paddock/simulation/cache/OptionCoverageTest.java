@@ -44,7 +44,10 @@ final class OptionCoverageTest {
           LoadContext.class,
           BulkContext.class);
 
-  /** Maps each reason for an exclusion to the methods that it excludes from the simulation. */
+  /**
+   * Maps each reason for an exclusion to the methods that it excludes from the simulation.
+   * Excluding a method of the builder also excludes the setting of the same name.
+   */
   private static final Map<String, String> EXCLUDED =
       Map.of(
           "blocks the simulation's only thread; its asynchronous form is drawn",
@@ -62,6 +65,9 @@ final class OptionCoverageTest {
           "Builder.connectTimeout Builder.startWithoutStore",
           "registers a hook in the real JVM",
           "Builder.closeOnShutdown");
+
+  private static final List<String> EXCLUDED_METHODS =
+      List.of(String.join(" ", EXCLUDED.values()).split(" "));
 
   private static final Set<String> used = new TreeSet<>();
   private static final List<CacheConfiguration<?, ?>> configurations = new ArrayList<>();
@@ -90,8 +96,8 @@ final class OptionCoverageTest {
     notDrawn.removeAll(used);
 
     assertThat(notDrawn)
-        .as("draw a new option in CacheSettings, or exclude it with a reason")
-        .containsExactlyInAnyOrder(String.join(" ", EXCLUDED.values()).split(" "));
+        .as("draw a new option with CacheSettings.maybeSetNewOption, or add it to EXCLUDED")
+        .containsExactlyInAnyOrderElementsOf(EXCLUDED_METHODS);
   }
 
   @Test
@@ -101,7 +107,8 @@ final class OptionCoverageTest {
       defaults = memory.paddock().cache("c", Codecs.string()).build().configuration();
     }
     for (RecordComponent setting : CacheConfiguration.class.getRecordComponents()) {
-      if (Set.of("name", "codec").contains(setting.getName())) {
+      if (Set.of("name", "codec").contains(setting.getName())
+          || EXCLUDED_METHODS.contains("CacheBuilder." + setting.getName())) {
         continue;
       }
       Map<Object, Integer> counts = new HashMap<>();

@@ -7,9 +7,13 @@ package dev.paddock.simulation.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.simulation.plan.Kind;
+import dev.paddock.simulation.plan.RandomChoices;
 import dev.paddock.simulation.plan.WorldType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +26,17 @@ final class SimulationTest {
   private static final int QUICK = 30;
   private static final int FIXED = 400;
   private static final int LONG_RUN = 6_000;
+
+  /** The worlds that may set any option. The others set only those that they list. */
+  private static final Set<WorldType> DRAW_ANY_OPTION =
+      Set.of(
+          WorldType.MIXED,
+          WorldType.ADOPTED,
+          WorldType.CLAIMS,
+          WorldType.EVICTION,
+          WorldType.REPLAY,
+          WorldType.OUTBOX,
+          WorldType.LIMIT);
 
   /** Returns the relative cost of one run. Slower worlds get fewer seeds. */
   private static int cost(WorldType kind) {
@@ -143,9 +158,16 @@ final class SimulationTest {
       WorldType kind, long seed, String fingerprint, String situation) {
     assertThat(Worlds.fingerprint(kind, seed))
         .as(
-            "the seed for '%s' now draws another run; see docs/internals/verification.md",
+            "the seed for '%s' now draws another run. Draw a new option with maybeSetNewOption or"
+                + " shouldUseNew; otherwise see docs/internals/verification.md",
             situation)
         .isEqualTo(fingerprint);
+    if (DRAW_ANY_OPTION.contains(kind)) {
+      RandomChoices choices = new RandomChoices(kind, seed, new SplittableRandom(seed).split());
+      assertThat(IntStream.range(0, 200).filter(i -> choices.shouldUseNew("Future.option" + i)))
+          .as("add the seed %s to RandomChoices.NEW_OPTIONS_BY_REGRESSION_SEED", seed)
+          .isEmpty();
+    }
     run(List.of(kind), seed, 1, 100_000);
   }
 
