@@ -26,7 +26,7 @@ final class GateTest {
     Files.copy(Path.of("../.ci/run"), home.resolve(".ci/run"));
     Files.createFile(home.resolve(".ci/programs.sh"));
     for (String step :
-        List.of("paddock", ".ci/lint-scripts", ".ci/compatibility", ".ci/consumer")) {
+        List.of("paddock", ".ci/lint-scripts", ".ci/compatibility", ".ci/jdk25", ".ci/consumer")) {
       program(step, "");
     }
   }
@@ -53,7 +53,7 @@ final class GateTest {
 
     assertThat(run(1))
         .containsOnlyOnce("ran ./paddock test\n")
-        .contains("ran ./paddock test --ci", "ran .ci/consumer")
+        .contains("ran .ci/jdk25", "ran ./paddock test --ci", "ran .ci/consumer")
         .endsWith("  .ci/run --only quick\n    ./paddock test BadIT\n");
   }
 
@@ -66,7 +66,7 @@ final class GateTest {
   void jobsOption_listsEveryStep_andTheLastPartOfCiTakesAllOtherModules() throws Exception {
     List<String> jobs = run(0, "--jobs").lines().toList();
     assertThat(jobs)
-        .startsWith("lint", "scripts", "compatibility", "linkage", "quick")
+        .startsWith("lint", "scripts", "compatibility", "linkage", "jdk25", "quick")
         .endsWith("ci-others", "consumer");
 
     StringBuilder others = new StringBuilder("ran ./paddock test --ci --no-lint");
