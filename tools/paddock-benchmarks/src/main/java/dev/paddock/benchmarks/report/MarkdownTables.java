@@ -157,8 +157,10 @@ final class MarkdownTables {
             "Old keys out of %d, with a replica lag of %d ms (`spring-delete`)",
             results.scaleOf(Benchmark.SPRING_DELETE.title()).laggingKeys(),
             LaggingKey.LAG_MILLIS);
-    List<String> columns = new ArrayList<>(List.of(title, "Baseline"));
+    List<String> columns = new ArrayList<>(List.of(title));
     Stream.of(LagSetting.values()).map(LagSetting::columnTitle).forEach(columns::add);
+    // As in the other tables, the baseline follows Paddock with its defaults.
+    columns.add(2, "Baseline");
     StringBuilder table = header(columns);
     for (LaggingKey key : LaggingKey.values()) {
       List<ResultLine> found =
@@ -166,9 +168,9 @@ final class MarkdownTables {
       if (found.size() < LagSetting.values().length) {
         return "";
       }
-      List<String> cells =
-          new ArrayList<>(List.of(key.description(), Table.baselineCell(found.get(0))));
+      List<String> cells = new ArrayList<>(List.of(key.description()));
       found.forEach(line -> cells.add(Table.paddockCell(line)));
+      cells.add(2, Table.baselineCell(found.get(0)));
       table.append(row(cells));
     }
     return "\n" + table;
@@ -180,8 +182,8 @@ final class MarkdownTables {
         header(
             List.of(
                 "Spring, with 30 caches (`footprint`)",
-                "Baseline",
                 "Paddock",
+                "Baseline",
                 "With a lock and a near cache"));
     for (FootprintMetric metric : FootprintMetric.values()) {
       List<ResultLine> found =
@@ -193,8 +195,8 @@ final class MarkdownTables {
           row(
               List.of(
                   metric.label(),
-                  Table.baselineCell(found.get(0)),
                   Table.paddockCell(found.get(0)),
+                  Table.baselineCell(found.get(0)),
                   Table.paddockCell(found.get(1)))));
     }
     return "\n" + table;

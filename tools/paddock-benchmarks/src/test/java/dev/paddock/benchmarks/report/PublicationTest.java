@@ -183,8 +183,8 @@ final class PublicationTest {
         .containsOnlyOnce("Rare keys that take 500 ms")
         .containsSubsequence(
             "| Old keys out of 8, with a replica lag of 150 ms",
-            "| Baseline | Paddock | `confirm-loads=always` | `evict-again-after=2s` |",
-            "| Rare keys that take 500 ms to load | 4 | 3 | 2 | 1 |");
+            "| Paddock | Baseline | `confirm-loads=always` | `evict-again-after=2s` |",
+            "| Rare keys that take 500 ms to load | 3 | 4 | 2 | 1 |");
   }
 
   @Test
@@ -196,8 +196,8 @@ final class PublicationTest {
 
     assertThat(read(Publication.PERFORMANCE))
         .containsSubsequence(
-            "(`footprint`) | Baseline | Paddock | With a lock and a near cache |",
-            "| Threads | 10 | 15 | 19 |");
+            "(`footprint`) | Paddock | Baseline | With a lock and a near cache |",
+            "| Threads | 15 | 10 | 19 |");
   }
 
   @Test
