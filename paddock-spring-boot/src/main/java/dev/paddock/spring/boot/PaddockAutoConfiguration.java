@@ -23,7 +23,6 @@ import dev.paddock.spring.boot.internal.config.MetricsConfiguration;
 import dev.paddock.spring.boot.internal.config.OldBootConfiguration;
 import dev.paddock.spring.boot.internal.config.OutboxConfiguration;
 import dev.paddock.spring.boot.internal.config.OwnManagerConfiguration;
-import dev.paddock.spring.boot.internal.connection.DirectMemoryWarning;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.Interception;
 import dev.paddock.spring.boot.internal.connection.TimeoutAdvice;
@@ -169,7 +168,7 @@ public final class PaddockAutoConfiguration {
                       properties, listeners.listenersOrRelay(relay), customizing.get());
               boolean hasPool = LoadLimits.hasDataSource(beans);
               return route -> {
-                DirectMemoryWarning.check(route.factory());
+                FactoryStores.warnOfLowDirectMemory(route.factory());
                 String advice = TimeoutAdvice.forFactory(route.factory(), beans, environment);
                 AdoptedStore store =
                     new AdoptedStore(route, properties, modes, builder, hasPool, advice);

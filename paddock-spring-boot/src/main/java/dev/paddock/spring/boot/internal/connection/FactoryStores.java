@@ -11,6 +11,7 @@ import dev.paddock.spi.StoreFactory;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.settings.DirectMemoryWarning;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -40,7 +41,7 @@ public final class FactoryStores {
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = unwrapAndCheckInterception(factory, interception, forManager);
-    DirectMemoryWarning.check(target);
+    warnOfLowDirectMemory(target);
     StoreFactory borrowing =
         (environment, options) ->
             RedisFillStore.open(
@@ -68,6 +69,13 @@ public final class FactoryStores {
                 () ->
                     RedisFillStore.openAsync(
                         new FactoryTransport(target, environment), environment, options));
+  }
+
+  /** Warns if a cache's factory uses Lettuce, and that has too little memory for its buffers. */
+  public static void warnOfLowDirectMemory(RedisConnectionFactory factory) {
+    if (FactoryTraits.isLettuce(factory)) {
+      DirectMemoryWarning.checkOnce();
+    }
   }
 
   /** Returns the store for locks. It ignores per-thread routing, as any thread may renew a lock. */

@@ -26,7 +26,6 @@
  *   <li>{@code KeyTracker} receives Redis's reports of changed keys, for near caches.
  *   <li>{@code AddressChangeDetector} stops Paddock's own manager from caching when its factory's
  *       server changes, and {@code AddressFollowingStore} sends its writes to the new server.
- *   <li>{@code DirectMemoryWarning} warns if Lettuce has too little memory for its buffers.
  * </ul>
  */
 @NullMarked

@@ -12,6 +12,7 @@
  *       InvalidPropertyException}.
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which
  *       Paddock is switched off.
+ *   <li>{@code DirectMemoryWarning} warns if the JVM leaves Lettuce too little direct memory.
  * </ul>
  */
 @NullMarked

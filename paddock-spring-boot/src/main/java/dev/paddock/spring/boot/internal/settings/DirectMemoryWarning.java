@@ -2,13 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.spring.boot.internal.Logs;
 import io.netty.util.internal.PlatformDependent;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** Warns once if Lettuce has no more direct memory than a buildpack image allows by default. */
 public final class DirectMemoryWarning {
@@ -23,9 +22,8 @@ public final class DirectMemoryWarning {
 
   private DirectMemoryWarning() {}
 
-  /** Checks the limit for a cache's factory. Loads no class of Netty unless that uses Lettuce. */
-  public static void check(RedisConnectionFactory factory) {
-    if (!FactoryTraits.isLettuce(factory) || CHECKED.getAndSet(true)) {
+  public static void checkOnce() {
+    if (CHECKED.getAndSet(true)) {
       return;
     }
     long limit;
