@@ -168,6 +168,7 @@ public final class PaddockAutoConfiguration {
                       properties, listeners.listenersOrRelay(relay), customizing.get());
               boolean hasPool = LoadLimits.hasDataSource(beans);
               return route -> {
+                FactoryStores.warnOfLowDirectMemory(route.factory());
                 String advice = TimeoutAdvice.forFactory(route.factory(), beans, environment);
                 AdoptedStore store =
                     new AdoptedStore(route, properties, modes, builder, hasPool, advice);

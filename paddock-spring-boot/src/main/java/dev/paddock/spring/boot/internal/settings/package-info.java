@@ -7,10 +7,12 @@
  *
  * <ul>
  *   <li>{@code PropertyBinding} and {@code CacheSettingsMap} bind the properties leniently.
+ *   <li>{@code CacheProperties} says which kinds of cache read each property.
  *   <li>{@code CacheOptions} and {@code LoadLimits} apply them, or throw an {@code
  *       InvalidPropertyException}.
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which
  *       Paddock is switched off.
+ *   <li>{@code DirectMemoryWarning} warns if the JVM leaves Lettuce too little direct memory.
  * </ul>
  */
 @NullMarked
