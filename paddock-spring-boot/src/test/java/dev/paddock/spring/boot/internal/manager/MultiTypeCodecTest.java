@@ -44,6 +44,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -274,6 +275,30 @@ final class MultiTypeCodecTest {
 
     assertThat(instance(Listing.class).decode(stored.getBytes(UTF_8)))
         .isEqualTo(listing(Map.of("parentId", 1L), new Category(null), new Category(1L)));
+  }
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  static final class Note {
+    static final ThreadLocal<@Nullable String> USER = new ThreadLocal<>();
+
+    @JsonInclude(JsonInclude.Include.ALWAYS)
+    public @Nullable String owner = USER.get();
+  }
+
+  record Notes(Note shared, Note own) {}
+
+  @Test
+  void nullField_thatIsAlwaysIncluded_isNotRefilledByItsInitializer() {
+    Notes notes = new Notes(new Note(), new Note());
+    notes.own.owner = "ann";
+    byte[] stored = instance(Notes.class).encode(notes);
+
+    Note.USER.set("bob");
+    try {
+      assertThat(((Notes) instance(Notes.class).decode(stored)).shared.owner).isNull();
+    } finally {
+      Note.USER.remove();
+    }
   }
 
   /** The form by field is several times larger. */
