@@ -61,7 +61,7 @@ public final class ActiveLoad {
     RUN_BY_ENGINE
   }
 
-  private record NestedPut(Runnable put, BooleanSupplier rolledBack) {}
+  private record NestedPut(Runnable put, boolean deferrable, BooleanSupplier rolledBack) {}
 
   private final AppKey<?> key;
   private final @Nullable ActiveLoad parent;
@@ -204,12 +204,27 @@ public final class ActiveLoad {
     }
   }
 
+  /** Drops the held puts that a commit could run after a write that this thread defers now. */
+  public static void dropDeferrableNestedPuts() {
+    for (ActiveLoad load = CURRENT.get(); load != null; load = load.parent) {
+      NestedPut held = load.nestedPut;
+      if (held != null && held.deferrable) {
+        load.nestedPut = null;
+      }
+    }
+  }
+
   /**
    * Holds the put of a nested call for the same key, in case this load has no result to store.
    * Sending that put would revoke this load's lease, and could undo another caller's eviction.
    */
-  public void holdNestedPut(Runnable put, BooleanSupplier rolledBack) {
-    nestedPut = new NestedPut(put, rolledBack);
+  public void holdNestedPut(Runnable put) {
+    nestedPut = new NestedPut(put, false, () -> false);
+  }
+
+  /** Works like {@link #holdNestedPut}, for a put that its cache may defer until a commit. */
+  public void holdDeferrableNestedPut(Runnable put, BooleanSupplier rolledBack) {
+    nestedPut = new NestedPut(put, true, rolledBack);
   }
 
   /** Returns the held put, or null if there is none or a write or rollback has outdated it. */

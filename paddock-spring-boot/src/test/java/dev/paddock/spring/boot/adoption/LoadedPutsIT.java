@@ -10,15 +10,20 @@ import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.fixture.CacheWrapper;
+import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
@@ -146,6 +151,41 @@ final class LoadedPutsIT {
           });
 
       assertThat(cached(app, id + ":copy")).isEqualTo("old");
+      assertThat(cached(app, id)).isNull();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deferredPut_behindAWrapperThatThrowsOrWritesACopy_yieldsToAnEviction(boolean throwing) {
+    Function<RedisConnectionFactory, CacheManager> manager =
+        factory -> {
+          CacheManager aware = RedisCacheManager.builder(factory).transactionAware().build();
+          return new HomeMade.Manager(
+              name ->
+                  new CacheWrapper(aware.getCache(name)) {
+                    @Override
+                    public void put(Object key, @Nullable Object value) {
+                      super.put(key, value);
+                      if (throwing) {
+                        throw new IllegalStateException("the broker is down");
+                      }
+                      ((TransactionAwareCacheDecorator) aware.getCache("spare"))
+                          .getTargetCache()
+                          .put(key, value);
+                    }
+                  });
+        };
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            Instance.manager(manager).andThen(beans -> beans.register(LenientErrors.class)))) {
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            app.library.find(id, () -> "old");
+            later(() -> app.cache("books").evictIfPresent(id)).join();
+          });
+
       assertThat(cached(app, id)).isNull();
     }
   }

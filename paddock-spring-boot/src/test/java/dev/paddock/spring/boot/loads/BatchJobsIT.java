@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Long and parallel transactions, whose puts and evictions wait for the commit. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -100,9 +102,28 @@ final class BatchJobsIT {
           }
           assertThat(keys("pdk:adopted:*").size()).isEqualTo(MAX_DEFERRED_FILLS);
           assertThat(keys("books::*").size()).isZero();
+
+          // A load beyond the cap has no lease under which it could store a nested call's result.
+          app.library.unless(
+              "outer",
+              () -> {
+                withoutTransaction().execute(none -> app.library.find("outer", () -> "nested"));
+                return "draft";
+              });
         });
 
-    Instance.eventually(() -> keys("books::*").size() == MAX_DEFERRED_FILLS + 200);
+    assertThat(app.cache("books").get("outer", String.class)).isEqualTo("nested");
+    Instance.eventually(() -> keys("books::*").size() == MAX_DEFERRED_FILLS + 201);
+  }
+
+  /** Suspends the transaction, so that a transaction-aware cache writes immediately. */
+  private static TransactionTemplate withoutTransaction() {
+    var current = (DataSourceTransactionManager) Instance.TRANSACTION.getTransactionManager();
+    var manager = new DataSourceTransactionManager(current.getDataSource());
+    manager.setTransactionSynchronization(DataSourceTransactionManager.SYNCHRONIZATION_NEVER);
+    var template = new TransactionTemplate(manager);
+    template.setPropagationBehavior(TransactionTemplate.PROPAGATION_NOT_SUPPORTED);
+    return template;
   }
 
   @Test

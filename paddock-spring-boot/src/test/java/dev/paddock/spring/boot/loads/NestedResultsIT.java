@@ -11,15 +11,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.fixture.CacheKind;
+import dev.paddock.spring.boot.fixture.CacheWrapper;
 import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
@@ -31,8 +33,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.CachingConfigurer;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** Tests what is stored when only a nested call for the same key has a result to store. */
@@ -45,6 +53,26 @@ final class NestedResultsIT {
     @Cacheable(cacheNames = "lists", key = "#p0", unless = "true")
     public List<String> lookUp(String id, Supplier<List<String>> body) {
       return body.get();
+    }
+
+    @CachePut(cacheNames = "local", key = "'latest'")
+    public String remember(String id) {
+      return id;
+    }
+  }
+
+  static class RecordedErrors implements CachingConfigurer {
+    final List<@Nullable Object> unstored = new ArrayList<>();
+
+    @Override
+    public CacheErrorHandler errorHandler() {
+      return new SimpleCacheErrorHandler() {
+        @Override
+        public void handleCachePutError(
+            RuntimeException error, Cache cache, Object key, @Nullable Object value) {
+          unstored.add(value);
+        }
+      };
     }
   }
 
@@ -158,7 +186,7 @@ final class NestedResultsIT {
                   CacheManager aware =
                       RedisCacheManager.builder(factory).transactionAware().build();
                   return wrapped
-                      ? new HomeMade.Manager(name -> new Wrapper(aware.getCache(name)))
+                      ? new HomeMade.Manager(name -> new CacheWrapper(aware.getCache(name)))
                       : aware;
                 }))) {
       Library library = app.library;
@@ -202,51 +230,55 @@ final class NestedResultsIT {
     return app.cache("books").get(id, String.class);
   }
 
-  /** Hides from Paddock that its target is transaction-aware. */
-  private record Wrapper(Cache target) implements Cache {
-    @Override
-    public String getName() {
-      return target.getName();
-    }
+  @Test
+  void nestedResult_thatRedisRefuses_goesToTheErrorHandler() {
+    try (Instance app =
+        CacheKind.CUSTOM_WRITER.start(
+            redis.port(), context -> context.register(RecordedErrors.class))) {
+      String id = UUID.randomUUID().toString();
+      Consumer<String> readThenFillRedis =
+          readThen(app.library, key -> redis.console().command("CONFIG", "SET", "maxmemory", 1));
+      try {
+        assertThat(cachedAfter(app, readThenFillRedis)).isNull();
+        redis.console().command("CONFIG", "SET", "maxmemory", 0);
+        Library.Query failing =
+            () -> {
+              readThenFillRedis.accept(id);
+              throw new NoSuchElementException();
+            };
+        assertThatThrownBy(() -> app.library.find(id, failing))
+            .isInstanceOf(NoSuchElementException.class);
+      } finally {
+        redis.console().command("CONFIG", "SET", "maxmemory", 0);
+      }
 
-    @Override
-    public Object getNativeCache() {
-      return target.getNativeCache();
+      assertThat(app.context.getBean(RecordedErrors.class).unstored)
+          .containsExactly("nested", "nested");
     }
+  }
 
-    @Override
-    public @Nullable ValueWrapper get(Object key) {
-      return target.get(key);
-    }
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nestedResult_inATransaction_survivesAWriteToAnUnrelatedCache(boolean booksWrapped) {
+    Cache local = new ConcurrentMapCache("local");
+    Function<RedisConnectionFactory, CacheManager> manager =
+        factory -> {
+          Cache books = RedisCacheManager.create(factory).getCache("books");
+          // If either of the two caches is known to write immediately, the writes keep their order.
+          return new HomeMade.Manager(
+              name ->
+                  name.equals("books")
+                      ? (booksWrapped ? new CacheWrapper(books) : books)
+                      : (booksWrapped ? local : new CacheWrapper(local)));
+        };
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            Instance.manager(manager).andThen(context -> context.register(Shelves.class)))) {
+      Shelves shelves = app.context.getBean(Shelves.class);
 
-    @Override
-    public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
-      return target.get(key, type);
-    }
-
-    @Override
-    public <T> @Nullable T get(Object key, Callable<T> loader) {
-      return target.get(key, loader);
-    }
-
-    @Override
-    public void put(Object key, @Nullable Object value) {
-      target.put(key, value);
-    }
-
-    @Override
-    public void evict(Object key) {
-      target.evict(key);
-    }
-
-    @Override
-    public boolean evictIfPresent(Object key) {
-      return target.evictIfPresent(key);
-    }
-
-    @Override
-    public void clear() {
-      target.clear();
+      assertThat(cachedAfterCommit(app, readThen(app.library, shelves::remember)))
+          .isEqualTo("nested");
     }
   }
 }

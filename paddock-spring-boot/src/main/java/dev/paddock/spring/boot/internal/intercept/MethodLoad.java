@@ -39,6 +39,19 @@ final class MethodLoad {
   /** A protected cache that the method's result goes to. */
   record Target(Operation operation, Cache cache, Object key, ProtectedEntry entry) {}
 
+  private record InterceptorPut(ProtectingCacheInterceptor interceptor, Cache cache, Object key)
+      implements SharedLoad.ResultPut {
+    @Override
+    public void put(@Nullable Object value) {
+      interceptor.putLoadedValue(cache, key, value);
+    }
+
+    @Override
+    public void onLateFailure(@Nullable Object value, RuntimeException failure) {
+      interceptor.getErrorHandler().handleCachePutError(failure, cache, key, value);
+    }
+  }
+
   private final ProtectingCacheInterceptor interceptor;
   private final List<Operation> operations;
   private final List<Target> targets;
@@ -184,7 +197,7 @@ final class MethodLoad {
             caller,
             outerLoad,
             value -> storingOperations.contains(target.operation),
-            value -> interceptor.putLoadedValue(cache, target.key, value));
+            new InterceptorPut(interceptor, cache, target.key));
     sharedLoads.add(load);
     return load;
   }

@@ -58,6 +58,11 @@ public abstract class ClaimableEntry implements ProtectedEntry, AppKey<Object> {
     return null;
   }
 
+  /** Returns whether a put made now is known not to wait for a commit. */
+  protected boolean putsImmediately() {
+    return false;
+  }
+
   protected abstract ResultStorer storerForGrantedLoad(ActiveLoad load);
 
   @Override

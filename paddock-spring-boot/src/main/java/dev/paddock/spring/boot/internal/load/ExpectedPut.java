@@ -41,10 +41,9 @@ public final class ExpectedPut implements TransactionSynchronization {
   private final ActiveLoad load;
   private final FillAction fill;
   private boolean reachedWriter;
-  private boolean failed;
 
-  /** Whether the put reached the writer under another key, as when a method changes its key. */
-  private boolean wroteOtherKey;
+  /** Whether the put has thrown, or has written another key, as when a method changes its key. */
+  private boolean wentAstray;
 
   private boolean committing;
 
@@ -63,11 +62,8 @@ public final class ExpectedPut implements TransactionSynchronization {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
     CURRENT.runWith(expected, put);
     // Do not await a put that will never come, or the key's next put would be mistaken for it.
-    // A transaction-aware cache that has written another key, such as a copy, still owes its put.
-    boolean ended =
-        expected.reachedWriter
-            || expected.failed
-            || (expected.wroteOtherKey && !entry.storesAtCommit());
+    // A cache that may defer its put can still owe it, even after it has thrown or written a copy.
+    boolean ended = expected.reachedWriter || (expected.wentAstray && entry.putsImmediately());
     if (ended || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
@@ -81,21 +77,23 @@ public final class ExpectedPut implements TransactionSynchronization {
     TransactionSynchronizationManager.registerSynchronization(expected);
   }
 
-  /** Runs the put of a nested call, and leaves its bytes with the outer load of the same key. */
-  static void runAndHold(Object id, ActiveLoad outer, Runnable put) {
-    FillAction hold =
-        (value, ttl) -> outer.holdNestedPut(() -> tryStoreAsFill(id, value, ttl), () -> false);
+  /**
+   * Runs the put of a nested call, and leaves its bytes with the outer load of the same key. That
+   * load passes them to {@code store} if it has no result of its own.
+   */
+  public static void runAndHold(Object id, ActiveLoad outer, FillAction store, Runnable put) {
+    FillAction hold = (value, ttl) -> outer.holdNestedPut(() -> store.store(value, ttl));
     CURRENT.runWith(new ExpectedPut(id, outer, hold), put);
   }
 
   /**
-   * Records that this thread's put has thrown, so that it is not awaited at the commit. If the
-   * error handler repeats the put, that one is still stored under the lease.
+   * Records that this thread's put has thrown. If the error handler repeats the put, that one is
+   * still stored under the lease.
    */
   public static void onPutFailed() {
     ExpectedPut expected = CURRENT.get();
     if (expected != null) {
-      expected.failed = true;
+      expected.wentAstray = true;
     }
   }
 
@@ -113,7 +111,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   public static boolean tryStoreAsFill(Object id, byte[] value, @Nullable Duration timeToLive) {
     ExpectedPut now = CURRENT.get();
     if (now != null && !now.keyId.equals(id)) {
-      now.wroteOtherKey = true;
+      now.wentAstray = true;
     }
     ExpectedPut expected =
         now != null && !now.reachedWriter && now.keyId.equals(id) ? now : deferredPuts().get(id);

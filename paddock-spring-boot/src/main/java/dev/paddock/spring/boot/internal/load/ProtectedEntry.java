@@ -7,7 +7,9 @@ package dev.paddock.spring.boot.internal.load;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,9 +51,14 @@ public interface ProtectedEntry {
     put.run();
   }
 
-  /** Returns whether a put made now would be serialized now, and reach {@link ExpectedPut}. */
-  default boolean interceptsPutImmediately() {
-    return false;
+  /**
+   * Leaves Spring's put of a nested call's result with the outer load of the same key.
+   *
+   * @param errorHandler receives a failure that happens after {@code put} has returned
+   */
+  default void holdNestedPut(
+      ActiveLoad outer, Runnable put, Consumer<RuntimeException> errorHandler) {
+    outer.holdDeferrableNestedPut(put, CacheTransaction.watchForRollback());
   }
 
   /** Prepares to store a load's result. It is called on the thread that will run the method. */

@@ -12,11 +12,9 @@ import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.context.CallerScope;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -30,11 +28,21 @@ public final class SharedLoad {
   public interface MethodInvoker<T extends @Nullable Object>
       extends Function<@Nullable ActiveLoad, T> {}
 
+  /** Puts a method's result into its cache. */
+  public interface ResultPut {
+    void put(@Nullable Object value);
+
+    /** Handles the failure of a write that Paddock has held back until after {@link #put}. */
+    default void onLateFailure(@Nullable Object value, RuntimeException failure) {
+      throw failure;
+    }
+  }
+
   private final ProtectedEntry entry;
   private final Caller caller;
   private final @Nullable ActiveLoad enclosingLoad;
   private final Predicate<@Nullable Object> isCacheable;
-  private final Consumer<@Nullable Object> cachePut;
+  private final ResultPut cachePut;
   private volatile @Nullable ActiveLoad activeLoad;
 
   public SharedLoad(
@@ -42,7 +50,7 @@ public final class SharedLoad {
       Caller caller,
       @Nullable ActiveLoad enclosingLoad,
       Predicate<@Nullable Object> isCacheable,
-      Consumer<@Nullable Object> cachePut) {
+      ResultPut cachePut) {
     this.entry = entry;
     this.caller = caller;
     this.enclosingLoad = enclosingLoad;
@@ -109,7 +117,7 @@ public final class SharedLoad {
       // Leave the put to the enclosing load of this key, because a put now would revoke that load.
       deferToOuterLoad(outer, value);
     } else if (isCacheable.test(value)) {
-      entry.putWithoutLease(() -> cachePut.accept(value));
+      entry.putWithoutLease(() -> cachePut.put(value));
     }
   }
 
@@ -159,7 +167,7 @@ public final class SharedLoad {
       ActiveLoad load, ProtectedEntry.ResultStorer storer, @Nullable Object value, boolean failed) {
     load.markMethodFinished();
     if (!failed && isCacheable.test(value)) {
-      return storer.put(() -> cachePut.accept(value));
+      return storer.put(() -> cachePut.put(value));
     }
     Runnable nested = load.nestedPut();
     CompletableFuture<?> written = nested == null ? completedFuture(true) : storer.put(nested);
@@ -174,15 +182,9 @@ public final class SharedLoad {
   }
 
   private @Nullable Object deferToOuterLoad(ActiveLoad outerLoad, @Nullable Object value) {
-    if (!isCacheable.test(value)) {
-      return value;
-    }
-    Runnable put = () -> cachePut.accept(value);
-    if (entry.interceptsPutImmediately()) {
-      // Serialize the value now, because the outer method may go on to change it.
-      ExpectedPut.runAndHold(entry.id(), outerLoad, put);
-    } else {
-      outerLoad.holdNestedPut(put, CacheTransaction.watchForRollback());
+    if (isCacheable.test(value)) {
+      entry.holdNestedPut(
+          outerLoad, () -> cachePut.put(value), failure -> cachePut.onLateFailure(value, failure));
     }
     return value;
   }

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
-import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.client.ActiveLoad;
 import java.util.HashSet;
 import java.util.Set;
@@ -33,7 +32,7 @@ public final class DeferredWrites {
     WriteTiming timing = WriteTiming.of(cache);
     if (timing.mayDeferWrite()) {
       // The Redis key is not known before the commit, so assume that any key is written.
-      ActiveLoad.dropNestedPuts(KeyRange.ALL);
+      ActiveLoad.dropDeferrableNestedPuts();
     }
     if (timing == WriteTiming.AT_COMMIT && CacheTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().deferredWrites.writes.add(Write.of(cache, key));

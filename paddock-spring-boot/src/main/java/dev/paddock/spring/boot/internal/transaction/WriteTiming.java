@@ -20,7 +20,9 @@ public enum WriteTiming {
     if (cache instanceof TransactionAwareCacheDecorator) {
       return AT_COMMIT;
     }
-    return cache instanceof RedisCache ? IMMEDIATE : UNKNOWN;
+    // Spring's other caches, such as those for a map or Caffeine, never wait for a commit.
+    boolean springsOwn = cache.getClass().getName().startsWith("org.springframework.cache.");
+    return cache instanceof RedisCache || springsOwn ? IMMEDIATE : UNKNOWN;
   }
 
   /** Returns whether a write that this thread makes now may wait for a commit. */

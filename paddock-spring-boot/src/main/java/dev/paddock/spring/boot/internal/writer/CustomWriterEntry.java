@@ -12,7 +12,6 @@ import dev.paddock.internal.client.ActiveLoad;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
-import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import java.time.Duration;
@@ -25,13 +24,9 @@ import org.springframework.cache.Cache;
 
 /** A cache miss in an adopted cache that has a custom writer or connection factory. */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
-public final class CustomWriterEntry extends ClaimableEntry
-    implements AppKey.SignalledValue<Object> {
+public final class CustomWriterEntry extends WriterEntry implements AppKey.SignalledValue<Object> {
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(1);
 
-  private final WriterKey writerKey;
-  private final byte @Nullable [] unreadableBytes;
-  private final WriteTiming putTiming;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
 
   /** Whether the lease request could not reach Redis, so another command might time out too. */
@@ -41,35 +36,13 @@ public final class CustomWriterEntry extends ClaimableEntry
       ReadObserver.Reply miss,
       WriteTiming putTiming,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder) {
-    super(
-        miss.writerKey().cache().engine(),
-        miss.writerKey().id(),
-        miss.writerKey().cache().options().failsAfterMaxWait(),
-        SharingScope.FLEET);
-    this.writerKey = miss.writerKey();
-    this.unreadableBytes = miss.value();
-    this.putTiming = putTiming;
+    super(miss, putTiming, SharingScope.FLEET);
     this.decoder = decoder;
-  }
-
-  @Override
-  public boolean storesAtCommit() {
-    return putTiming == WriteTiming.AT_COMMIT;
-  }
-
-  @Override
-  public boolean interceptsPutImmediately() {
-    return !putTiming.mayDeferWrite();
   }
 
   @Override
   public byte[] engineKey() {
     return writerKey.writer().engineKey(writerKey.key());
-  }
-
-  @Override
-  public byte @Nullable [] unreadableBytes() {
-    return unreadableBytes;
   }
 
   @Override
@@ -103,7 +76,7 @@ public final class CustomWriterEntry extends ClaimableEntry
     } catch (RuntimeException e) {
       return null;
     }
-    return value == null || Arrays.equals(value, unreadableBytes)
+    return value == null || Arrays.equals(value, unreadableBytes())
         ? null
         : toFound(decoder.apply(value));
   }

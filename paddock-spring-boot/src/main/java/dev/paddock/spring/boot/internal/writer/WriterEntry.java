@@ -1,0 +1,74 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.spring.boot.internal.load.ClaimableEntry;
+import dev.paddock.spring.boot.internal.load.ExpectedPut;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
+import dev.paddock.spring.boot.internal.transaction.WriteTiming;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A key of an adopted cache, whose puts Paddock intercepts at the cache writer. */
+abstract class WriterEntry extends ClaimableEntry {
+  final WriterKey writerKey;
+  private final byte @Nullable [] unreadableBytes;
+  private final WriteTiming putTiming;
+
+  WriterEntry(ReadObserver.Reply miss, WriteTiming putTiming, SharingScope sharingScope) {
+    super(
+        miss.writerKey().cache().engine(),
+        miss.writerKey().id(),
+        miss.writerKey().cache().options().failsAfterMaxWait(),
+        sharingScope);
+    this.writerKey = miss.writerKey();
+    this.unreadableBytes = miss.value();
+    this.putTiming = putTiming;
+  }
+
+  @Override
+  public final byte @Nullable [] unreadableBytes() {
+    return unreadableBytes;
+  }
+
+  @Override
+  public final boolean storesAtCommit() {
+    return putTiming == WriteTiming.AT_COMMIT;
+  }
+
+  @Override
+  protected final boolean putsImmediately() {
+    return !putTiming.mayDeferWrite();
+  }
+
+  /** Serializes the value now if possible, because the outer method may go on to change it. */
+  @Override
+  public final void holdNestedPut(
+      ActiveLoad outer, Runnable put, Consumer<RuntimeException> errorHandler) {
+    if (putsImmediately()) {
+      ExpectedPut.runAndHold(
+          id(),
+          outer,
+          (value, ttl) -> WriteIntent.FILL.run(() -> storeHeldValue(value, ttl, errorHandler)),
+          put);
+    } else {
+      super.holdNestedPut(outer, put, errorHandler);
+    }
+  }
+
+  private void storeHeldValue(
+      byte[] value, @Nullable Duration ttl, Consumer<RuntimeException> errorHandler) {
+    try {
+      // The outer load may store without a lease, as in a transaction that holds too many.
+      if (!ExpectedPut.tryStoreAsFill(id(), value, ttl) && !writerKey.needsLeaseToStore()) {
+        writerKey.putWithoutLease(value, ttl, false);
+      }
+    } catch (RuntimeException e) {
+      errorHandler.accept(e);
+    }
+  }
+}
