@@ -24,7 +24,7 @@ module dev.paddock.core {
       dev.paddock.redis.lettuce,
       dev.paddock.spring.boot,
       dev.paddock.zookeeper;
-  exports dev.paddock.internal.client to
+  exports dev.paddock.internal.miss to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.lease to
       dev.paddock.spring.boot;

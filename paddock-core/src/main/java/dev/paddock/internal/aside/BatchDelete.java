@@ -10,7 +10,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Protector;
 import dev.paddock.internal.claim.WriteSequencer.Change;
 import dev.paddock.internal.claim.WriteSequencer.Write;
-import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.miss.ActiveLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -22,7 +22,7 @@ import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Protector;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.PutOutcome;

@@ -21,7 +21,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.EarlyRefresher;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ClaimLoop;
 import java.lang.reflect.Field;
 import java.util.List;
 import java.util.Map;

@@ -8,8 +8,8 @@ import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.ClaimLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

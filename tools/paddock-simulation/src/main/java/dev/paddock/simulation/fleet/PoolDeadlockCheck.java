@@ -8,8 +8,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.UnsharedKey;
+import dev.paddock.internal.miss.ClaimLoop;
+import dev.paddock.internal.miss.UnsharedKey;
 import dev.paddock.simulation.world.Invariant;
 import java.time.Duration;
 import java.util.ArrayDeque;

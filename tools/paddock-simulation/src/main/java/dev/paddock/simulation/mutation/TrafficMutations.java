@@ -32,7 +32,7 @@ final class TrafficMutations {
         of(
             "method-runs-twice",
             "a caller whose method has failed claims the key again",
-            ENGINE + "client/ClaimLoop.java",
+            ENGINE + "miss/ClaimLoop.java",
             "? loaded",
             "? getAsync(loader, callerLeft)"),
         of(

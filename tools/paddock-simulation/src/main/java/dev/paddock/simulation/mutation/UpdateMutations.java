@@ -13,7 +13,7 @@ import java.util.List;
 final class UpdateMutations {
   private static final String KEYS_IN_DOUBT_FILE = ENGINE + "load/KeysInDoubt.java";
   private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
-  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "client/UncommittedLoad.java";
+  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "miss/UncommittedLoad.java";
 
   private UpdateMutations() {}
 

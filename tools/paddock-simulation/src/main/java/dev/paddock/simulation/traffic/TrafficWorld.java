@@ -10,7 +10,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.client.ValueAccess;
+import dev.paddock.internal.miss.ValueAccess;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.simulation.cache.CacheSettings;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.coordinated;
 
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.AppKey;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.AppKey;
 import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;

@@ -8,8 +8,8 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.context.FatalErrors;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;

@@ -9,8 +9,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.coordinated.CoordinatedCaches;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;

@@ -8,10 +8,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.AppKey;
-import dev.paddock.internal.client.ClaimLoop;
-import dev.paddock.internal.client.UncommittedLoad;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.AppKey;
+import dev.paddock.internal.miss.ClaimLoop;
+import dev.paddock.internal.miss.UncommittedLoad;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import java.nio.ByteBuffer;

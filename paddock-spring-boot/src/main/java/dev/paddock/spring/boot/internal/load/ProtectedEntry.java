@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

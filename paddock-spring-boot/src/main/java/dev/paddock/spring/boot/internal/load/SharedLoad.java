@@ -8,8 +8,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ActiveLoad;
-import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.concurrent.CompletableFuture;

@@ -18,7 +18,7 @@ import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.spring.boot.internal.OwnCacheMarker;
 import dev.paddock.spring.boot.internal.context.FatalErrors;
 import dev.paddock.spring.boot.internal.load.Caller;

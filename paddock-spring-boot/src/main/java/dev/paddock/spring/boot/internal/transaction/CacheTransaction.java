@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
-import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.miss.ActiveLoad;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.writer;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.EarlyRefresher;
-import dev.paddock.internal.client.AppKey;
+import dev.paddock.internal.miss.AppKey;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

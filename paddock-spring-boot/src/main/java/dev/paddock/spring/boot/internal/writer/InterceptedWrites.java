@@ -12,7 +12,7 @@ import dev.paddock.internal.claim.UnprotectedMode;
 import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.claim.WriteSequencer.Change;
 import dev.paddock.internal.claim.WriteSequencer.Command;
-import dev.paddock.internal.client.ActiveLoad;
+import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;

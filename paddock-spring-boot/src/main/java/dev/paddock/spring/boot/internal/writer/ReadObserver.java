@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.ObserveModeStats;
 import dev.paddock.internal.claim.ReadCircuitBreaker;
-import dev.paddock.internal.client.AppKey;
+import dev.paddock.internal.miss.AppKey;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.DeferredWrites;
 import dev.paddock.spring.boot.internal.transaction.ScopedThreadLocal;

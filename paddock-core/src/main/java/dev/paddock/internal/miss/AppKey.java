@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.client;
+package dev.paddock.internal.miss;
 
 import dev.paddock.Cache;
 import dev.paddock.internal.claim.Claim;

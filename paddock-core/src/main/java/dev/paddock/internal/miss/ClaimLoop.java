@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.client;
+package dev.paddock.internal.miss;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -18,8 +18,8 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.client.ActiveLoad.Kind;
-import dev.paddock.internal.client.AppKey.SharingScope;
+import dev.paddock.internal.miss.ActiveLoad.Kind;
+import dev.paddock.internal.miss.AppKey.SharingScope;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.client;
+package dev.paddock.internal.miss;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
