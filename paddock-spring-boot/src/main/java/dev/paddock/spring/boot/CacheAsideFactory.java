@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.CacheAside;
-import dev.paddock.spring.boot.internal.template.TemplateAsideFactory;
+import dev.paddock.spring.boot.internal.aside.TemplateAsideFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 
 /**

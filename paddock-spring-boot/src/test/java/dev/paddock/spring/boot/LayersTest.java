@@ -60,7 +60,7 @@ final class LayersTest {
               "intercept",
               List.of(
                   "coordinated",
-                  "template",
+                  "aside",
                   "adoption",
                   "writer",
                   "engine",
@@ -69,8 +69,8 @@ final class LayersTest {
                   "context",
                   "connection")),
           Map.entry("coordinated", List.of("adoption", "writer", "engine", "load", "connection")),
-          Map.entry(
-              "template", List.of("adoption", "writer", "engine", "near", "load", "connection")),
+          Map.entry("aside", List.of("adoption", "writer", "engine", "near", "load", "connection")),
+          Map.entry("template", List.of("aside")),
           Map.entry("adoption", List.of("writer", "engine", "connection")),
           Map.entry("writer", List.of("engine", "near", "load", "lock", "connection")),
           Map.entry("engine", List.of("near", "connection")),
@@ -263,6 +263,7 @@ final class LayersTest {
             INTERNAL + ".writer",
             INTERNAL + ".adoption",
             INTERNAL + ".coordinated",
+            INTERNAL + ".aside",
             INTERNAL + ".template",
             INTERNAL + ".intercept",
             INTERNAL + ".load")

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.template;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.aside.TemplateAsideFactory;
 import dev.paddock.spring.boot.internal.settings.InactiveSwitch;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

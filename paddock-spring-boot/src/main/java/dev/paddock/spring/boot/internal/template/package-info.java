@@ -3,10 +3,8 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * Cache-aside on a {@code RedisTemplate}.
- *
- * <p>{@code TemplateAsideFactory} is the factory, {@code TemplateKey} reads one value, {@code
- * TemplateKeyWriter} changes it, and {@code TemplateRevoker} revokes leases.
+ * Holds only {@code PlainAsideAutoConfiguration}, which cannot move because applications may
+ * exclude it by name. The code of cache-aside is in {@code aside}.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.template;

@@ -2,10 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.template;
+package dev.paddock.spring.boot.internal.aside;
 
-import static dev.paddock.spring.boot.internal.template.BoundConnections.connectionHolder;
-import static dev.paddock.spring.boot.internal.template.BoundConnections.isTransactionManaged;
+import static dev.paddock.spring.boot.internal.aside.BoundConnections.connectionHolder;
+import static dev.paddock.spring.boot.internal.aside.BoundConnections.isTransactionManaged;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;

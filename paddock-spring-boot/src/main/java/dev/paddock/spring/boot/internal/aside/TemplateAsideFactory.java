@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.template;
+package dev.paddock.spring.boot.internal.aside;
 
 import static java.util.Objects.requireNonNull;
 
