@@ -48,7 +48,7 @@ public final class Flight<K, V> {
   private final CallerResponder<K, V> responder;
   private final Hedging<K, V> hedging;
   private final LoadTimeouts<K, V> timeouts;
-  private final CurrentLease lease;
+  private final FlightLease lease;
   private final AcquireStage<K, V> acquireStage;
   private final LoadSupervisor<K, V> supervisor;
 
@@ -79,7 +79,7 @@ public final class Flight<K, V> {
     this.engine = cache.engine();
     this.key = key;
     this.timer = new RestartableTimer(engine);
-    this.lease = new CurrentLease(table.fillWriter, key);
+    this.lease = new FlightLease(table.fillWriter, key);
     this.callers = new FlightCallers<>(cache, table.waitCounter, serial::execute, this::onMaxWait);
     this.responder = new CallerResponder<>(table, key, callers, this::storeCondition);
     this.timeouts = new LoadTimeouts<>(table, callers, this::onLoadTimeout, this::retryAfter);

@@ -24,4 +24,4 @@ record FlightContext<K, V>(
     CallerResponder<K, V> responder,
     Hedging<K, V> hedging,
     LoadTimeouts<K, V> timeouts,
-    CurrentLease lease) {}
+    FlightLease lease) {}

@@ -109,7 +109,7 @@ final class LoadAttempt<K, V> {
       Flight<K, V> flight,
       LoadSupervisor<K, V> supervisor,
       CacheContext<K, V> cache,
-      CurrentLease current,
+      FlightLease current,
       StartConditions startState) {
     this.cache = cache;
     this.flight = flight;

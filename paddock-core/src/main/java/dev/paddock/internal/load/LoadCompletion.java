@@ -37,7 +37,7 @@ final class LoadCompletion<K, V> {
   private final FlightTable<K, V> table;
   private final StoreKey key;
   private final FlightCallers<K, V> callers;
-  private final CurrentLease lease;
+  private final FlightLease lease;
   private final LoadAttempt<K, V> load;
   private final Call<K, V> loadingCall;
 

@@ -30,7 +30,7 @@ final class OwnershipTest {
         AcquireStage.class,
         LoadSupervisor.class,
         LoadCompletion.class,
-        CurrentLease.class,
+        FlightLease.class,
         AttemptFlags.class,
         WaitHistory.class
       })

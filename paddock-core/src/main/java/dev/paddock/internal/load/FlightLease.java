@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * The lease that a flight loads under, if any. A {@link FillLease#borrowed borrowed} lease is never
  * renewed or released here. Only the flight's serialized tasks change it; any thread may read it.
  */
-final class CurrentLease {
+final class FlightLease {
   private final FillWriter writer;
   private final StoreKey key;
   private volatile @Nullable FillLease lease;
 
-  CurrentLease(FillWriter writer, StoreKey key) {
+  FlightLease(FillWriter writer, StoreKey key) {
     this.writer = writer;
     this.key = key;
   }
