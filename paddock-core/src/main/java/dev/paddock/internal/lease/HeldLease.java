@@ -45,7 +45,7 @@ final class HeldLease implements Lease {
 
   private final LeaseEngine engine;
   private final Environment env;
-  private final LeaseEngine.Grant grant;
+  private final LeaseEngine.LockGrant grant;
   private final String name;
   private final String owner;
   private final long token;
@@ -67,7 +67,7 @@ final class HeldLease implements Lease {
   private @Nullable Runnable cancelLossWatch;
   private @Nullable CompletableFuture<LeaseOutcome> releaseResult;
 
-  HeldLease(LeaseEngine engine, LeaseEngine.Grant grant, LeaseOptions options) {
+  HeldLease(LeaseEngine engine, LeaseEngine.LockGrant grant, LeaseOptions options) {
     this.engine = engine;
     this.env = engine.env();
     this.grant = grant;

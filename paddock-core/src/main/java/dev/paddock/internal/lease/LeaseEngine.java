@@ -70,7 +70,7 @@ public final class LeaseEngine {
   sealed interface AcquireAnswer {}
 
   /** A granted lease. Its validity counts from when the request was sent. */
-  record Grant(
+  record LockGrant(
       String name, String owner, long token, long sentNanos, long sentWallMillis, long validMillis)
       implements AcquireAnswer {}
 
@@ -366,7 +366,7 @@ public final class LeaseEngine {
         (answer, error) -> {
           if (error != null) {
             result.completeExceptionally(error);
-          } else if (answer instanceof Grant grant) {
+          } else if (answer instanceof LockGrant grant) {
             HeldLease lease = startHolding(grant, options);
             if (!result.complete(Optional.of(lease))) {
               DirectLeaseOps.releaseUnused(lease);
@@ -538,7 +538,7 @@ public final class LeaseEngine {
               answer);
         } else {
           answer.accept(
-              new Grant(
+              new LockGrant(
                   request.name(),
                   request.owner(),
                   reply.token(),
@@ -562,7 +562,7 @@ public final class LeaseEngine {
         StoreFailures.noEffect("ACQUIRE of the lease " + name + " " + why));
   }
 
-  HeldLease startHolding(Grant grant, LeaseOptions options) {
+  HeldLease startHolding(LockGrant grant, LeaseOptions options) {
     HeldLease lease = new HeldLease(this, grant, options);
     held.add(lease);
     lease.start();

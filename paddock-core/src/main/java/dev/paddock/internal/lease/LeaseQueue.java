@@ -209,7 +209,7 @@ final class LeaseQueue {
       failAll(() -> error);
     }
     long leftMillis;
-    if (answer instanceof LeaseEngine.Grant grant) {
+    if (answer instanceof LeaseEngine.LockGrant grant) {
       HeldLease lease = engine.startHolding(grant, waiter.options);
       if (engine.store().handsOver()) {
         localHolder = lease;

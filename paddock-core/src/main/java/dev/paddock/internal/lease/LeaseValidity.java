@@ -19,7 +19,7 @@ final class LeaseValidity {
   private long untilWallMillis;
   private boolean expired;
 
-  LeaseValidity(Environment env, LeaseEngine.Grant grant) {
+  LeaseValidity(Environment env, LeaseEngine.LockGrant grant) {
     this.env = env;
     this.untilNanos = grant.sentNanos() + grant.validMillis() * 1_000_000L;
     this.untilWallMillis = grant.sentWallMillis() + grant.validMillis();

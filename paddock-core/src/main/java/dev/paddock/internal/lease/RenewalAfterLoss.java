@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RenewalAfterLoss {
   private final LeaseEngine engine;
-  private final LeaseEngine.Grant grant;
+  private final LeaseEngine.LockGrant grant;
   private final long untilNanos;
   private final Instant until;
   private final LongSupplier leaseMillis;
@@ -41,7 +41,7 @@ final class RenewalAfterLoss {
    */
   RenewalAfterLoss(
       LeaseEngine engine,
-      LeaseEngine.Grant grant,
+      LeaseEngine.LockGrant grant,
       long untilNanos,
       LongSupplier leaseMillis,
       Consumer<@Nullable Instant> report) {

@@ -46,7 +46,7 @@ final class RenewalSchedule {
   /** Takes the task that a due renewal runs, which must call {@link #begin} first. */
   RenewalSchedule(
       LeaseEngine engine,
-      LeaseEngine.Grant grant,
+      LeaseEngine.LockGrant grant,
       LeaseOptions options,
       long acquiredNanos,
       LeaseValidity validity,
