@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation.cache;
 
-import static dev.paddock.simulation.cache.CacheSettings.FALLBACK;
+import static dev.paddock.simulation.cache.DrawnOptions.FALLBACK;
 
 import dev.paddock.CallOptions;
 import dev.paddock.simulation.plan.Kind;

@@ -4,10 +4,10 @@
  */
 package dev.paddock.simulation.cache;
 
-import static dev.paddock.simulation.cache.CacheSettings.FALLBACK;
-import static dev.paddock.simulation.cache.CacheSettings.TAG;
 import static dev.paddock.simulation.cache.CacheWorld.KEY;
 import static dev.paddock.simulation.cache.CacheWorld.PROCESSES;
+import static dev.paddock.simulation.cache.DrawnOptions.FALLBACK;
+import static dev.paddock.simulation.cache.DrawnOptions.TAG;
 
 import dev.paddock.Cache;
 import dev.paddock.CallOptions;

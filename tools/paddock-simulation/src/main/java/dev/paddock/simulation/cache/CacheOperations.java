@@ -4,8 +4,8 @@
  */
 package dev.paddock.simulation.cache;
 
-import static dev.paddock.simulation.cache.CacheSettings.TAG;
 import static dev.paddock.simulation.cache.CacheWorld.KEY;
+import static dev.paddock.simulation.cache.DrawnOptions.TAG;
 
 import dev.paddock.Cache;
 import dev.paddock.CallOptions;
@@ -30,7 +30,7 @@ final class CacheOperations {
 
   private final CacheWorld world;
   private final CacheServer server;
-  private final CacheSettings settings;
+  private final DrawnOptions settings;
   private final RandomChoices choices;
   private final VersionOracle oracle;
   private final Values values;

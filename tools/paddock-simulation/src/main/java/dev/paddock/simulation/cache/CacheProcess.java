@@ -210,7 +210,7 @@ final class CacheProcess {
     if (world.config().returnWhenQueued() && lastQueuedTick > begun.tick()) {
       return;
     }
-    Duration late = CacheSettings.invalidationLag(world.config(), byTag);
+    Duration late = DrawnOptions.invalidationLag(world.config(), byTag);
     if (late.isZero()) {
       world.oracle.raiseMinVersion(begun, certain);
     } else {

@@ -23,12 +23,12 @@ final class CacheServer {
   final InMemoryRedis redis;
   final StoreKey valueKey;
   private final World world;
-  private final CacheSettings settings;
+  private final DrawnOptions settings;
 
   /** The protocol checks, or null until a request reveals the key of the lease record. */
   private @Nullable FillRules rules;
 
-  CacheServer(World world, CacheSettings settings) {
+  CacheServer(World world, DrawnOptions settings) {
     this.world = world;
     this.settings = settings;
     redis = world.servers.get(0);

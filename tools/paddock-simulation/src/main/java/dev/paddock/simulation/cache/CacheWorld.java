@@ -35,7 +35,7 @@ public final class CacheWorld extends World {
 
   final VersionOracle oracle = new VersionOracle();
   final RandomChoices choices;
-  final CacheSettings settings;
+  final DrawnOptions settings;
   final Values values;
   final CacheServer server;
 
@@ -59,7 +59,7 @@ public final class CacheWorld extends World {
       SplittableRandom random,
       boolean traced,
       RandomChoices choices,
-      CacheSettings settings) {
+      DrawnOptions settings) {
     super(seed, plan, PROCESSES, 1, random, traced);
     this.choices = choices;
     this.settings = settings;
@@ -73,7 +73,7 @@ public final class CacheWorld extends World {
       WorldType kind, long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     SplittableRandom random = new SplittableRandom(seed);
     RandomChoices choices = new RandomChoices(kind, seed, random.split());
-    CacheSettings settings = new CacheSettings(choices, kind == WorldType.ADOPTED);
+    DrawnOptions settings = new DrawnOptions(choices, kind == WorldType.ADOPTED);
     Plan plan = CachePlans.generate(kind, settings.tagged, PROCESSES, random.split());
     return new CacheWorld(seed, planFilter.apply(plan), random, traced, choices, settings);
   }

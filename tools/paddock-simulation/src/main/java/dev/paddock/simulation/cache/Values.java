@@ -40,7 +40,7 @@ public final class Values {
 
   private final World world;
   private final RandomChoices choices;
-  private final CacheSettings settings;
+  private final DrawnOptions settings;
   private final boolean hasAbsentRows;
   private final Duration adoptedTtl;
   private final Map<String, Expected> expected = new HashMap<>();
@@ -49,7 +49,7 @@ public final class Values {
 
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
-  public Values(World world, RandomChoices choices, CacheSettings settings) {
+  public Values(World world, RandomChoices choices, DrawnOptions settings) {
     this.world = world;
     this.choices = choices;
     this.settings = settings;
@@ -118,7 +118,7 @@ public final class Values {
     String stale = context.staleValue();
     if (settings.tagged && options.tags().isEmpty()) {
       choices.recordUse("LoadContext.tags");
-      context.tags(CacheSettings.TAG);
+      context.tags(DrawnOptions.TAG);
     }
     if (isRowAbsent(version)) {
       if (choices.shouldUse("LoadContext.markAbsent")) {
@@ -212,7 +212,7 @@ public final class Values {
     } else if (ttl < wanted.minMillis || ttl > wanted.maxMillis) {
       world.reportViolation(
           Invariant.I15, name + " of " + value + " for " + ttl + " ms; " + wanted);
-    } else if (settings.tagged && !stored.startsWith("010003" + CacheSettings.TAG, 99)) {
+    } else if (settings.tagged && !stored.startsWith("010003" + DrawnOptions.TAG, 99)) {
       world.reportViolation(Invariant.I15, name + " of " + value + " without its tag");
     } else if (settings.tagged
         && Long.parseLong(stored.substring(32, 48))

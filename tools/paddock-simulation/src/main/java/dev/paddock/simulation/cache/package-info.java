@@ -7,7 +7,7 @@
  * tags}, {@code mixed} and {@code adopted}.
  *
  * <p>{@code CacheWorld} runs the workloads of {@code CachePlans} with the options of {@code
- * CacheSettings}. {@code CacheCall}, {@code FillRules}, {@code HedgeRules}, {@code Values} and
+ * DrawnOptions}. {@code CacheCall}, {@code FillRules}, {@code HedgeRules}, {@code Values} and
  * {@code CacheFinalChecks} state the rules and their tolerances.
  */
 @NullMarked

@@ -7,7 +7,7 @@ package dev.paddock.simulation.fleet;
 import dev.paddock.Codec;
 import dev.paddock.Paddock;
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.simulation.cache.CacheSettings;
+import dev.paddock.simulation.cache.DrawnOptions;
 import dev.paddock.simulation.cache.Values;
 import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.plan.Plan;
@@ -35,7 +35,7 @@ public abstract class FleetWorld extends World {
   private static final List<String> EVICTED_PREFIXES = List.of("pdk:tag:", "pdk:", "");
 
   public final RandomChoices choices;
-  public final CacheSettings settings;
+  public final DrawnOptions settings;
   final Codec<String> codec;
 
   /** The current processes. A replacement takes the index (slot) of the process that stopped. */
@@ -46,16 +46,12 @@ public abstract class FleetWorld extends World {
 
   /** The plan and options that are generated from the seed before the run starts. */
   public record Setup(
-      long seed,
-      Plan plan,
-      SplittableRandom random,
-      RandomChoices choices,
-      CacheSettings settings) {
+      long seed, Plan plan, SplittableRandom random, RandomChoices choices, DrawnOptions settings) {
     public static Setup generate(WorldType kind, long seed, UnaryOperator<Plan> planFilter) {
       SplittableRandom random = new SplittableRandom(seed);
       RandomChoices choices = new RandomChoices(kind, seed, random.split());
-      CacheSettings settings =
-          new CacheSettings(
+      DrawnOptions settings =
+          new DrawnOptions(
               choices,
               kind == WorldType.CLAIMS || (kind != WorldType.EVICTION && random.nextInt(6) == 0));
       return new Setup(
@@ -109,7 +105,7 @@ public abstract class FleetWorld extends World {
   protected void afterCommand(RedisRequest request, @Nullable Object reply) {}
 
   static Duration invalidationLag(Pod pod, boolean byTag) {
-    return CacheSettings.invalidationLag(pod.cache().configuration(), byTag);
+    return DrawnOptions.invalidationLag(pod.cache().configuration(), byTag);
   }
 
   public final InMemoryRedis server() {

@@ -11,7 +11,7 @@ import dev.paddock.CacheBuilder;
 import dev.paddock.CallOptions;
 import dev.paddock.LoadContext;
 import dev.paddock.Lookup;
-import dev.paddock.simulation.cache.CacheSettings;
+import dev.paddock.simulation.cache.DrawnOptions;
 import dev.paddock.simulation.cache.Values;
 import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.plan.Step;
@@ -133,7 +133,7 @@ final class Source {
             .thenAccept(
                 value -> {
                   if (value == null
-                      || value.equals(CacheSettings.FALLBACK)
+                      || value.equals(DrawnOptions.FALLBACK)
                       || rollbacks != row.oracle.redisRollbacks()) {
                     return;
                   }

@@ -13,7 +13,7 @@ import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.miss.ValueAccess;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.simulation.cache.CacheSettings;
+import dev.paddock.simulation.cache.DrawnOptions;
 import dev.paddock.simulation.cache.HedgeRules;
 import dev.paddock.simulation.claims.Transaction.Behavior;
 import dev.paddock.simulation.claims.Transaction.Change;
@@ -127,7 +127,7 @@ final class TrafficWorld extends FleetWorld {
     SplittableRandom steps = random.split();
     Plan plan =
         planFilter.apply(hasSaves(kind) ? SavePlans.generate(shape, steps) : shape.plan(steps));
-    Setup setup = new Setup(seed, plan, random, choices, new CacheSettings(choices, true));
+    Setup setup = new Setup(seed, plan, random, choices, new DrawnOptions(choices, true));
     return new TrafficWorld(kind, setup, shape, limit, traced, isControl);
   }
 

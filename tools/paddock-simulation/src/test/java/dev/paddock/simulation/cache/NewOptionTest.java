@@ -25,9 +25,9 @@ final class NewOptionTest {
     for (long seed = 1; seed <= 60; seed++) {
       RandomChoices before = choices(seed);
       RandomChoices after = choices(seed);
-      var unused = new CacheSettings(before, false);
+      var unused = new DrawnOptions(before, false);
 
-      if (new CacheSettings(after, false)
+      if (new DrawnOptions(after, false)
           .maybeSetNewOption(
               "maxTries", own -> values.add(own.nextInt(3)), (builder, value) -> {})) {
         runsWithIt++;

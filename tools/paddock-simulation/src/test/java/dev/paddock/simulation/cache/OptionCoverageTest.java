@@ -96,7 +96,7 @@ final class OptionCoverageTest {
     notDrawn.removeAll(used);
 
     assertThat(notDrawn)
-        .as("draw a new option with CacheSettings.maybeSetNewOption, or add it to EXCLUDED")
+        .as("draw a new option with DrawnOptions.maybeSetNewOption, or add it to EXCLUDED")
         .containsExactlyInAnyOrderElementsOf(EXCLUDED_METHODS);
   }
 

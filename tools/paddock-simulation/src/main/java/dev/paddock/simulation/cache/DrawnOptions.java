@@ -27,7 +27,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** The cache options that all processes of a run share, and the options of single calls. */
-public final class CacheSettings {
+public final class DrawnOptions {
   public static final String FALLBACK = "fallback";
   static final String TAG = "tag";
 
@@ -46,7 +46,7 @@ public final class CacheSettings {
   private final boolean ownBulkLoader;
   private final String keyPrefix;
 
-  public CacheSettings(RandomChoices choices, boolean adopted) {
+  public DrawnOptions(RandomChoices choices, boolean adopted) {
     this.choices = choices;
     this.random = choices.random;
     this.adopted = adopted;
