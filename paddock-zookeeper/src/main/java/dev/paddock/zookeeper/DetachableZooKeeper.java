@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.curator.utils.ZookeeperFactory;
 import org.apache.zookeeper.Watcher;
@@ -18,6 +20,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
 /** A client that can disconnect without closing its session, so that its locks stay held. */
 @SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
 final class DetachableZooKeeper extends ZooKeeper {
+  private static final int CLOSE_TIMEOUT_SECONDS = 2;
   private static final int MAX_DETACH_ATTEMPTS = 50;
   private static final int THREAD_STOP_WAIT_MILLIS = 100;
 
@@ -52,6 +55,22 @@ final class DetachableZooKeeper extends ZooKeeper {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /**
+   * Ends the session, or leaves it to expire if the server does not answer. ZooKeeper itself would
+   * wait for two thirds of the session timeout.
+   */
+  @Override
+  public synchronized void close() throws InterruptedException {
+    CompletableFuture.delayedExecutor(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS, Runnable::run)
+        .execute(
+            () -> {
+              if (getState().isAlive()) {
+                getTestable().injectSessionExpiration();
+              }
+            });
+    super.close();
   }
 
   /** Waits up to {@code millis} each for the send and event threads. Returns true if both end. */

@@ -20,6 +20,7 @@ import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -152,6 +153,19 @@ final class ZooKeeperOperationsIT {
       assertThat(lock.tryAcquire("kept", OPTIONS)).isPresent();
     }
     assertThat(admin.checkExists().forPath("/paddock/leases/kept")).isNotNull();
+  }
+
+  @Test
+  void close_onASilentServer_doesNotWaitForTheSessionTimeout() throws Exception {
+    try (FaultProxy proxy = FaultProxy.to(server.getPort())) {
+      String silent = "zookeeper://127.0.0.1:" + proxy.port();
+      LeaseLock lock =
+          lock(ZooKeeperLeases.connect(silent, options -> options.sessionTimeoutMs(200_000)))
+              .build();
+      proxy.blackHoleUp(true);
+
+      assertThat(CompletableFuture.runAsync(lock::close)).succeedsWithin(LIMIT);
+    }
   }
 
   @Test
