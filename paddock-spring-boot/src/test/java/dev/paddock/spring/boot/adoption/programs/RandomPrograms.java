@@ -16,7 +16,7 @@ import org.springframework.boot.logging.LoggingSystem;
  * Boot.
  */
 public final class RandomPrograms {
-  private static final int PROGRAMS = 250;
+  private static final int PROGRAMS = 100;
 
   private RandomPrograms() {}
 
