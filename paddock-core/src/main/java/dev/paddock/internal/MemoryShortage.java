@@ -22,8 +22,13 @@ public final class MemoryShortage {
 
   /** Returns a failure's message, followed by advice if memory has run out. */
   public static String explain(String message, Throwable failure) {
+    return explain(message, "", failure);
+  }
+
+  /** Like {@link #explain(String, Throwable)}, for a message that quotes the user's own text. */
+  public static String explain(String message, String userText, Throwable failure) {
     boolean ranOut =
-        ERROR_NAME.matcher(message).find()
+        ERROR_NAME.matcher(message.replace(userText, "")).find()
             || Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .limit(20)
                 .anyMatch(OutOfMemoryError.class::isInstance);

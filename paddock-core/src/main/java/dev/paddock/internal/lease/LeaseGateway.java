@@ -132,12 +132,14 @@ final class LeaseGateway {
     String subject = " of the lease " + name;
     if (!(cause instanceof StoreException known)) {
       return StoreFailures.unknownOutcome(
-          MemoryShortage.explain(operation + subject + " failed", cause), cause);
+          MemoryShortage.explain(operation + subject + " failed", subject, cause), cause);
     }
     String original = String.valueOf(known.getMessage());
     String message =
         MemoryShortage.explain(
-            original.contains(subject) ? original : operation + subject + ": " + original, known);
+            original.contains(subject) ? original : operation + subject + ": " + original,
+            subject,
+            known);
     return message.equals(original)
         ? known
         : new StoreException(message, known, known.mayHaveHappened());

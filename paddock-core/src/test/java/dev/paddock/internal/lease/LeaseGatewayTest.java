@@ -20,6 +20,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 final class LeaseGatewayTest {
   private static StoreException failureAfter(Throwable error) {
+    return failureAfter(error, "job");
+  }
+
+  private static StoreException failureAfter(Throwable error, String lockName) {
     CompletableFuture<StoreException> failure = new CompletableFuture<>();
     new LeaseGateway(
             null,
@@ -29,7 +33,7 @@ final class LeaseGatewayTest {
             1)
         .call(
             "ACQUIRE",
-            "job",
+            lockName,
             () -> CompletableFuture.failedFuture(error),
             (reply, reported) -> failure.complete(reported),
             null);
@@ -56,6 +60,15 @@ final class LeaseGatewayTest {
         .contains("-XX:MaxDirectMemorySize");
     assertThat(failure.getCause()).isSameAs(error);
     assertThat(failure.mayHaveHappened()).isTrue();
+  }
+
+  @Test
+  void failure_ofALockThatIsNamedAfterTheError_getsNoAdviceOnMemory() {
+    String name = "alert:java.lang.OutOfMemoryError";
+
+    assertThat(List.of(new IllegalStateException(), StoreFailures.noEffect("no connection")))
+        .allSatisfy(
+            error -> assertThat(failureAfter(error, name)).hasMessageNotContaining("This JVM"));
   }
 
   @Test
