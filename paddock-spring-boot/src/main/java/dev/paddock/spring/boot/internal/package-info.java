@@ -10,8 +10,6 @@
  *       what this Spring version supports.
  *   <li>{@code Beans} and {@code ListenerBeans} let calls during startup run without creating
  *       beans.
- *   <li>{@code ThreadUtils} creates thread pools, and {@code ShardWorkers} keeps a dead Cluster
- *       shard from taking all threads of one.
  * </ul>
  */
 @NullMarked

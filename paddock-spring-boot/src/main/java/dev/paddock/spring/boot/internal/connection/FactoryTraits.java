@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.spring.boot.internal.SpringFeatures;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,21 @@ public final class FactoryTraits {
 
   static boolean isKnownCluster(RedisConnectionFactory factory) {
     return (isLettuce(factory) || isJedis(factory)) && mayBeCluster(factory);
+  }
+
+  public static boolean mayReadFromReplicas(RedisConnectionFactory factory) {
+    if (!isLettuce(factory)) {
+      return !isJedis(factory);
+    }
+    var settings =
+        ((LettuceConnectionFactory) SpringInternals.unwrapProxy(factory)).getClientConfiguration();
+    // A mock has no settings.
+    return settings != null && settings.getReadFrom().isPresent();
+  }
+
+  /** Returns whether Lettuce may treat scripts as reads; see {@link PrimaryCommand}. */
+  static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
+    return !SpringFeatures.HAS_RECENT_LETTUCE && isLettuce(factory) && mayReadFromReplicas(factory);
   }
 
   public static boolean isStopped(RedisConnectionFactory factory) {

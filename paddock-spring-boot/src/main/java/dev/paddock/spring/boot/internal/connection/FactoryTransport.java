@@ -83,7 +83,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
     this.route = route;
     this.ownsRoute = ownsRoute;
-    this.forcesScriptsToPrimary = ReplicaReads.mayIncludeScripts(route.factory());
+    this.forcesScriptsToPrimary = FactoryTraits.maySendScriptsToReplicas(route.factory());
     this.anyShardReader =
         new AnyShardReader(
             FactoryTraits.mayBeCluster(route.factory())

@@ -120,7 +120,7 @@ public record KeyLister(int batchSize, boolean hasFallback) {
 
   private static boolean isLettuceWithSeveralServers(RedisConnectionFactory factory) {
     return FactoryTraits.isLettuce(factory)
-        && (FactoryTraits.mayBeCluster(factory) || ReplicaReads.arePossible(factory));
+        && (FactoryTraits.mayBeCluster(factory) || FactoryTraits.mayReadFromReplicas(factory));
   }
 
   private static RedisConnection withoutSpringWrappers(RedisConnection connection) {

@@ -40,7 +40,7 @@ final class SpareConnection implements RedisConnectionFactory {
     LettuceConnectionFactory factory = (LettuceConnectionFactory) lettuceFactory;
     return !factory.isClusterAware()
         && !FactoryAddress.isStaticList(factory)
-        && (factory.isRedisSentinelAware() || !ReplicaReads.arePossible(factory));
+        && (factory.isRedisSentinelAware() || !FactoryTraits.mayReadFromReplicas(factory));
   }
 
   @Override

@@ -17,6 +17,7 @@
  *   <li>{@code RefreshScopedFactory} sees through the proxy of Spring Cloud's refresh scope.
  *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
  *       is lost. {@code ResolverReset} keeps its DNS lookups from blocking later ones.
+ *   <li>{@code ShardWorkers} keeps a dead Cluster shard from taking all of a route's threads.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
  *       on a factory's connections. {@code PrimaryCommand} keeps Lettuce away from replicas.
  *   <li>{@code SubscriberConnection} and {@code JedisPools} keep subscriptions out of the

@@ -16,7 +16,6 @@ import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTraits;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.KeyTracker;
-import dev.paddock.spring.boot.internal.connection.ReplicaReads;
 import dev.paddock.spring.boot.internal.near.NearCaches;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
@@ -129,7 +128,7 @@ public final class AdoptedStore {
 
   /** Returns whether all keys are on one server, and reads never go to a replica. */
   public boolean usesSingleServer() {
-    return route.serverState().isCrossSlotAtomic() && !ReplicaReads.arePossible(factory());
+    return route.serverState().isCrossSlotAtomic() && !FactoryTraits.mayReadFromReplicas(factory());
   }
 
   public Paddock paddock() {

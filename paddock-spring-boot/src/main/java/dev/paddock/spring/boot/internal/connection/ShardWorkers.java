@@ -2,8 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -30,7 +32,7 @@ import org.springframework.data.redis.connection.RedisClusterNode;
  * pool. If it has to wait there, it also goes to its shard's reserve, and the first free thread
  * runs it. A wrong or missing topology thus never makes a command wait longer.
  */
-public final class ShardWorkers {
+final class ShardWorkers {
   static final int THREADS_PER_RESERVE = 4;
   private static final long USUAL_REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long BUSY_REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -53,7 +55,7 @@ public final class ShardWorkers {
   private volatile boolean warnedOfDenial;
 
   /** Takes a way to list the primaries, which may block and runs only in the background. */
-  public ShardWorkers(
+  ShardWorkers(
       ThreadPoolExecutor shared,
       Supplier<List<RedisClusterNode>> primaries,
       LongSupplier nanoTime) {
@@ -70,7 +72,7 @@ public final class ShardWorkers {
    *
    * @throws RejectedExecutionException if neither the shared pool nor a reserve can take it
    */
-  public void execute(byte @Nullable [] key, Runnable command, CompletableFuture<?> reply) {
+  void execute(byte @Nullable [] key, Runnable command, CompletableFuture<?> reply) {
     Task task = new Task(key, command, reply);
     unfinishedCommands.incrementAndGet();
     boolean queued = offer(shared, task);
@@ -91,14 +93,14 @@ public final class ShardWorkers {
    * command waits for that pool. Replies to the other reserves must not prolong a wait for a dead
    * shard. Replies to the shared pool do, so that a brief stall of one shard fails nothing.
    */
-  public long silentNanos(byte[] key) {
+  long silentNanos(byte[] key) {
     Shard shard = shardIfBusy(key);
     long now = nanoTime.getAsLong();
     return shard == null ? 0 : Math.min(now - shard.lastReplyNanos, now - lastSharedReplyNanos);
   }
 
   /** Returns the pools that must be shut down after the shared one. */
-  public List<ThreadPoolExecutor> pools() {
+  List<ThreadPoolExecutor> pools() {
     return pools;
   }
 
