@@ -105,7 +105,11 @@ enum ClusterClient {
   }
 
   private static ClusterClientOptions followingMovedSlots() {
-    var refresh = ClusterTopologyRefreshOptions.builder().enableAllAdaptiveRefreshTriggers();
+    // By default, a redirect during a migration would suppress the next refresh for 30 seconds.
+    var refresh =
+        ClusterTopologyRefreshOptions.builder()
+            .enableAllAdaptiveRefreshTriggers()
+            .adaptiveRefreshTriggersTimeout(Duration.ofMillis(500));
     return ClusterClientOptions.builder().topologyRefreshOptions(refresh.build()).build();
   }
 

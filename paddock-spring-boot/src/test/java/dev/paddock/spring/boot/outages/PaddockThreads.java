@@ -5,9 +5,13 @@
 package dev.paddock.spring.boot.outages;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Watches the threads that Paddock starts after this object's creation. */
@@ -17,33 +21,39 @@ final class PaddockThreads {
   private final Set<Thread> earlier = Thread.getAllStackTraces().keySet();
 
   void awaitEnd() {
-    eventually(
-        () ->
-            Thread.getAllStackTraces().keySet().stream()
-                .allMatch(
-                    each -> earlier.contains(each) || !each.getName().startsWith("paddock-")));
+    eventually(() -> named("paddock-.*").isEmpty());
   }
 
-  /** Lists the threads of the current thread's group whose names match a pattern. */
-  static List<Thread> inThisGroup(String pattern) {
+  /** Lists the threads whose names match a pattern, without the cost of all stack traces. */
+  List<Thread> named(String pattern) {
+    ThreadGroup root = Thread.currentThread().getThreadGroup();
+    while (root.getParent() != null) {
+      root = root.getParent();
+    }
     Thread[] threads = new Thread[10_000];
-    int count = Thread.currentThread().getThreadGroup().enumerate(threads);
-    return Stream.of(threads).limit(count).filter(each -> each.getName().matches(pattern)).toList();
+    int count = root.enumerate(threads);
+    Predicate<String> matches = Pattern.compile(pattern).asMatchPredicate();
+    return Stream.of(threads)
+        .limit(count)
+        .filter(each -> !earlier.contains(each) && matches.test(each.getName()))
+        .toList();
   }
 
-  /** Waits until each thread that the shards share is running a command. */
-  static void awaitBusySharedPool() {
-    eventually(
-        () ->
-            inThisGroup("paddock-redis-\\d+").stream().filter(each -> !isIdle(each)).count()
-                >= SHARED_POOL_SIZE);
+  /** Waits until every thread of this many shared pools is running a command. */
+  void awaitBusySharedPools(long pools) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                named("paddock-redis-\\d+").stream().filter(each -> !isIdle(each)).count()
+                    >= pools * SHARED_POOL_SIZE);
   }
 
   /** Waits until the Cluster's topology has been read, which the first reply sets off. */
-  static void awaitTopology() {
+  void awaitTopology() {
     eventually(
         () -> {
-          List<Thread> readers = inThisGroup("paddock-redis-topology-\\d+");
+          List<Thread> readers = named("paddock-redis-topology-\\d+");
           return !readers.isEmpty() && readers.stream().allMatch(PaddockThreads::isIdle);
         });
   }

@@ -53,12 +53,20 @@ final class ShardBystandersIT {
   private static final AtomicInteger NEXT_ID = new AtomicInteger();
   private static final Map<Cell, FutureTask<?>> RUNS = new HashMap<>();
   private static final CompletableFuture<Void> SILENCE = new CompletableFuture<>();
+  private static final CompletableFuture<Void> POOLS_BUSY = new CompletableFuture<>();
   private static PaddockThreads threads;
   private static RedisClusterProcess cluster;
   private static RedisServerProcess silent;
   private static List<RedisServerProcess> healthy;
 
   record Cell(ClusterFeature feature, ClusterClient client) {
+    /** Returns whether commands block Paddock's threads. An adopted cache's do only on Jedis. */
+    boolean blocksThreads() {
+      return feature == ClusterFeature.ADOPTED_CACHE
+          ? client == ClusterClient.JEDIS
+          : client != ClusterClient.LETTUCE;
+    }
+
     @Override
     public String toString() {
       return feature + " on " + client;
@@ -91,11 +99,21 @@ final class ShardBystandersIT {
       Run run = new Run(cell);
       FutureTask<?> task = new FutureTask<>(run, null);
       RUNS.put(cell, task);
-      new Thread(new ThreadGroup(cell.toString()), task).start();
+      new Thread(task).start();
       eventually(() -> run.ready || task.isDone());
     }
+    threads.awaitTopology();
     silent.pause();
     SILENCE.complete(null);
+    try {
+      threads.awaitBusySharedPools(blockingCells());
+    } finally {
+      POOLS_BUSY.complete(null);
+    }
+  }
+
+  private static long blockingCells() {
+    return cells().stream().filter(Cell::blocksThreads).count();
   }
 
   /** Resumes the shard, because a thread cannot end while the application's client blocks it. */
@@ -130,7 +148,7 @@ final class ShardBystandersIT {
         .stream().map(key -> new String((byte[]) key, UTF_8)).toList();
   }
 
-  /** One application. It has a thread group of its own, so that its threads can be counted. */
+  /** One application. */
   private static final class Run implements Runnable {
     private final ClusterFeature feature;
     private final ClusterClient client;
@@ -156,8 +174,11 @@ final class ShardBystandersIT {
           } else {
             checkOwnCache();
           }
-          assertThat(PaddockThreads.inThisGroup("paddock-redis-.*"))
-              .hasSizeLessThanOrEqualTo(MAX_COMMAND_THREADS);
+          // Of the cells on Lettuce's own connections, only the adopted cache borrows any.
+          int borrowingCells = RUNS.size() - (ClusterFeature.values().length - 1);
+          assertThat(threads.named("paddock-redis-.*"))
+              .as("command threads of all cells")
+              .hasSizeLessThanOrEqualTo(borrowingCells * MAX_COMMAND_THREADS);
         } finally {
           stuckWork.release();
         }
@@ -184,7 +205,7 @@ final class ShardBystandersIT {
     }
 
     private void checkLocks() {
-      CompletableFuture<?> timedOut = silenceShard(client != ClusterClient.LETTUCE);
+      CompletableFuture<?> timedOut = silenceShard();
       healthy.forEach(this::assertCallWorks);
       timedOut.join();
       healthy.forEach(this::assertCallWorks);
@@ -196,7 +217,7 @@ final class ShardBystandersIT {
       String kept = store(shard);
       String evictedEarly = store(healthy.get(1));
 
-      CompletableFuture<?> timedOut = silenceShard(borrows);
+      CompletableFuture<?> timedOut = silenceShard();
       assertEvictionWorks(healthy.get(1), evictedEarly);
       timedOut.join();
       // The eviction's reply may have come after the timeouts, and closed the circuit.
@@ -209,7 +230,7 @@ final class ShardBystandersIT {
 
     private void checkAdoptedCache() {
       boolean jedis = client == ClusterClient.JEDIS;
-      var unused = silenceShard(jedis);
+      var unused = silenceShard();
       healthy.forEach(this::assertCallWorks);
 
       RedisServerProcess shard = healthy.get(0);
@@ -236,15 +257,13 @@ final class ShardBystandersIT {
      *
      * @return a future that completes when those later calls have ended
      */
-    private CompletableFuture<?> silenceShard(boolean takesAllThreads) {
+    private CompletableFuture<?> silenceShard() {
       var unused = callSilentShard(stuckWork);
       stuckWork.awaitRuns(STUCK_CALLS);
       ready = true;
       SILENCE.join();
       CompletableFuture<?> later = callSilentShard(() -> "row");
-      if (takesAllThreads) {
-        PaddockThreads.awaitBusySharedPool();
-      }
+      POOLS_BUSY.join();
       return later;
     }
 

@@ -84,17 +84,17 @@ final class ShardChangesIT {
     assertThat(lease.release()).isEqualTo(LeaseOutcome.RELEASED);
   }
 
-  private static void fillSharedPool(LeaseLock locks) {
+  private void fillSharedPool(LeaseLock locks) {
     for (int i = 0; i < 40; i++) {
       var unused = locks.tryAcquireAsync(nextNameOnLastShard(), HOUR);
     }
-    PaddockThreads.awaitBusySharedPool();
+    threads.awaitBusySharedPools(1);
   }
 
-  private static LeaseLock connect(Instance app) {
+  private LeaseLock connect(Instance app) {
     LeaseLock locks = app.context.getBean(LeaseLock.class);
     eventually(() -> catchThrowable(() -> lockAndRelease(locks, nextNameOnLastShard())) == null);
-    PaddockThreads.awaitTopology();
+    threads.awaitTopology();
     return locks;
   }
 
@@ -105,7 +105,8 @@ final class ShardChangesIT {
     RedisServerProcess stuck = cluster.nodes().get(2);
     String name = nextName(slot -> slot < RedisClusterProcess.SLOTS / 3);
     var migration = cluster.migrate(slotOf(name), cluster.nodes().get(1));
-    try (Instance app = start(client)) {
+    // Jedis may ask the stuck node for the topology, so leave it a connection for that.
+    try (Instance app = start(client, "spring.data.redis.jedis.pool.max-active=32")) {
       LeaseLock locks = connect(app);
       // Unlike a silent node, this one still takes part in the migration.
       stuck.console().command("CLIENT", "PAUSE", 600_000, "WRITE");
@@ -113,7 +114,7 @@ final class ShardChangesIT {
         fillSharedPool(locks);
         AtomicReference<Lease> held =
             new AtomicReference<>(locks.tryAcquire(name, HOUR).orElseThrow());
-        List<Thread> oldReserves = PaddockThreads.inThisGroup("paddock-redis-shard-.*");
+        List<Thread> oldReserves = threads.named("paddock-redis-shard-.*");
         migration.begin();
         migration.moveAll();
         assertThat(held.get().extend()).isEqualTo(ExtensionOutcome.EXTENDED);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.jdbc.Outbox;
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
@@ -202,8 +203,7 @@ final class OutboxTablesIT {
   }
 
   @Test
-  void silentDatabaseWithManyTables_shutdownWaitsForAllAtOnce(CapturedOutput output)
-      throws SQLException {
+  void silentDatabaseWithManyTables_shutdownWaitsForAllAtOnce() throws SQLException {
     DataSource database = database();
     List<String> schemas = IntStream.range(0, 15).mapToObj(i -> "TENANT" + i).toList();
     for (String schema : schemas) {
@@ -224,14 +224,14 @@ final class OutboxTablesIT {
     }
 
     source.goSilent();
-    try {
+    try (EngineLog log = new EngineLog()) {
       // One table after the other would take 30 seconds.
       assertThat(CompletableFuture.runAsync(app.context::close))
           .succeedsWithin(Duration.ofSeconds(20));
+      assertThat(log.lines()).anyMatch(line -> line.contains("cannot mark its last rows"));
     } finally {
       source.recover();
     }
-    assertThat(output).contains("cannot mark its last rows");
   }
 
   @Test
