@@ -4,11 +4,11 @@
  */
 package dev.paddock.zookeeper;
 
+import dev.paddock.internal.async.DaemonThreads;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.curator.utils.ZookeeperFactory;
@@ -63,14 +63,23 @@ final class DetachableZooKeeper extends ZooKeeper {
    */
   @Override
   public synchronized void close() throws InterruptedException {
-    CompletableFuture.delayedExecutor(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS, Runnable::run)
-        .execute(
-            () -> {
-              if (getState().isAlive()) {
-                getTestable().injectSessionExpiration();
-              }
-            });
-    super.close();
+    // The JDK's shared timer never ends, so it would keep the application's class loader.
+    Thread deadline = DaemonThreads.named("paddock-zookeeper-close").newThread(this::expireSoon);
+    deadline.start();
+    try {
+      super.close();
+    } finally {
+      deadline.interrupt();
+    }
+  }
+
+  private void expireSoon() {
+    try {
+      TimeUnit.SECONDS.sleep(CLOSE_TIMEOUT_SECONDS);
+      getTestable().injectSessionExpiration();
+    } catch (InterruptedException closedInTime) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Waits up to {@code millis} each for the send and event threads. Returns true if both end. */

@@ -156,6 +156,26 @@ final class ZooKeeperOperationsIT {
   }
 
   @Test
+  void close_leavesNoThreadThatHoldsTheApplicationsClassLoader() throws Exception {
+    Thread caller = Thread.currentThread();
+    ClassLoader original = caller.getContextClassLoader();
+    ClassLoader application = new ClassLoader(original) {};
+    caller.setContextClassLoader(application);
+    try {
+      lock(ZooKeeperLeases.connect(uri())).build().close();
+    } finally {
+      caller.setContextClassLoader(original);
+    }
+
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (application.equals(thread.getContextClassLoader())) {
+        thread.join(LIMIT.toMillis());
+        assertThat(thread.isAlive()).as(thread.getName()).isFalse();
+      }
+    }
+  }
+
+  @Test
   void close_onASilentServer_doesNotWaitForTheSessionTimeout() throws Exception {
     try (FaultProxy proxy = FaultProxy.to(server.getPort())) {
       String silent = "zookeeper://127.0.0.1:" + proxy.port();
