@@ -103,6 +103,21 @@ final class DependencyCycleTest {
     public void work() {}
   }
 
+  @EnableScheduling
+  static class InheritedJob {
+    @Scheduled(cron = "${undefined.cron}")
+    public void work() {}
+  }
+
+  static class OverriddenJob extends InheritedJob {
+    @Autowired OverriddenJob self;
+
+    @Override
+    @Scheduled(cron = Scheduled.CRON_DISABLED)
+    @Leased("job")
+    public void work() {}
+  }
+
   static class JobBesideItsLock {
     @Autowired Runs runs;
 
@@ -165,7 +180,7 @@ final class DependencyCycleTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {DisabledJobs.class, JobWithoutScheduling.class})
+  @ValueSource(classes = {DisabledJobs.class, JobWithoutScheduling.class, OverriddenJob.class})
   void jobThatSpringNeverCalls_getsNoWarning(Class<?> type, CapturedOutput output) {
     new LeasedApplication(type).close();
 

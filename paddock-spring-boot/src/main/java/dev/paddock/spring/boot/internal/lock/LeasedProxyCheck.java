@@ -93,12 +93,15 @@ public final class LeasedProxyCheck
   }
 
   private boolean isJobOrListener(Method method) {
-    MergedAnnotations annotations = MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY);
+    // Spring ignores the schedule of an overridden method.
+    if (MergedAnnotations.from(method).stream(Scheduled.class).anyMatch(this::isEnabled)) {
+      return true;
+    }
     // The listener annotations of JMS, Kafka and RabbitMQ are marked with MessageMapping. A method
     // that has it directly belongs to a controller, whose proxy Spring looks up later.
-    return annotations.stream(Scheduled.class).anyMatch(this::isEnabled)
-        || annotations.stream("org.springframework.messaging.handler.annotation.MessageMapping")
-            .anyMatch(MergedAnnotation::isMetaPresent);
+    return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY).stream(
+            "org.springframework.messaging.handler.annotation.MessageMapping")
+        .anyMatch(MergedAnnotation::isMetaPresent);
   }
 
   private boolean isEnabled(MergedAnnotation<Scheduled> schedule) {
