@@ -341,7 +341,12 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       newLoss = lossReason == null ? recordLoss(reason) : null;
-      warn = lossReason != LeaseEvent.LossReason.CLOSED && lossNotices.claimWarning();
+      // A closed engine has stopped renewing a kept lock, without reporting that.
+      warn =
+          lossReason != LeaseEvent.LossReason.CLOSED
+              && (engine.isClosed()
+                  ? lossNotices.claimWarningOfFreeLock()
+                  : lossNotices.claimWarning());
     } finally {
       lock.unlock();
     }

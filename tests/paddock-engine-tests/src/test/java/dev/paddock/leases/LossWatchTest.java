@@ -351,6 +351,22 @@ final class LossWatchTest {
   }
 
   @Test
+  void leaseLockClosesWhileItKeepsALock_releaseWarnsThatOthersMayRun() {
+    Lease lease = acquire(JOB);
+    DirectLeaseOps.keepOthersOutUntilReleased(lease);
+    outlastLeaseTime();
+    env.advance(Duration.ofSeconds(5));
+    assertThat(warnings).singleElement().asString().contains(KEPT);
+    warnings.clear();
+
+    lock.close();
+    var unused = lease.releaseAsync();
+    env.run();
+
+    assertThat(warnings).singleElement().asString().contains(NOT_KEPT);
+  }
+
+  @Test
   void workStopsInItsCallback_logsNothing() {
     CompletableFuture<String> work = new CompletableFuture<>();
     var run =
