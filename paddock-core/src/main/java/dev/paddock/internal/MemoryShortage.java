@@ -28,7 +28,7 @@ public final class MemoryShortage {
   /** Like {@link #explain(String, Throwable)}, for a message that quotes the user's own text. */
   public static String explain(String message, String userText, Throwable failure) {
     boolean ranOut =
-        ERROR_NAME.matcher(message.replace(userText, "")).find()
+        (ERROR_NAME.matcher(message).find() && !ERROR_NAME.matcher(userText).find())
             || Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .limit(20)
                 .anyMatch(OutOfMemoryError.class::isInstance);

@@ -56,7 +56,7 @@ final class OutboxLogger {
   /** HikariCP's timeout has no SQLState if none of its attempts to connect has failed. */
   private static String describePoolTimeout(Exception error) {
     return error instanceof SQLTransientConnectionException
-        ? "the pool had no free connection: "
+        ? "all connections are in use, or the database does not answer: "
         : "";
   }
 

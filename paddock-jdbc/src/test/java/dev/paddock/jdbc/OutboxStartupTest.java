@@ -93,11 +93,11 @@ final class OutboxStartupTest {
   }
 
   @Test
-  void exhaustedPool_isNamedAsTheReason() {
+  void poolTimeout_namesBothPossibleReasons() {
     var timeout = new SQLTransientConnectionException("request timed out after 30000ms");
 
     assertThatThrownBy(() -> start(failingWith(timeout)))
-        .hasMessageContaining("the pool had no free connection");
+        .hasMessageContaining("all connections are in use, or the database does not answer");
   }
 
   @Test

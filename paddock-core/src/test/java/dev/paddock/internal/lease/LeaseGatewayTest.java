@@ -66,7 +66,11 @@ final class LeaseGatewayTest {
   void failure_ofALockThatIsNamedAfterTheError_getsNoAdviceOnMemory() {
     String name = "alert:java.lang.OutOfMemoryError";
 
-    assertThat(List.of(new IllegalStateException(), StoreFailures.noEffect("no connection")))
+    assertThat(
+            List.of(
+                new IllegalStateException(),
+                StoreFailures.noEffect("no connection"),
+                StoreFailures.noEffect("ConnectionLoss for /paddock/leases/" + name)))
         .allSatisfy(
             error -> assertThat(failureAfter(error, name)).hasMessageNotContaining("This JVM"));
   }
