@@ -39,7 +39,11 @@ import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
@@ -48,6 +52,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 @Tag("ci")
 final class NestedResultsIT {
   @AutoClose private static final RedisServerProcess redis = RedisServerProcess.start();
+  private static final String BLOCKING_PUTS = "spring.data.redis.client-type=jedis";
 
   static class Shelves {
     @Cacheable(cacheNames = "lists", key = "#p0", unless = "true")
@@ -58,6 +63,15 @@ final class NestedResultsIT {
     @CachePut(cacheNames = "local", key = "'latest'")
     public String remember(String id) {
       return id;
+    }
+  }
+
+  static class BooksSubclass extends RedisCache {
+    BooksSubclass(RedisConnectionFactory factory) {
+      super(
+          "books",
+          RedisCacheWriter.nonLockingRedisCacheWriter(factory),
+          RedisCacheConfiguration.defaultCacheConfig());
     }
   }
 
@@ -228,6 +242,60 @@ final class NestedResultsIT {
                 }));
     app.awaitIdle();
     return app.cache("books").get(id, String.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nestedResult_inACacheThatSetsAnExpiryAfterItsPut_getsThatExpiry(boolean transactionAware) {
+    Function<RedisConnectionFactory, CacheManager> manager =
+        factory -> {
+          Cache expiring =
+              new BooksSubclass(factory) {
+                @Override
+                public void put(Object key, @Nullable Object value) {
+                  super.put(key, value);
+                  redis.console().command("EXPIRE", "books::" + key, 600);
+                }
+              };
+          return new HomeMade.Manager(
+              name -> transactionAware ? new TransactionAwareCacheDecorator(expiring) : expiring);
+        };
+    try (Instance app = new Instance(redis.port(), Instance.manager(manager), BLOCKING_PUTS)) {
+      List<String> ids = new ArrayList<>();
+
+      assertThat(cachedAfter(app, readThen(app.library, ids::add))).isEqualTo("nested");
+      assertThat(app.context.getBean(StringRedisTemplate.class).getExpire("books::" + ids.get(0)))
+          .isPositive();
+    }
+  }
+
+  @Test
+  void nestedResult_inASubclassThatWaitsForTheCommit_yieldsToAnotherRequestsEviction() {
+    Function<RedisConnectionFactory, CacheManager> manager =
+        factory -> {
+          Cache deferring =
+              new BooksSubclass(factory) {
+                private final Cache aware =
+                    new TransactionAwareCacheDecorator(new BooksSubclass(factory));
+
+                @Override
+                public void put(Object key, @Nullable Object value) {
+                  aware.put(key, value);
+                }
+              };
+          return new HomeMade.Manager(name -> deferring);
+        };
+    try (Instance app = new Instance(redis.port(), Instance.manager(manager), BLOCKING_PUTS)) {
+      String id = UUID.randomUUID().toString();
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            app.library.find(id, () -> app.library.find(id, () -> "old"));
+            later(() -> app.cache("books").evictIfPresent(id)).join();
+          });
+      app.awaitIdle();
+
+      assertThat(app.cache("books").get(id)).isNull();
+    }
   }
 
   @Test

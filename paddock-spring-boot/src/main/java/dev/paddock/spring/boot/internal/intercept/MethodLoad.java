@@ -29,6 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.data.redis.cache.RedisCache;
 
 /**
  * Runs a cacheable method after a miss. Each of the method's protected caches gets its own {@link
@@ -44,6 +46,13 @@ final class MethodLoad {
     @Override
     public void put(@Nullable Object value) {
       interceptor.putLoadedValue(cache, key, value);
+    }
+
+    @Override
+    public boolean mayUseCustomCache() {
+      Cache target =
+          cache instanceof TransactionAwareCacheDecorator aware ? aware.getTargetCache() : cache;
+      return target.getClass() != RedisCache.class;
     }
 
     @Override

@@ -9,7 +9,6 @@ import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,14 +50,9 @@ public interface ProtectedEntry {
     put.run();
   }
 
-  /**
-   * Leaves Spring's put of a nested call's result with the outer load of the same key.
-   *
-   * @param errorHandler receives a failure that happens after {@code put} has returned
-   */
-  default void holdNestedPut(
-      ActiveLoad outer, Runnable put, Consumer<RuntimeException> errorHandler) {
-    outer.holdDeferrableNestedPut(put, CacheTransaction.watchForRollback());
+  /** Leaves Spring's put of a nested call's result with the outer load of the same key. */
+  default void holdNestedPut(ActiveLoad outer, SharedLoad.ResultPut put, @Nullable Object result) {
+    outer.holdDeferrableNestedPut(() -> put.put(result), CacheTransaction.watchForRollback());
   }
 
   /** Prepares to store a load's result. It is called on the thread that will run the method. */

@@ -32,6 +32,11 @@ public final class SharedLoad {
   public interface ResultPut {
     void put(@Nullable Object value);
 
+    /** Returns whether the put may go through a cache class of the application's own. */
+    default boolean mayUseCustomCache() {
+      return false;
+    }
+
     /** Handles the failure of a write that Paddock has held back until after {@link #put}. */
     default void onLateFailure(@Nullable Object value, RuntimeException failure) {
       throw failure;
@@ -183,8 +188,7 @@ public final class SharedLoad {
 
   private @Nullable Object deferToOuterLoad(ActiveLoad outerLoad, @Nullable Object value) {
     if (isCacheable.test(value)) {
-      entry.holdNestedPut(
-          outerLoad, () -> cachePut.put(value), failure -> cachePut.onLateFailure(value, failure));
+      entry.holdNestedPut(outerLoad, cachePut, value);
     }
     return value;
   }

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.writer;
 import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.spring.boot.internal.load.ClaimableEntry;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import java.time.Duration;
@@ -45,18 +46,22 @@ abstract class WriterEntry extends ClaimableEntry {
     return !putTiming.mayDeferWrite();
   }
 
-  /** Serializes the value now if possible, because the outer method may go on to change it. */
+  /**
+   * Serializes the value now if possible, because the outer method may go on to change it. The put
+   * of a custom cache is held whole, because it may rely on the key once it has written it.
+   */
   @Override
   public final void holdNestedPut(
-      ActiveLoad outer, Runnable put, Consumer<RuntimeException> errorHandler) {
-    if (putsImmediately()) {
+      ActiveLoad outer, SharedLoad.ResultPut put, @Nullable Object result) {
+    if (putsImmediately() && !put.mayUseCustomCache()) {
+      Consumer<RuntimeException> errorHandler = failure -> put.onLateFailure(result, failure);
       ExpectedPut.runAndHold(
           id(),
           outer,
           (value, ttl) -> WriteIntent.FILL.run(() -> storeHeldValue(value, ttl, errorHandler)),
-          put);
+          () -> put.put(result));
     } else {
-      super.holdNestedPut(outer, put, errorHandler);
+      super.holdNestedPut(outer, put, result);
     }
   }
 
