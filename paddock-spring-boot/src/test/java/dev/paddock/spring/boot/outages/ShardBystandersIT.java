@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.outages;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -54,6 +55,7 @@ final class ShardBystandersIT {
   private static final Map<Cell, FutureTask<?>> RUNS = new HashMap<>();
   private static final CompletableFuture<Void> SILENCE = new CompletableFuture<>();
   private static final CompletableFuture<Void> POOLS_BUSY = new CompletableFuture<>();
+  private static volatile CompletableFuture<?> closeThatNeedsShard = completedFuture(true);
   private static PaddockThreads threads;
   private static RedisClusterProcess cluster;
   private static RedisServerProcess silent;
@@ -121,6 +123,8 @@ final class ShardBystandersIT {
   static void stop() {
     try {
       silent.resume();
+      eventually(closeThatNeedsShard::isDone);
+      closeThatNeedsShard.join();
       threads.awaitEnd();
     } finally {
       cluster.close();
@@ -163,25 +167,37 @@ final class ShardBystandersIT {
 
     @Override
     public void run() {
-      try (Instance app = start()) {
-        try {
-          calls = feature.open(app);
-          healthy.forEach(this::assertCallWorks);
-          if (feature.isLock()) {
-            checkLocks();
-          } else if (feature == ClusterFeature.ADOPTED_CACHE) {
-            checkAdoptedCache();
-          } else {
-            checkOwnCache();
-          }
-          // Of the cells on Lettuce's own connections, only the adopted cache borrows any.
-          int borrowingCells = RUNS.size() - (ClusterFeature.values().length - 1);
-          assertThat(threads.named("paddock-redis-.*"))
-              .as("command threads of all cells")
-              .hasSizeLessThanOrEqualTo(borrowingCells * MAX_COMMAND_THREADS);
-        } finally {
-          stuckWork.release();
+      Instance app = start();
+      try {
+        calls = feature.open(app);
+        healthy.forEach(this::assertCallWorks);
+        if (feature.isLock()) {
+          checkLocks();
+        } else if (feature == ClusterFeature.ADOPTED_CACHE) {
+          checkAdoptedCache();
+        } else {
+          checkOwnCache();
         }
+        // Of the cells on Lettuce's own connections, only the adopted cache borrows any.
+        int borrowingCells = RUNS.size() - (ClusterFeature.values().length - 1);
+        assertThat(threads.named("paddock-redis-.*"))
+            .as("command threads of all cells")
+            .hasSizeLessThanOrEqualTo(borrowingCells * MAX_COMMAND_THREADS);
+      } finally {
+        stuckWork.release();
+        close(app);
+      }
+    }
+
+    /**
+     * On Jedis, a close may wait for one command timeout, which is ten minutes for the adopted
+     * cache. {@link JedisShutdownIT} tests that wait.
+     */
+    private void close(Instance app) {
+      if (feature == ClusterFeature.ADOPTED_CACHE && client == ClusterClient.JEDIS) {
+        closeThatNeedsShard = app.closeInBackground();
+      } else {
+        app.close();
       }
     }
 
