@@ -366,6 +366,8 @@ public final class Adoption implements AutoCloseable {
     lock.lock();
     try {
       closed = true;
+      // Start them all first, so that the waits for silent servers do not add up.
+      stores.values().forEach(AdoptedStore::startClosing);
       stores.values().forEach(AdoptedStore::close);
     } finally {
       lock.unlock();

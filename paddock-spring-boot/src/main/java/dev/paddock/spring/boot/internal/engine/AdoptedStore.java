@@ -310,17 +310,22 @@ public final class AdoptedStore {
     return closed || route.isRetired();
   }
 
+  /** Starts the engine's wait for pending writes. {@link #close} must follow. */
+  public void startClosing() {
+    closed = true;
+    nearCaches.close();
+    var unused = paddock.closeAsync();
+  }
+
   public void closeInBackground() {
     if (!closed) {
-      closed = true;
-      nearCaches.close();
+      startClosing();
       var unused = paddock.closeAsync().whenComplete((done, failure) -> route.close());
     }
   }
 
   public void close() {
-    closed = true;
-    nearCaches.close();
+    startClosing();
     paddock.close();
     route.close();
   }
