@@ -24,6 +24,9 @@ import dev.paddock.Paddock;
  * {@code store}, {@code closeOnShutdown} or {@code startWithoutStore}, which the auto-configuration
  * always sets. To change the store of the {@code Paddock} bean, define a {@link
  * dev.paddock.spi.StoreFactory} bean instead.
+ *
+ * <p>If you set an {@code environment}, create a new one in each call. Each {@code Paddock} closes
+ * its environment, which would stop the timers of any other that shares it.
  */
 @FunctionalInterface
 public interface PaddockCustomizer {
