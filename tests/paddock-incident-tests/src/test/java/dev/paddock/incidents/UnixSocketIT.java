@@ -12,7 +12,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.Aftermath;
-import io.netty.channel.epoll.Epoll;
+import io.lettuce.core.resource.EpollProvider;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ final class UnixSocketIT {
   @Test
   void leasedMethod_factoryOnAUnixSocket_locksOnThatServer_andShutsDownCleanly(
       @TempDir Path folder) {
-    assumeTrue(Epoll.isAvailable(), "epoll is not available");
+    assumeTrue(EpollProvider.isAvailable(), "Lettuce cannot use epoll");
     String socket = folder.resolve("redis").toString();
     try (RedisServerProcess redis = RedisServerProcess.start("--unixsocket", socket);
         LeaseLock rival = LeaseLock.connect(redis.uri());
