@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster, with its {@link Link} and its connection. Thread-safe. */
+/** One node of a cluster, with its {@link CommandGate} and its connection. Thread-safe. */
 final class ClusterNode {
   /*
    * The first command puts the gate into RECONNECTING, so that commands wait for the first
@@ -51,7 +51,7 @@ final class ClusterNode {
   private final Redactor redactor;
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
   private final Runnable refreshTopology;
-  private final Link gate;
+  private final CommandGate gate;
   private final ShortLock firstConnectLock = new ShortLock();
   private volatile boolean firstConnectStarted;
   private final AtomicBoolean connecting = new AtomicBoolean();
@@ -82,7 +82,7 @@ final class ClusterNode {
     this.connect = connect;
     this.refreshTopology = refreshTopology;
     this.gate =
-        new Link(
+        new CommandGate(
             environment,
             name,
             redactor,
@@ -104,7 +104,7 @@ final class ClusterNode {
     return port;
   }
 
-  Link gate() {
+  CommandGate gate() {
     return gate;
   }
 
@@ -182,7 +182,7 @@ final class ClusterNode {
   private void dispatch(RedisCall<?> call) {
     StatefulRedisConnection<byte[], byte[]> current = connection;
     if (current == null) {
-      throw new IllegalStateException("a link is up without a connection");
+      throw new IllegalStateException("a command gate is up without a connection");
     }
     if (call.needsAsking()) {
       // Dispatch both together, because ASKING applies only to the very next command.

@@ -42,7 +42,7 @@ final class ClusterTransport
   /*
    * Lettuce connects to the nodes and reads the topology, but CommandRouter routes and retries
    * commands. Lettuce's own routing does not handle TRYAGAIN. It hides which server replied, which
-   * Paddock must know to track each server's clock. Unlike Link, it cannot tell "not sent"
+   * Paddock must know to track each server's clock. Unlike CommandGate, it cannot tell "not sent"
    * from "outcome unknown", and does not drop unsent commands after a grace period.
    *
    * If a primary dies, Lettuce keeps the commands that were in flight, and resends them when the

@@ -115,7 +115,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
     LettuceTransport transport;
     try {
-      Primary primary =
+      PrimaryConnection primary =
           ConnectionUtils.retryIfClosedEarly(
               () ->
                   RedisUris.hasSentinels(target)
@@ -129,7 +129,7 @@ final class LettuceStoreFactory implements StoreFactory {
                               redactor),
                           environment,
                           deadline)
-                      : new Primary.Fixed(
+                      : new PrimaryConnection.FixedPrimary(
                           target,
                           awaitConnection(
                               client.connectAsync(ByteArrayCodec.INSTANCE, target),
@@ -172,8 +172,8 @@ final class LettuceStoreFactory implements StoreFactory {
     return transport;
   }
 
-  private static Primary awaitOpen(SentinelPrimary primary, Environment environment, long deadline)
-      throws Exception {
+  private static PrimaryConnection awaitOpen(
+      SentinelPrimary primary, Environment environment, long deadline) throws Exception {
     try {
       await(primary.open(), environment, deadline);
       return primary;

@@ -43,9 +43,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
   private final Environment environment;
-  private final Primary primary;
+  private final PrimaryConnection primary;
   private final @Nullable OwnedClient ownedClient;
-  private final Link gate;
+  private final CommandGate gate;
   private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closeCompletion = new CompletableFuture<>();
@@ -63,7 +63,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       @Nullable OwnedClient ownedClient,
       RedisURI uri,
       Redactor redactor,
-      Primary primary,
+      PrimaryConnection primary,
       Environment environment,
       StoreOptions options) {
     this.environment = environment;
@@ -72,7 +72,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     String address = RedisUris.address(uri);
     long commandNanos = options.commandTimeout().toNanos();
     this.gate =
-        new Link(
+        new CommandGate(
             environment,
             address,
             redactor,
@@ -97,7 +97,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     },
                     () -> {}));
     this.connectionPolicy = new ConnectionPolicy(environment);
-    primary.serve(gate, subscriptions::reconnect);
+    primary.startReportingTo(gate, subscriptions::reconnect);
   }
 
   /** Sends later reads through a master/replica connection, which closes with this transport. */
@@ -233,7 +233,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  Link gate() {
+  CommandGate gate() {
     return gate;
   }
 

@@ -30,7 +30,7 @@ final class PrimaryCheck {
   static final int MAX_RETRIES = 8;
 
   private final Environment environment;
-  private final Link gate;
+  private final CommandGate gate;
   private final long roleTimeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> sendRole;
 
@@ -39,7 +39,7 @@ final class PrimaryCheck {
 
   PrimaryCheck(
       Environment environment,
-      Link gate,
+      CommandGate gate,
       long roleTimeoutNanos,
       Supplier<CompletionStage<List<byte[]>>> sendRole) {
     this.environment = environment;

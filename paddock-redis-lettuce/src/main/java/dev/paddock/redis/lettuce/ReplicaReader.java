@@ -22,7 +22,7 @@ final class ReplicaReader implements RedisCall.Owner {
 
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
-  private final Link primaryGate;
+  private final CommandGate primaryGate;
   private final long timeoutNanos;
   private final AtomicInteger pendingReads = new AtomicInteger();
 
@@ -32,7 +32,7 @@ final class ReplicaReader implements RedisCall.Owner {
   ReplicaReader(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,
-      Link primaryGate,
+      CommandGate primaryGate,
       long timeoutNanos) {
     this.environment = environment;
     this.connection = connection;

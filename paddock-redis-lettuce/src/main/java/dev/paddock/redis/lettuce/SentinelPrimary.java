@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * lookup trusts the first Sentinel that answers, waits for any Sentinel that hangs, and runs only
  * at a reconnect.
  */
-final class SentinelPrimary implements Primary {
-  private static final System.Logger log = System.getLogger(Primary.class.getPackageName());
+final class SentinelPrimary implements PrimaryConnection {
+  private static final System.Logger log =
+      System.getLogger(PrimaryConnection.class.getPackageName());
 
   private final Environment environment;
   private final RedisClient client;
@@ -54,7 +55,7 @@ final class SentinelPrimary implements Primary {
   private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
       ConcurrentHashMap.newKeySet();
 
-  private volatile @Nullable Fixed currentPrimary;
+  private volatile @Nullable FixedPrimary currentPrimary;
   private volatile boolean closed;
 
   SentinelPrimary(
@@ -85,7 +86,7 @@ final class SentinelPrimary implements Primary {
         .thenAccept(first -> currentPrimary = first);
   }
 
-  private CompletionStage<Fixed> connectTo(HostPort host) {
+  private CompletionStage<FixedPrimary> connectTo(HostPort host) {
     RedisURI uri =
         RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
@@ -95,7 +96,7 @@ final class SentinelPrimary implements Primary {
               if (closed) {
                 closeConnection(connection);
               }
-              return new Fixed(uri, connection);
+              return new FixedPrimary(uri, connection);
             });
   }
 
@@ -104,7 +105,7 @@ final class SentinelPrimary implements Primary {
     return CompletableFuture.completedFuture(uri)
         .thenComposeAsync(
             target -> {
-              Fixed now = currentPrimary;
+              FixedPrimary now = currentPrimary;
               if (now != null) {
                 ConnectionUtils.requireClientRunning(now.connection());
               }
@@ -124,7 +125,7 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void serve(Link gate, Runnable onFailover) {
+  public void startReportingTo(CommandGate gate, Runnable onFailover) {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, gate, commandTimeoutNanos, () -> sendRole(gate, connection()));
@@ -144,13 +145,13 @@ final class SentinelPrimary implements Primary {
   }
 
   private static RedisCall<List<byte[]>> sendRole(
-      Link gate, StatefulRedisConnection<byte[], byte[]> to) {
+      CommandGate gate, StatefulRedisConnection<byte[], byte[]> to) {
     RedisCall<List<byte[]>> call = RedisCall.of(gate.newUntrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
-  private CompletionStage<Fixed> requirePrimary(Link gate, Fixed next) {
+  private CompletionStage<FixedPrimary> requirePrimary(CommandGate gate, FixedPrimary next) {
     RedisCall<List<byte[]>> role = sendRole(gate, next.connection());
     runAfterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
@@ -167,7 +168,7 @@ final class SentinelPrimary implements Primary {
         });
   }
 
-  private void switchPrimary(Fixed next, PrimaryCheck check) {
+  private void switchPrimary(FixedPrimary next, PrimaryCheck check) {
     StatefulRedisConnection<byte[], byte[]> former = connection();
     forwardConnectionEvents(next.connection(), check);
     check.onDisconnected();

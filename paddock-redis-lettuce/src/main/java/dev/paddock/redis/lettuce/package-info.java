@@ -5,7 +5,7 @@
  * dev.paddock.redis.lettuce.LettuceServers} to reach the individual servers behind a URI.
  *
  * <p>Internally, {@code LettuceTransport} sends each command as a {@code RedisCall} through a
- * {@code Link}, which queues it during a reconnect. {@code SentinelPrimary} and {@code
+ * {@code CommandGate}, which queues it during a reconnect. {@code SentinelPrimary} and {@code
  * PrimaryCheck} follow failovers, {@code ReplicaReader} reads from replicas, and {@code
  * LettucePubSub} carries subscriptions. {@code OwnedClient} configures the clients that Paddock
  * creates.

@@ -27,8 +27,8 @@ final class PrimaryCheckTest {
   private final List<RedisCall<?>> wired = new ArrayList<>();
   private final List<CompletableFuture<List<byte[]>>> asked = new ArrayList<>();
   private boolean closed;
-  private final Link link =
-      new Link(
+  private final CommandGate gate =
+      new CommandGate(
           environment,
           "m",
           RedisUris.redactorFor(RedisUris.parse("redis://h:1")),
@@ -37,7 +37,7 @@ final class PrimaryCheckTest {
           wired::add,
           () -> {});
   private final PrimaryCheck check =
-      new PrimaryCheck(environment, link, BRIDGE.toNanos(), this::role);
+      new PrimaryCheck(environment, gate, BRIDGE.toNanos(), this::role);
 
   private CompletionStage<List<byte[]>> role() {
     if (closed) {
@@ -49,9 +49,9 @@ final class PrimaryCheckTest {
   }
 
   private RedisCall<byte[]> send() {
-    return link.send(
+    return gate.send(
         new RedisCall<>(
-            link,
+            gate,
             CommandType.GET,
             new ValueOutput<>(ByteArrayCodec.INSTANCE),
             RedisCall.newArgs().add("k")));
@@ -101,13 +101,13 @@ final class PrimaryCheckTest {
   void connectionId_afterAReconnect_changesOnlyOnceThePrimaryIsConfirmed() {
     begin(check);
     answer(PRIMARY);
-    Object node = link.connectionId();
+    Object node = gate.connectionId();
     check.onDisconnected();
     check.onConnected();
-    assertThat(link.connectionId()).isEqualTo(node);
+    assertThat(gate.connectionId()).isEqualTo(node);
     answer(PRIMARY);
 
-    assertThat(link.connectionId()).isNotEqualTo(node);
+    assertThat(gate.connectionId()).isNotEqualTo(node);
   }
 
   @Test
@@ -115,7 +115,7 @@ final class PrimaryCheckTest {
     // Make the ROLE check time out first. Otherwise the queued command would fail when its wait for
     // a reconnect ends.
     Duration patience = BRIDGE.dividedBy(2);
-    begin(new PrimaryCheck(environment, link, patience.toNanos(), this::role));
+    begin(new PrimaryCheck(environment, gate, patience.toNanos(), this::role));
     RedisCall<byte[]> waiting = send();
 
     environment.advance(patience.minusMillis(1));
@@ -179,7 +179,7 @@ final class PrimaryCheckTest {
     begin(check);
     for (int i = 1; i <= PrimaryCheck.MAX_RETRIES; i++) {
       answer(REPLICA);
-      assertThat(link.isUp()).isFalse();
+      assertThat(gate.isUp()).isFalse();
       environment.advance(Duration.ofMillis(250));
     }
     answer(REPLICA);

@@ -9,20 +9,20 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import java.util.concurrent.CompletableFuture;
 
 /** The server that a {@link LettuceTransport} sends its commands to. Thread-safe. */
-interface Primary {
+interface PrimaryConnection {
   RedisURI uri();
 
   StatefulRedisConnection<byte[], byte[]> connection();
 
   /** Starts reporting the connection's state to the gate, and failovers to {@code onFailover}. */
-  void serve(Link gate, Runnable onFailover);
+  void startReportingTo(CommandGate gate, Runnable onFailover);
 
   CompletableFuture<?> close();
 
-  record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
-      implements Primary {
+  record FixedPrimary(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
+      implements PrimaryConnection {
     @Override
-    public void serve(Link gate, Runnable onFailover) {
+    public void startReportingTo(CommandGate gate, Runnable onFailover) {
       connection.addListener(gate);
     }
 

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Sends, queues or rejects commands, depending on the state of their connection. Thread-safe. */
-final class Link implements RedisConnectionStateListener, RedisCall.Owner {
+final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner {
   /*
    * UP            Up to MAX_IN_FLIGHT commands go to Lettuce, and the rest queue here in order.
    *               This keeps the event loop free to read replies during a burst.
@@ -103,7 +103,7 @@ final class Link implements RedisConnectionStateListener, RedisCall.Owner {
    * @param dispatcher hands a command to Lettuce
    * @param onReconnectNeeded runs when an error reply means that the connection should be replaced
    */
-  Link(
+  CommandGate(
       Environment environment,
       String address,
       Redactor redactor,
@@ -405,7 +405,7 @@ final class Link implements RedisConnectionStateListener, RedisCall.Owner {
 
       @Override
       public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
-        return Link.this.noReplyException(cause, mayHaveHappened);
+        return CommandGate.this.noReplyException(cause, mayHaveHappened);
       }
     };
   }

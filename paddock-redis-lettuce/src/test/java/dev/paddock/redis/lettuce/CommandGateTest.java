@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-final class LinkTest {
+final class CommandGateTest {
   private static final Duration BRIDGE = Duration.ofSeconds(1);
   private static final int MAX_PENDING = 3;
 
@@ -32,8 +32,8 @@ final class LinkTest {
   private final List<RedisCall<?>> wired = new ArrayList<>();
   private final AtomicInteger readOnly = new AtomicInteger();
   private Consumer<RedisCall<?>> wire = wired::add;
-  private final Link link =
-      new Link(
+  private final CommandGate gate =
+      new CommandGate(
           environment,
           "h:1",
           RedisUris.redactorFor(RedisUris.parse("redis://:hunter22@h:1")),
@@ -44,14 +44,14 @@ final class LinkTest {
 
   private RedisCall<byte[]> call() {
     return new RedisCall<>(
-        link,
+        gate,
         CommandType.GET,
         new ValueOutput<>(ByteArrayCodec.INSTANCE),
         RedisCall.newArgs().add("k"));
   }
 
   private RedisCall<byte[]> send() {
-    return link.send(call());
+    return gate.send(call());
   }
 
   private static void encode(RedisCall<?> call) {
@@ -78,12 +78,12 @@ final class LinkTest {
 
   @Test
   void command_soonAfterADisconnect_isSentAfterTheReconnect() {
-    link.onDisconnected();
+    gate.onDisconnected();
     RedisCall<byte[]> first = send();
     environment.advance(BRIDGE.minusMillis(1));
     RedisCall<byte[]> second = send();
     assertThat(wired).isEmpty();
-    link.onConnected();
+    gate.onConnected();
 
     assertThat(wired).containsExactly(first, second);
     assertThat(first).isNotDone();
@@ -92,18 +92,18 @@ final class LinkTest {
 
   @Test
   void queuedCommand_reconnectGracePeriodEnds_failsAsNotSent() {
-    link.onDisconnected();
+    gate.onDisconnected();
     RedisCall<byte[]> call = send();
     environment.advance(BRIDGE);
 
     assertThat(storeFailure(call).mayHaveHappened()).isFalse();
-    link.onConnected();
+    gate.onConnected();
     assertThat(wired).isEmpty();
   }
 
   @Test
   void command_longAfterADisconnect_failsImmediately() {
-    link.onDisconnected();
+    gate.onDisconnected();
     environment.advance(BRIDGE);
     RedisCall<byte[]> call = send();
 
@@ -114,19 +114,19 @@ final class LinkTest {
 
   @Test
   void failedHandshake_duringAnOutage_doesNotRestartTheReconnectGracePeriod() {
-    link.onDisconnected();
+    gate.onDisconnected();
     environment.advance(BRIDGE);
-    link.onDisconnected();
+    gate.onDisconnected();
 
     assertThat(send()).isCompletedExceptionally();
   }
 
   @Test
   void secondDisconnect_getsAFullReconnectGracePeriod() {
-    link.onDisconnected();
+    gate.onDisconnected();
     environment.advance(BRIDGE.dividedBy(2));
-    link.onConnected();
-    link.onDisconnected();
+    gate.onConnected();
+    gate.onDisconnected();
     environment.advance(BRIDGE.dividedBy(2).plusMillis(1));
     RedisCall<byte[]> call = send();
 
@@ -137,20 +137,20 @@ final class LinkTest {
 
   @Test
   void command_afterALongOutageEnds_isSent() {
-    link.onDisconnected();
+    gate.onDisconnected();
     environment.advance(BRIDGE.multipliedBy(100));
-    link.onConnected();
+    gate.onConnected();
 
     assertThat(wired).containsExactly(send());
   }
 
   @Test
   void close_permanentlyFailsQueuedAndLaterCommands() {
-    link.onDisconnected();
+    gate.onDisconnected();
     RedisCall<byte[]> waiting = send();
-    link.close();
+    gate.close();
     RedisCall<byte[]> later = send();
-    link.onConnected();
+    gate.onConnected();
     RedisCall<byte[]> last = send();
 
     assertThat(List.of(waiting, later, last))
@@ -163,16 +163,16 @@ final class LinkTest {
   void pendingCommandLimit_countsBothSentAndQueuedCommands() {
     RedisCall<byte[]> first = send();
     RedisCall<byte[]> second = send();
-    link.onDisconnected();
+    gate.onDisconnected();
     RedisCall<byte[]> third = send();
     RedisCall<byte[]> tooMany = send();
 
     assertThat(storeFailure(tooMany).mayHaveHappened()).isFalse();
     assertThat(storeFailure(tooMany)).hasMessageContaining("3 commands");
-    assertThat(link.pendingCount()).isEqualTo(3);
+    assertThat(gate.pendingCount()).isEqualTo(3);
     assertThat(List.of(first, second, third)).noneMatch(RedisCall::isDone);
     first.complete();
-    assertThat(link.pendingCount()).isEqualTo(2);
+    assertThat(gate.pendingCount()).isEqualTo(2);
     assertThat(send()).isNotDone();
   }
 
@@ -186,7 +186,7 @@ final class LinkTest {
     send().cancel(true);
     send().completeExceptionally(new RedisException("lost"));
 
-    assertThat(link.pendingCount()).isZero();
+    assertThat(gate.pendingCount()).isZero();
   }
 
   @Test
@@ -275,7 +275,7 @@ final class LinkTest {
         };
 
     assertThat(storeFailure(send()).mayHaveHappened()).isFalse();
-    assertThat(link.pendingCount()).isZero();
+    assertThat(gate.pendingCount()).isZero();
   }
 
   @Test
@@ -290,11 +290,11 @@ final class LinkTest {
 
   @Test
   void connectionId_changesOnlyOnReconnect() {
-    Object before = link.connectionId();
-    link.onDisconnected();
-    assertThat(link.connectionId()).isEqualTo(before);
-    link.onConnected();
+    Object before = gate.connectionId();
+    gate.onDisconnected();
+    assertThat(gate.connectionId()).isEqualTo(before);
+    gate.onConnected();
 
-    assertThat(link.connectionId()).isNotEqualTo(before).isEqualTo(link.connectionId());
+    assertThat(gate.connectionId()).isNotEqualTo(before).isEqualTo(gate.connectionId());
   }
 }

@@ -15,13 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class LinkBacklogTest {
+final class CommandGateBacklogTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
   private final List<RedisCall<?>> wired = new ArrayList<>();
-  private final Link link =
-      new Link(
+  private final CommandGate gate =
+      new CommandGate(
           environment,
           "h:1",
           Redactor.noOp(),
@@ -33,18 +33,18 @@ final class LinkBacklogTest {
 
   private void send(int count) {
     for (int i = 0; i < count; i++) {
-      sent.add(link.send(RedisCall.of(link, "PING")));
+      sent.add(gate.send(RedisCall.of(gate, "PING")));
     }
   }
 
   @Test
   void slowServer_getsEveryCommandInOrder_withinTheInFlightLimit() {
-    send(2 * Link.MAX_IN_FLIGHT);
+    send(2 * CommandGate.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
-      assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
-      link.onReplyBytesReceived();
+      assertThat(wired.size() - answered).isBetween(1, CommandGate.MAX_IN_FLIGHT);
+      gate.onReplyBytesReceived();
       wired.get(answered).complete();
-      send(answered < Link.MAX_IN_FLIGHT ? 1 : 0);
+      send(answered < CommandGate.MAX_IN_FLIGHT ? 1 : 0);
       environment.advance(Duration.ofMillis(10));
     }
 
@@ -54,13 +54,15 @@ final class LinkBacklogTest {
 
   @Test
   void unresponsiveServer_queuedCommandsFailAsNotSent() {
-    send(Link.MAX_IN_FLIGHT + 10);
+    send(CommandGate.MAX_IN_FLIGHT + 10);
     environment.advance(TIMEOUT);
     assertThat(sent).noneMatch(RedisCall::isDone);
 
     environment.advance(TIMEOUT);
 
-    assertThat(link.pendingCount()).isEqualTo(wired.size()).isEqualTo(Link.MAX_IN_FLIGHT + 1);
+    assertThat(gate.pendingCount())
+        .isEqualTo(wired.size())
+        .isEqualTo(CommandGate.MAX_IN_FLIGHT + 1);
     assertThatThrownBy(sent.get(sent.size() - 1)::join).hasMessageContaining("not sent");
   }
 }
