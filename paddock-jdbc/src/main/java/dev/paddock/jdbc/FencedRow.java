@@ -198,9 +198,9 @@ public final class FencedRow {
     // because the application would read them as data.
     //
     // A gap lock cannot replace the insert, because it needs InnoDB and ends at the commit. A
-    // second table for tokens would not work either. Older Paddock versions would ignore that
-    // table, and every insert would have to check it atomically. Users would also have to create
-    // the table in a migration, because DDL at runtime commits the transaction on MySQL and H2.
+    // second table for tokens would not work either, because every insert would have to check it
+    // atomically. Users would also have to create the table in a migration, because DDL at runtime
+    // commits the transaction on MySQL and H2.
     try {
       return fenceOnlyWriter.write(connection, lease, key, List.of());
     } catch (SQLException e) {

@@ -11,8 +11,7 @@
 -- Reply      KEPT if the record has this epoch and seq 1, and now accepts only this load's result.
 --            Otherwise DELETED: the record is gone, and no running load can store its result.
 -- Invariant  A record that is kept is marked as exclusive. The mark stops clients that did not wait
---            for the lease, and are loading with the holder's epoch and seq. Older Paddock versions
---            ignore the mark, so a record is never kept once a second load was granted.
+--            for the lease, and are loading with the holder's epoch and seq.
 -- Fields     Names such as EPOCH.first are not globals. The client replaces them with positions in
 --            the lease record (see lease_record.lua).
 

@@ -82,8 +82,7 @@ if not since or not checked or now_micros < checked
   write('PEXPIRE', log_key, to_digits(TTL_MILLIS))
 end
 
--- If INFO is denied, detect a restart by the process ID instead. A log without the "process" field
--- is not trusted either: an older Paddock version created it, and may have set "since" too early.
+-- If INFO is denied, detect a restart by the process ID instead.
 local identity = generation == ' ' and sub(process_identity(), 1) or ''
 if identity ~= read('HGET', log_key, 'process') then
   mark_incomplete_until(now_micros)

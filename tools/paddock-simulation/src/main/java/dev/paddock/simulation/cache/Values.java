@@ -165,7 +165,7 @@ public final class Values {
 
   /**
    * Sets an upper bound for the load start time that is stored with a value, and returns the value.
-   * Older Paddock releases use only that time to decide whether a tag invalidation applies.
+   * For a value without marker versions, that time decides whether a tag invalidation applies.
    */
   @Nullable String expectStartBy(long serverMillis, @Nullable String value) {
     if (value != null && settings.tagged) {

@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The values are skipped instead of being put again, because a second put could overwrite a
  * later write. Paddock's own cache manager cannot compare stored bytes, so it does put them again.
- * Values are recognized by their digests, which stay out of the outbox table so that older Paddock
- * versions can read every row.
+ * Values are recognized by their digests, which are kept only in memory.
  */
 final class PutTracker {
   private static final int MAX_PUTS_PER_CACHE = 100_000;

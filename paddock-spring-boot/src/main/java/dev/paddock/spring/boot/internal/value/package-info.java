@@ -13,11 +13,10 @@
  * Storing a value walks it several times, whereas a hit decodes it once.
  *
  * <p>A value is normally stored as a type name and ordinary JSON. The tree is used only if that
- * would not restore it exactly, because older Paddock versions treat a tree as a miss. The type
- * name keeps Spring's untyped {@code get(key)} from reading the wrong type. It costs about 30
- * bytes, and renaming a class turns its values into misses. Allowed classes come from method
- * signatures, because a configured list would drift, and default typing would let anyone who can
- * write to Redis choose code to run.
+ * would not restore it exactly. The type name keeps Spring's untyped {@code get(key)} from reading
+ * the wrong type. It costs about 30 bytes, and renaming a class turns its values into misses.
+ * Allowed classes come from method signatures, because a configured list would drift, and default
+ * typing would let anyone who can write to Redis choose code to run.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.value;
