@@ -63,17 +63,6 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
       @Nullable Duration clockOffset,
       @Nullable String error,
       @Nullable String holder) {
-    /** Creates a report without a holder label. */
-    public Node(
-        String node,
-        @Nullable String owner,
-        long token,
-        Duration remaining,
-        @Nullable Duration clockOffset,
-        @Nullable String error) {
-      this(node, owner, token, remaining, clockOffset, error, null);
-    }
-
     /** Rejects a null node address or remaining time. */
     public Node {
       requireNonNull(node, "node");

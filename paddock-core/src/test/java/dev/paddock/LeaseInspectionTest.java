@@ -22,7 +22,7 @@ final class LeaseInspectionTest {
     return new LeaseInspection(
         "job",
         verdict,
-        List.of(new Node(node, owner, owner == null ? 0 : 7, Duration.ZERO, null, null)));
+        List.of(new Node(node, owner, owner == null ? 0 : 7, Duration.ZERO, null, null, null)));
   }
 
   @ParameterizedTest
@@ -62,7 +62,7 @@ final class LeaseInspectionTest {
   void changingTheNodeListAfterConstruction_doesNotChangeTheInspection() {
     List<Node> nodes = new ArrayList<>();
     LeaseInspection inspection = new LeaseInspection("job", Verdict.FREE, nodes);
-    nodes.add(new Node("n", null, 0, Duration.ZERO, null, null));
+    nodes.add(new Node("n", null, 0, Duration.ZERO, null, null, null));
     assertThat(inspection.nodes()).isEmpty();
   }
 }

@@ -38,13 +38,8 @@ public record LeaseReply(
     requireNonNull(status, "status");
   }
 
-  /** Creates a reply that is not contested. */
-  public LeaseReply(Status status, long token, long millis, boolean handedOver) {
-    this(status, token, millis, handedOver, false);
-  }
-
   /** Creates a reply that is not contested and involved no handover. */
   public LeaseReply(Status status, long token, long millis) {
-    this(status, token, millis, false);
+    this(status, token, millis, false, false);
   }
 }

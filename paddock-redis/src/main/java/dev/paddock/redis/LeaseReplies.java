@@ -63,7 +63,7 @@ final class LeaseReplies {
     }
     onToken.accept(token);
     return granted
-        ? new LeaseReply(status, token, validMillis, handedOver)
+        ? new LeaseReply(status, token, validMillis, handedOver, false)
         : new LeaseReply(status, 0, decimalAt(reply, 3, 16));
   }
 

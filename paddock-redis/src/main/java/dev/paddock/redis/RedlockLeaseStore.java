@@ -436,7 +436,8 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
             0,
             Duration.ZERO,
             null,
-            error == null ? "no answer" : String.valueOf(error.getMessage()));
+            error == null ? "no answer" : String.valueOf(error.getMessage()),
+            null);
       }
       Environment environment = group.environment();
       long half = TimeUnit.NANOSECONDS.toMillis((environment.nanoTime() - sentNanos) / 2);

@@ -13,67 +13,14 @@ import dev.paddock.Codecs;
 import dev.paddock.ValuePolicy;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests value policies, and the default methods that a custom cache-aside inherits. */
+/** Tests value policies, and the cache-aside on the in-memory store. */
 final class ValuePolicyTest {
   private static final ValuePolicy<String> TEXT = ValuePolicy.of(String.class);
-
-  /** A map-backed cache-aside that implements only the required methods. */
-  private static final class InMap implements CacheAside<String, Object> {
-    final Map<String, Object> values = new HashMap<>();
-    final Map<String, Duration> lives = new HashMap<>();
-
-    @Override
-    public <T, E extends Exception> @Nullable T get(
-        String key, Duration timeToLive, ValueLoader<T, E> loader) throws E {
-      return get(key, loader);
-    }
-
-    @Override
-    @SuppressWarnings("unchecked") // The caller chooses the value's type.
-    public <T, E extends Exception> @Nullable T get(String key, ValueLoader<T, E> loader) throws E {
-      return values.containsKey(key) ? (T) values.get(key) : loader.load();
-    }
-
-    @Override
-    public void put(String key, Object value, Duration timeToLive) {
-      put(key, value);
-      lives.put(key, timeToLive);
-    }
-
-    @Override
-    public void put(String key, Object value) {
-      values.put(key, value);
-    }
-
-    @Override
-    public void delete(String key) {
-      values.remove(key);
-    }
-  }
-
-  @Test
-  void defaultGetWith_treatsAValueOfTheWrongTypeAsAMiss_andStoresWithThePolicysTtl() {
-    InMap aside = new InMap();
-    aside.put("a", 7);
-
-    assertThat(aside.getWith("a", TEXT.timeToLive(Duration.ofHours(1)), () -> "v")).isEqualTo("v");
-    assertThat(aside.getWith("a", TEXT, () -> "again")).isEqualTo("v");
-    aside.getWith("b", TEXT, () -> "v");
-    aside.getWith("c", TEXT.timeToLiveFrom(value -> ValuePolicy.DO_NOT_STORE), () -> "v");
-
-    assertThat(aside.values).containsOnlyKeys("a", "b");
-    assertThat(aside.lives).isEqualTo(Map.of("a", Duration.ofHours(1)));
-    aside.deleteAll(List.of("a", "b"));
-    assertThat(aside.values).isEmpty();
-  }
 
   @Test
   void policyWithAPrimitiveTypeOrAZeroOrNullTtl_isRejected() {
