@@ -20,7 +20,7 @@ import org.apache.commons.logging.Log;
  * Tracks whether a {@link CoordinatedCache} is really shared, stores values late, or is failing.
  */
 final class CacheHealth {
-  private static final Log log = Logs.named(CoordinatedCaches.LOGGER_NAME);
+  private static final Log log = Logs.of(CacheHealth.class);
 
   /**
    * The cache is treated as unshared once it has failed this many times in a row to return a value

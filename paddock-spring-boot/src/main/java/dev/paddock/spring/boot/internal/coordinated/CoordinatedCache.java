@@ -173,7 +173,7 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
           });
     } catch (RuntimeException e) {
       // Only log the failure, because the caller did not ask for this eviction.
-      Logs.named(CoordinatedCaches.LOGGER_NAME)
+      Logs.of(CoordinatedCache.class)
           .warn(
               "Cache "
                   + Logs.escape(adopted.name())

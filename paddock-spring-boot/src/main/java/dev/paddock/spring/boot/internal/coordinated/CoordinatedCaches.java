@@ -39,8 +39,6 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * connection factory.
  */
 public final class CoordinatedCaches {
-  /** Applications configure this logger by its name, which therefore differs from the class's. */
-  static final String LOGGER_NAME = "ForeignCaches";
 
   private static final String SPRING_CACHE_PACKAGE = "org.springframework.cache.";
 

@@ -127,10 +127,10 @@ public final class RevokingProxyFactory {
         return proxy;
       }
     } catch (RuntimeException | LinkageError | IllegalAccessException e) {
-      Logs.named(CoordinatedCaches.LOGGER_NAME).debug("Cannot subclass " + type.getName(), e);
+      Logs.of(RevokingProxyFactory.class).debug("Cannot subclass " + type.getName(), e);
     }
     if (unproxyableClasses.add(type)) {
-      Logs.named(CoordinatedCaches.LOGGER_NAME)
+      Logs.of(RevokingProxyFactory.class)
           .warn(
               type.getName()
                   + " cannot be proxied"
