@@ -5,15 +5,12 @@
 package dev.paddock;
 
 /**
- * Controls when a key is loaded a second time, in case another client deleted it during the first
- * load.
+ * Controls when a key is loaded a second time, because its first load may have read an old row.
  *
- * <p>A plain {@code DEL}, as from {@code RedisTemplate.delete}, does not stop a load that has
- * already read the old row. A key that may get such deletes is <em>in doubt</em>. Callers that
- * arrive while it is loading do not take that load's value. They share one <em>confirming</em>
- * load, which replaces the value. If no caller arrives, there is no second load. In Spring, a
- * caller in a read-write transaction runs its own method, because it may have changed the row
- * itself.
+ * <p>That can happen shortly after an eviction, if the source does not show the change yet. It can
+ * also happen if another client deletes the key with a plain {@code DEL}, which does not stop a
+ * running load. Callers that arrive during such a load do not take its value. They share one second
+ * load instead. If no caller arrives, there is no second load.
  *
  * <p>This applies to a {@link CacheAside} and to adopted Spring caches.
  *
@@ -21,23 +18,21 @@ package dev.paddock;
  */
 public enum ConfirmLoads {
   /**
-   * Treats a key as in doubt for an hour after another client has deleted it. To notice deletes,
-   * Paddock stores a <em>receipt</em>: a small key that expires just before the value. A receipt
-   * without its value reveals a delete. Every load that had waiters leaves a receipt, and so do up
-   * to 1,000 other loads per cache, process and TTL.
+   * Repeats the first load within five seconds of an eviction, and the first load after another
+   * client has deleted a cached value. To notice such deletes, Paddock stores a <em>receipt</em>: a
+   * small key that expires just before the value. A receipt without its value reveals a delete.
+   * Every load that had waiters leaves a receipt, and so do up to 1,000 other loads per cache,
+   * process and TTL.
    */
   AUTO,
 
   /**
-   * Treats every key as in doubt, even if it was not cached before, so a stampede usually costs two
-   * loads. Every load leaves a {@linkplain #AUTO receipt}, which expires within seconds.
-   *
-   * <p>If a transaction deletes a key through a template and loads it again, the old row that
-   * another request has read can still end up in the cache. To avoid that, evict through the cache,
-   * after the commit.
+   * Repeats any load, so a stampede usually costs two. This also covers another client's delete of
+   * a key that was not cached. Every load leaves a {@linkplain #AUTO receipt}, which expires within
+   * seconds.
    */
   ALWAYS,
 
-  /** Never repeats a load because of another client's delete, and writes no extra key. */
+  /** Never repeats a load, and does not notice the deletes of other clients. */
   NEVER
 }

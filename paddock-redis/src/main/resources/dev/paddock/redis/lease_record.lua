@@ -29,7 +29,7 @@ local NOTE      = {offset = 216, length =  16} -- The holder's progress report f
 local EXPIRY    = {offset = 233, length =  16} -- The stored value should exist until this time.
 local TALLY     = {offset = 250, length =  16} -- Counts the loads that ended but stored nothing.
 local EXCLUSIVE = {offset = 267, length =   1} -- 1 if only the lease holder may store a value.
-local DOUBT     = {offset = 269, length =   1} -- Tracks deletes by other clients (see rules.lua).
+local DOUBT     = {offset = 269, length =   1} -- Tracks evictions and deletes (see rules.lua).
 local CONFIRMS  = {offset = 271, length =   1} -- Counts consecutive reloads that confirm a value.
 
 -- These names each cover several adjacent fields.

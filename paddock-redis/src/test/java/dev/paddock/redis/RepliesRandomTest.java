@@ -177,6 +177,8 @@ final class RepliesRandomTest {
               case UNSEEN_DELETE -> "D";
               case REPEATED_DELETES -> "X";
               case CONFIRMATION -> "C";
+              case RECENT_EVICTION -> "E";
+              case SECOND_LOAD -> "S";
             };
     return cache(
         (name, rest) -> ReplyParser.decodeAcquire(name, rest, ValueFormat.OWN),

@@ -374,7 +374,7 @@ abstract class AdoptedFormContract {
     String owner = "%032x".formatted(++owners);
     AcquireRequest request =
         new AcquireRequest(
-            KEY, owner, HOUR, 2 * HOUR, owners, Mode.NORMAL, false, null, HOUR, note, epoch, seq);
+            KEY, owner, HOUR, 2 * HOUR, owners, Mode.NORMAL, false, null, HOUR, note, epoch, seq, false);
     return new Load(KEY, owner, harness.await(store.acquire(request)));
   }
 
@@ -413,7 +413,7 @@ abstract class AdoptedFormContract {
   private FillOutcome fill(Load load, String value, Receipt receipt) {
     StoredEntry entry = entry(value, null, load.reply.epoch(), load.reply.seq());
     return harness.await(
-        store.fill(new FillRequest(load.key, load.owner, entry, 1, receipt, HOUR)));
+        store.fill(new FillRequest(load.key, load.owner, entry, 1).withReceipt(receipt, HOUR)));
   }
 
   private List<String> valueAndRecord() {

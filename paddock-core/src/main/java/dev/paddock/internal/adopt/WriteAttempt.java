@@ -51,14 +51,32 @@ record WriteAttempt(
 
     @Override
     public CompletableFuture<Boolean> whenSettled() {
-      for (CompletableFuture<?> next : commands) {
+      CompletableFuture<Boolean> settled = new CompletableFuture<>();
+      awaitFrom(0, settled);
+      return settled;
+    }
+
+    /** Loops over the commands that have ended, so that thousands of them need no deep stack. */
+    private void awaitFrom(int first, CompletableFuture<Boolean> settled) {
+      for (int i = first; i < commands.size(); i++) {
+        CompletableFuture<?> next = commands.get(i);
         if (!next.isDone()) {
-          return new WriteAttempt(engine, next)
-              .whenSettled()
-              .thenCompose(ended -> next.isDone() ? whenSettled() : completedFuture(true));
+          int following = i + 1;
+          var unused =
+              new WriteAttempt(engine, next)
+                  .whenSettled()
+                  .whenComplete(
+                      (ended, failure) -> {
+                        if (next.isDone()) {
+                          awaitFrom(following, settled);
+                        } else {
+                          settled.complete(true);
+                        }
+                      });
+          return;
         }
       }
-      return completedFuture(true);
+      settled.complete(true);
     }
   }
 

@@ -36,7 +36,7 @@ final class BatchDelete<V> {
     if (tracked) {
       keys.forEach(key -> ActiveLoad.markKeyChanged(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::toKeyRange).toList();
-      tracked = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedWrite(ranges, true);
+      tracked = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedDelete(ranges);
     }
     for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));

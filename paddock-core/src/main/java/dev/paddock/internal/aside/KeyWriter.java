@@ -26,6 +26,12 @@ public interface KeyWriter<V> {
 
   Deleter deleter();
 
+  /** Called on the application's thread before it deletes ranges of a protected cache-aside. */
+  void beforeDelete(List<KeyRange> ranges);
+
+  /** Called on the application's thread before it puts the key, or stores its loaded value. */
+  default void beforeStore() {}
+
   /** Calls {@code writes} with a deleter that may combine several deletes into one command. */
   default CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {
     return writes.apply(deleter());

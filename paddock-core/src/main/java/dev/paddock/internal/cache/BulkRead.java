@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.cache;
 
+import java.util.HashSet;
 import static java.util.Collections.emptyMap;
 import static java.util.Collections.emptySet;
 import static java.util.Objects.requireNonNull;
@@ -54,6 +55,9 @@ final class BulkRead<K, V> {
   private final boolean calledFromBulkLoader;
 
   private final Set<StoreKey> keysOfEnclosingLoads = new LinkedHashSet<>();
+
+  /** The keys that a blocking caller has just evicted. */
+  private final Set<StoreKey> evictedByCaller = new HashSet<>();
 
   private final EngineContext engine;
   private final CallOptions<K, V> options;
@@ -109,6 +113,11 @@ final class BulkRead<K, V> {
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
         .forEach(keysOfEnclosingLoads::add);
+    if (blocking) {
+      distinctKeys.stream()
+          .filter(key -> readPath.flights.ownEvictions.cover(key.bytes()))
+          .forEach(evictedByCaller::add);
+    }
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());
     this.foregroundLoad =
         new BulkLoad<>(
@@ -153,6 +162,7 @@ final class BulkRead<K, V> {
       K key = requireNonNull(userKeys.get(storeKey));
       BulkKeyCall<K, V> call = new BulkKeyCall<>(this, key, storeKey, foregroundLoad, options, now);
       call.setNesting(calledFromBulkLoader, keysOfEnclosingLoads.contains(storeKey));
+      call.setFollowsOwnEviction(evictedByCaller.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }

@@ -276,6 +276,11 @@ public final class StoreCacheAside<V> implements Deleter {
     }
 
     @Override
+    public boolean wasEvictedByCaller() {
+      return Protector.of(cache).ownEvictions().cover(bytes);
+    }
+
+    @Override
     public Claimant claimant() {
       return Claimant.UNKNOWN.withWaitedNanos(engine.env().nanoTime() - startNanos);
     }
@@ -326,6 +331,11 @@ public final class StoreCacheAside<V> implements Deleter {
     @Override
     public Deleter deleter() {
       return StoreCacheAside.this;
+    }
+
+    @Override
+    public void beforeDelete(List<KeyRange> ranges) {
+      ranges.forEach(Protector.of(cache).ownEvictions()::add);
     }
 
     @Override

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.entry;
 
+import java.time.Duration;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.entry.MarkerCommands.Reply;
@@ -77,6 +78,16 @@ public final class MarkerSnapshot {
             verifyAddedTags(replies, finish);
           }
         });
+  }
+
+  /** Returns whether the cache or a tag was invalidated at most this long before the snapshot. */
+  public boolean showInvalidationWithin(Duration time) {
+    for (Reply reply : initialMarkers.values()) {
+      if (reply.marker().barrierMillis() > 0 && barriers.ageMillis(reply.marker()) < time.toMillis()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean hasTtlOfAtLeast(String label, long millis) {

@@ -90,8 +90,9 @@ final class AdoptedWritesTest {
     }
 
     @Override
-    protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
-      List<Object> words = new ArrayList<>(List.of("EVAL", script, 1, key));
+    protected CompletionStage<?> eval(byte[] script, byte[][] keys, byte[]... args) {
+      List<Object> words = new ArrayList<>(List.of("EVAL", script, keys.length));
+      words.addAll(List.of(keys));
       words.addAll(List.of(args));
       return run(() -> fleet.redis.command(words.toArray()));
     }

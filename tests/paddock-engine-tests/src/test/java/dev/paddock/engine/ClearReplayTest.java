@@ -50,8 +50,8 @@ final class ClearReplayTest {
     }
 
     @Override
-    protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
-      return del(key);
+    protected CompletionStage<?> eval(byte[] script, byte[][] keys, byte[]... args) {
+      return del(keys);
     }
 
     @Override

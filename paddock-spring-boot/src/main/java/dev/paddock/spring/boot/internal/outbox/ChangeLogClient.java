@@ -113,7 +113,7 @@ final class ChangeLogClient {
             ? adoptedDeleter
                 .revoke(List.of(key))
                 .thenCompose(done -> adoptedDeleter.delete(key.bytes(), null))
-            : adoptedDeleter.evict(key);
+            : adoptedDeleter.evict(List.of(key), true);
     return evicted
         .thenApply(done -> true)
         .exceptionallyCompose(

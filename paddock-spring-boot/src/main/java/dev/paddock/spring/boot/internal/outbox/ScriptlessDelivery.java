@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import java.util.List;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -53,7 +54,7 @@ final class ScriptlessDelivery {
   }
 
   CompletionStage<?> evict(byte[] key) {
-    return new KeyDeleter(store, store.route()).evict(KeyRange.key(key));
+    return new KeyDeleter(store, store.route()).evict(List.of(KeyRange.key(key)), false);
   }
 
   /** Reads the server's {@link Generation} with INFO. Concurrent deliveries share one command. */

@@ -7,8 +7,8 @@
  *
  * <ul>
  *   <li>{@code CacheTransaction} holds the work that waits for a commit, and {@code
- *       CommitRevocations} revokes leases at the commit. {@code DeferredWrites} knows the writes
- *       that Spring holds back until then, and {@code WriteTiming} the caches that do so.
+ *       CommitRevocations} repeats evictions at the commit. {@code WriteTiming} knows the caches
+ *       that hold writes back until then, and {@code ThreadEvictions} what a thread has just evicted.
  *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
  *       ChangeCheck}.
  *   <li>{@code WriteIntent} and {@code ScopedThreadLocal} carry a call past the application's cache

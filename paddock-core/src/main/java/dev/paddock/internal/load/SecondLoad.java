@@ -1,0 +1,107 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.entry.MarkerSnapshot;
+import dev.paddock.spi.AcquireReply.Reason;
+import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.FillRequest.IfOutdated;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a second load has to replace one load's value.
+ *
+ * <p>The first load after a write may still read the old row, as from a replica that lags. Without
+ * Paddock, a request that arrives during that load would run a later one, and repair the key. So
+ * such requests share a second load. The store knows of evictions and of the requests in other
+ * processes. This class adds what only the loading process knows: its own late callers, a recent
+ * clear, and whether there is time for another load.
+ */
+final class SecondLoad {
+  /** How long after a clear a load counts as the first one. An eviction's mark lasts as long. */
+  private static final Duration RECENT = Duration.ofSeconds(5);
+
+  private static final long MAX_CLEAR_CHECK_WAIT_NANOS = 50_000_000L;
+
+  private final LoadAttempt<?, ?> load;
+  private final FlightTable<?, ?> table;
+  private volatile boolean followsClear;
+  private volatile boolean hasLateCallers;
+
+  /** Completes once {@link #followsClear} is known; null if that needed no read. */
+  private @Nullable CompletableFuture<?> clearCheck;
+
+  SecondLoad(LoadAttempt<?, ?> load, FlightTable<?, ?> table) {
+    this.load = load;
+    this.table = table;
+  }
+
+  void onLateCaller() {
+    if (load.leaseOwner() == null) {
+      return;
+    }
+    hasLateCallers = true;
+    ClearMarks marks = table.clearMarks;
+    if (marks != null
+        && load.loadReason == Reason.USUAL
+        && !followsClear
+        && (clearCheck == null || clearCheck.isDone())) {
+      clearCheck = marks.wasCleared(load.flight.key()).thenAccept(cleared -> followsClear = cleared);
+    }
+  }
+
+  /** Returns whether this process already knows that the store will discard the value. */
+  boolean isCertain() {
+    return hasLateCallers
+        && (followsClear || load.loadReason == Reason.RECENT_EVICTION)
+        && action() == IfOutdated.DISCARD;
+  }
+
+  /** Returns whether the callers can wait for a second load without running out of time. */
+  boolean isAffordable() {
+    Call<?, ?> call = requireNonNull(load.loadingCall);
+    return !call.claimant().isTimed()
+        && table.cache.config().hardLoadTimeout() == null
+        && load.elapsedNanos() < call.options.maxWait().toNanos() / 3;
+  }
+
+  private IfOutdated action() {
+    if (!table.repeatsLoads || requireNonNull(load.loadingCall).isConditionalPut()) {
+      return IfOutdated.STORE;
+    }
+    return isAffordable() ? IfOutdated.DISCARD : IfOutdated.EXPIRE_SOON;
+  }
+
+  /**
+   * Returns null if the fill can be sent now. Otherwise the future completes when the store has said
+   * whether there was a clear, or has taken too long.
+   */
+  @Nullable CompletableFuture<?> pendingClearCheck() {
+    CompletableFuture<?> check = clearCheck;
+    if (check == null || check.isDone()) {
+      return null;
+    }
+    CompletableFuture<Boolean> timeout = new CompletableFuture<>();
+    var timer = table.cache.engine().schedule(() -> timeout.complete(true), MAX_CLEAR_CHECK_WAIT_NANOS);
+    return CompletableFuture.anyOf(check, timeout).thenRun(timer::cancel);
+  }
+
+  FillRequest addTo(FillRequest fill) {
+    return fill.withIfOutdated(action(), followsClear || markersShowClear(), hasLateCallers);
+  }
+
+  /** One of Paddock's own caches has read the markers of its clears and tags before the load. */
+  private boolean markersShowClear() {
+    MarkerSnapshot markers = load.tagVersions;
+    return markers != null
+        && load.loadReason == Reason.USUAL
+        && !load.isRefresh()
+        && markers.showInvalidationWithin(RECENT);
+  }
+}
