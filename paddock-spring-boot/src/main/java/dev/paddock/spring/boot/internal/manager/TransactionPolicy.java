@@ -4,8 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import java.util.function.UnaryOperator;
-import dev.paddock.internal.claim.Claimant;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -75,17 +73,6 @@ final class TransactionPolicy {
       return true;
     }
     return TransactionSynchronizationManager.isCurrentTransactionReadOnly() && isReadCommitted();
-  }
-
-  /**
-   * Adjusts the claimant of a load that may be stored. Such a load is also shared, even if this
-   * thread's transaction can write. A reactive transaction, which this policy cannot see, keeps its
-   * loads to itself.
-   */
-  static UnaryOperator<Claimant> sharingAllowed() {
-    return TransactionSynchronizationManager.isActualTransactionActive()
-        ? claimant -> claimant.withMayWrite(false)
-        : UnaryOperator.identity();
   }
 
   /**
