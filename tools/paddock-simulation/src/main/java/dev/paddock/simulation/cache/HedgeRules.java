@@ -10,19 +10,17 @@ import dev.paddock.simulation.world.RedisText;
 import dev.paddock.simulation.world.World;
 import dev.paddock.testkit.RedisRequest;
 import java.util.List;
-import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks hedges, in which a waiter takes over a key's lease (I23). The waiter must name the current
- * lease, whose load must be overdue. The required delay doubles with each takeover. Only a
- * read-write transaction may take over sooner, and only if the key is in doubt. The delay is not
+ * lease, whose load must be overdue. The required delay doubles with each takeover. The delay is not
  * checked after a renewal changes the load's metadata, and runs with server clock jumps or
  * rollbacks are skipped.
  */
 public final class HedgeRules {
   private final World world;
-  private final IntPredicate mayTakeOverEarly;
+  
   private String owner = "";
   private String epoch = "";
   private String seq = "";
@@ -31,12 +29,7 @@ public final class HedgeRules {
   private long loadMetadata;
 
   public HedgeRules(World world) {
-    this(world, process -> false);
-  }
-
-  public HedgeRules(World world, IntPredicate mayTakeOverEarly) {
     this.world = world;
-    this.mayTakeOverEarly = mayTakeOverEarly;
   }
 
   /**
@@ -90,8 +83,7 @@ public final class HedgeRules {
       if (!hedgeArg.endsWith(epoch + seq)) {
         world.reportViolation(
             Invariant.I23, "a request for " + hedgeArg + " took over " + epoch + " " + seq);
-      } else if (ranMillis < dueMillis
-          && !mayTakeOverEarly.test(World.processOf(request.client()))) {
+      } else if (ranMillis < dueMillis) {
         world.reportViolation(
             Invariant.I23, "a load was hedged after " + ranMillis + " of " + dueMillis + " ms");
       }

@@ -62,10 +62,13 @@ final class AppConnection extends RedisDeleter {
   private final ClaimWorld world;
   private final Machine machine;
   private final RedisTransport connection;
+  private final boolean keepsReceipts;
   private int replayedClears;
 
-  AppConnection(ClaimWorld world, Pod pod) {
+  /** Creates a connection. One that follows the application's own deletes keeps receipts. */
+  AppConnection(ClaimWorld world, Pod pod, boolean keepsReceipts) {
     super(new ServerState(false));
+    this.keepsReceipts = keepsReceipts;
     this.world = world;
     this.machine = pod.machine;
     this.connection = new ProcessConnection(machine, pod.connection());
@@ -103,8 +106,13 @@ final class AppConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
-    return inBackground(() -> send(script, key, args));
+  protected CompletionStage<?> eval(byte[] script, byte[][] keys, byte[]... args) {
+    return inBackground(() -> withTimeout(connection.eval(script, keys, args)));
+  }
+
+  @Override
+  protected boolean keepsReceipts() {
+    return keepsReceipts;
   }
 
   @Override

@@ -61,6 +61,7 @@ final class ClaimApp {
   private final SplittableRandom random;
   private final Protector protector;
   final AppConnection redis;
+  private final AppConnection deleteWatcher;
   private final Map<KeyRange, List<Write>> latestRepeats = new HashMap<>();
 
   ClaimApp(ClaimWorld world, Pod pod, Cache<?, ?> cache) {
@@ -71,7 +72,8 @@ final class ClaimApp {
     this.cache = cache;
     this.protector = Protector.of(cache);
     this.writes = protector.writeSequencer();
-    this.redis = new AppConnection(world, pod);
+    this.redis = new AppConnection(world, pod, false);
+    this.deleteWatcher = new AppConnection(world, pod, true);
   }
 
   void read(String key) {
@@ -127,7 +129,8 @@ final class ClaimApp {
       String key, long start, SharingScope reach, AppKey.@Nullable Hit<String> hit) {
     Claimant caller =
         Claimant.of(random.nextInt(8) == 0 ? "another method" : "the method", null)
-            .withDbConnection(random.nextInt(3) == 0);
+            .withDbConnection(random.nextInt(3) == 0)
+            .withMayWrite(hit == null && world.choices.shouldUseNew("Transaction.readWrite"));
     long waited = random.nextInt(8) == 0 ? world.choices.zeroOrMillis(1, 6_000).toNanos() : 0;
     Claimant claimant =
         (random.nextInt(40) == 0 ? caller.withoutWaiting() : caller).withWaitedNanos(waited);
@@ -255,7 +258,21 @@ final class ClaimApp {
   }
 
   void evict(KeyRange range) {
-    evict(range, null);
+    if (!range.isPattern() && world.choices.shouldUseNew("Client.delete")) {
+      deleteOnOwnClient(range);
+    } else {
+      evict(range, null);
+    }
+  }
+
+  /** Sends a plain DEL, which Paddock sees on the application's client and follows with a mark. */
+  private void deleteOnOwnClient(KeyRange key) {
+    history.changeRows(key);
+    List<Write> begun = history.beginWrites(pod, Effect.FENCE, key, null);
+    writes.revokeLeases(List.of(key), deleteWatcher, List.of());
+    pod.call(
+        "delete " + key.text() + " on its own client",
+        redis.remove(key).handle((deleted, failure) -> true).thenCompose(sent -> afterWrite(begun)));
   }
 
   void transaction(KeyRange range) {
@@ -329,24 +346,37 @@ final class ClaimApp {
     return afterWrite(begun);
   }
 
-  /** Evicts, commits the change a little later, and then revokes the loads in progress. */
+  /** Evicts, and commits the change a little later. */
   private CompletableFuture<Boolean> transaction(KeyRange range, @Nullable Load own) {
     return pod.call(
         "transaction on " + range.text(),
         remove(range, own)
             .thenCompose(evicted -> pauseUpTo(30))
-            .thenCompose(
-                committing -> {
-                  pod.trace(() -> "commits " + range.text());
-                  history.changeRows(range);
-                  repeatLater(range);
-                  List<Write> begun =
-                      history.beginWrites(pod, Effect.FENCE, range, own == null ? null : own.value);
-                  WriteSequencer.Pending fence = writes.revokeLeases(newChange(range, null, own));
-                  return world.writesInBackground()
-                      ? afterWrite(begun)
-                      : fence.whenSettled().thenCompose(fenced -> afterWrite(begun));
-                }));
+            .thenCompose(committing -> commit(range, own)));
+  }
+
+  /** Repeats the eviction. A transaction that has stored its key only revokes the other loads. */
+  private CompletableFuture<Boolean> commit(KeyRange range, @Nullable Load own) {
+    pod.trace(() -> "commits " + range.text());
+    history.changeRows(range);
+    repeatLater(range);
+    boolean evicts = world.choices.shouldUseNew("Transaction.evictAtCommit");
+    List<Write> begun =
+        history.beginWrites(
+            pod, evicts ? Effect.EVICTION : Effect.FENCE, range, own == null ? null : own.value);
+    WriteSequencer.Change change = newChange(range, null, own);
+    // Sometimes name each key of a pattern, as a bulk edit does, so that they go in one batch.
+    List<KeyRange> ranges =
+        evicts && random.nextBoolean()
+            ? begun.stream().map(write -> new KeyRange(write.key, false)).toList()
+            : List.of(range);
+    WriteSequencer.Pending sent =
+        evicts
+            ? writes.evictInBackground(ranges, redis, change.ownGrants())
+            : writes.revokeLeases(change);
+    return world.writesInBackground()
+        ? afterWrite(begun)
+        : sent.whenSettled().thenCompose(settled -> afterWrite(begun));
   }
 
   private WriteSequencer.Change newChange(

@@ -26,7 +26,7 @@ final class ClaimHistory {
   enum Effect {
     PUT,
     EVICTION,
-    /** The revocation of leases after a commit, which leaves stored values alone. */
+    /** The revocation of leases at a commit or a plain DEL, which leaves stored values alone. */
     FENCE,
     /** The second eviction of {@code evict-again-after}, recorded when its delay begins. */
     REPEAT

@@ -282,6 +282,7 @@ public final class ClaimWorld extends FleetWorld {
         }
       } else if (after.isEmpty()
           && (name.equals("ADOPTED_DELETE")
+              || name.equals("ADOPTED_EVICT")
               || (name.equals("APP_DEL") && isInBackground(request)))) {
         history.checkDelete(app.pod, before, refusedClients.contains(request.client()));
       }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 public final class Transaction {
   public enum Change {
@@ -47,13 +48,16 @@ public final class Transaction {
   /** The uncommitted row versions by key, which only this transaction's queries see. */
   public final Map<String, Integer> changes = new HashMap<>();
 
+  /** The keys that it has stored, whose evictions the commit does not repeat. */
+  public final Set<String> storedKeys = new HashSet<>();
+
   /** The keys whose puts wait for the commit. */
   public final Set<String> deferredKeys = new HashSet<>();
 
   /** The leases of the deferred puts. They stay valid when this transaction revokes leases. */
   public final List<Grant> deferredGrants = new ArrayList<>();
 
-  public final Map<String, Runnable> rollbackSteps = new TreeMap<>();
+  public final Map<String, Supplier<CompletableFuture<?>>> rollbackSteps = new TreeMap<>();
 
   public long endedAt = Scheduler.NEVER;
 

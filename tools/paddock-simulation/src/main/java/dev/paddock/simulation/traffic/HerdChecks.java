@@ -17,16 +17,15 @@ import dev.paddock.testkit.KeyState;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the cost of {@linkplain ReceiptRules receipts} on a healthy Redis, by sending herds of
- * callers to a key that has lost its value in various ways. In the {@code updates} world, the
- * callers of a key that is not in doubt run in read-write transactions.
+ * Checks how often a herd of callers loads on a healthy Redis, after its key has lost its value in
+ * various ways. In the {@code updates} world, half of the herds run in read-only transactions.
  *
- * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own
- * key stops loading although callers keep coming.
+ * <p>I35: A herd loads once on a cold or expired key. It loads at most twice after a write, or with
+ * {@code confirm-loads=always}. A method that deletes its own key stops loading although callers
+ * keep coming.
  *
  * <p>I36: A receipt expires before its value. With {@code confirm-loads=always} it expires within
  * seconds, and {@code never} leaves none.
@@ -47,8 +46,8 @@ final class HerdChecks {
     EXPIRY,
     EVICTION,
     PLAIN_DELETE,
-    /** An hour passes, so the value expires and earlier plain deletes are forgotten. */
-    QUIET_HOUR
+    /** An eviction whose mark has expired. */
+    OLD_EVICTION
   }
 
   private final TrafficWorld world;
@@ -76,19 +75,23 @@ final class HerdChecks {
     switch (cause) {
       case COLD_START -> {}
       case EXPIRY -> world.pause(Duration.ofMillis(requireNonNull(value()).ttlMillis() + 1));
-      case QUIET_HOUR ->
-          world.pause(Duration.ofNanos(DoubtTracker.DOUBT_NANOS + TrafficHistory.SECOND));
+      case OLD_EVICTION -> {
+        world.write(KEY, null);
+        world.pause(TrafficWorld.MARK_LIFETIME.plusMillis(1));
+      }
       case EVICTION -> world.write(KEY, null);
       case PLAIN_DELETE -> world.writer.delete(KEY);
     }
     // Sometimes use one caller, so that no confirming load runs before the next herd.
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
     long start = world.scheduler.now();
+    boolean followsWrite = cause == MissCause.EVICTION || cause == MissCause.PLAIN_DELETE;
     boolean confirms =
-        (setting == ConfirmLoads.AUTO && cause == MissCause.PLAIN_DELETE) || mayBeInDoubt(start);
+        setting == ConfirmLoads.ALWAYS || (setting == ConfirmLoads.AUTO && followsWrite);
+    boolean inTransactions = world.shape.hasUpdates && random.nextBoolean();
     for (int i = 0; i < callers; i++) {
       long delay = i == 0 ? 0 : random.nextLong(2 * loadNanos);
-      if (world.shape.hasUpdates && !confirms) {
+      if (inTransactions) {
         world.scheduleTransaction(delay, transaction(), List.of(arrival()));
       } else {
         call(delay);
@@ -104,15 +107,10 @@ final class HerdChecks {
     checkReceipt();
   }
 
-  private boolean mayBeInDoubt(long time) {
-    return IntStream.range(0, world.shape.processes)
-        .anyMatch(process -> world.receipts(KEY).doubtTracker.mayBeInDoubt(process, time, time));
-  }
-
-  /** Generates a transaction that changes nothing, and commits before its load is overdue. */
+  /** Generates a read-only transaction that commits before its load is overdue. */
   private Behavior transaction() {
     long rest = random.nextLong(5 * TrafficHistory.TOLERANCE_NANOS);
-    return new Behavior(Change.NONE, true, world.shape.defersPuts, 0, rest, true);
+    return new Behavior(Change.NONE, false, world.shape.defersPuts, 0, rest, true);
   }
 
   private void checkReceipt() {

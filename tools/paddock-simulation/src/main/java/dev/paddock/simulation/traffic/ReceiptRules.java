@@ -12,7 +12,6 @@ import dev.paddock.simulation.traffic.TrafficHistory.Removed;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.RedisText;
 import dev.paddock.simulation.world.Scheduler;
-import dev.paddock.simulation.world.World;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RedisRequest;
 import java.util.HashMap;
@@ -22,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the use of <i>receipts</i>: records that a load leaves in Redis, by which the next load
- * detects another client's DEL. Checks that every shared load of a key {@linkplain DoubtTracker in
- * doubt} is confirmed by a second load, up to the limit on confirming loads (I42), and that no
- * other load is (I35). It derives one key's state from requests, replies and deletes, and records
- * it on each {@link TrafficCall} for the other checks.
+ * detects another client's DEL. A shared load must be confirmed by a second load if it follows such
+ * a DEL or {@code confirm-loads} is {@code always}, up to the limit on confirming loads (I42). No
+ * other load may ask for that, except an unshared one (I35). This class derives one key's state
+ * from requests, replies and deletes, and records it on each {@link TrafficCall} for other checks.
  */
 final class ReceiptRules {
   private static final int MAX_CONFIRMING_LOADS = 3;
@@ -40,12 +39,13 @@ final class ReceiptRules {
    */
   private record StateAtRequest(
       boolean confirmable,
-      boolean inDoubt,
+      boolean needsConfirmation,
       boolean followsDelete,
+      boolean followsEviction,
       boolean detectsDeletes,
       int confirmingLoads) {}
 
-  final DoubtTracker doubtTracker;
+  
   private final TrafficWorld world;
   private final String key;
   private final ConfirmLoads setting;
@@ -63,7 +63,7 @@ final class ReceiptRules {
     this.world = world;
     this.key = key;
     this.setting = world.shape.confirmLoads;
-    this.doubtTracker = new DoubtTracker(world.history, setting);
+    
   }
 
   void onEvicted() {
@@ -85,7 +85,7 @@ final class ReceiptRules {
   void afterRequest(RedisRequest request, @Nullable Object reply) {
     switch (RedisText.name(request)) {
       case "GET_OR_ACQUIRE" -> onLeaseRequest(request, RedisText.words(reply));
-      case "ADOPTED_FILL" -> onFill(request);
+      case "ADOPTED_FILL" -> onFill(request, RedisText.words(reply).get(0));
       case "RELEASE" ->
           receiptExpiresAt = Math.min(receiptExpiresAt, world.scheduler.now() + GRACE_NANOS);
       default -> {}
@@ -96,20 +96,18 @@ final class ReceiptRules {
     confirmingLoads = hadLeaseRecord ? confirmingLoads : 0;
     boolean missing = world.valueAt(key) == null;
     boolean capped = missing && confirmingLoads >= MAX_CONFIRMING_LOADS;
-    int process = World.processOf(request.client());
+    
     long now = world.scheduler.now();
     boolean followsDelete = reply.get(6).endsWith("D");
-    if (deletedSinceFill && (followsDelete || reply.get(6).endsWith("X"))) {
-      doubtTracker.recordDelete(process, now);
-    }
-    boolean inDoubt = doubtTracker.isInDoubt(process, now);
+    boolean always = setting == ConfirmLoads.ALWAYS;
     requests.put(
         RedisText.arg(request, 0).substring(0, 33) + reply.get(3),
         new StateAtRequest(
             missing && !capped,
-            inDoubt,
+            always || (setting == ConfirmLoads.AUTO && followsDelete && deletedSinceFill),
             followsDelete,
-            !capped && (inDoubt || (setting == ConfirmLoads.AUTO && now < receiptExpiresAt)),
+            reply.get(6).endsWith("E"),
+            !capped && (always || (setting == ConfirmLoads.AUTO && now < receiptExpiresAt)),
             missing ? confirmingLoads : 0));
     // A transaction that must run the method itself may get a lease although a value has been
     // stored since its miss. Do not count its load as a confirming load.
@@ -123,21 +121,16 @@ final class ReceiptRules {
   }
 
   private void checkConfirmation(TrafficCall load, StateAtRequest then) {
-    // Accept a key that was in doubt at any time since the miss, because the process may notice
-    // another client's delete while it is loading.
-    boolean allowed =
-        (then.confirmable || load.mayWrite())
-            && doubtTracker.mayBeInDoubt(
-                load.arrival.process(), load.missedAt, world.scheduler.now());
+    boolean allowed = load.mayWrite() || (then.confirmable && then.needsConfirmation);
     if (load.unconfirmed && !allowed) {
       world.reportViolation(
           Invariant.I35, "the value of " + load + " was left unconfirmed for no reason");
-    } else if (!load.unconfirmed && then.confirmable && then.inDoubt) {
+    } else if (!load.unconfirmed && then.confirmable && then.needsConfirmation) {
       world.reportViolation(Invariant.I42, "the value of " + load + " skipped its confirmation");
     }
   }
 
-  private void onFill(RedisRequest request) {
+  private void onFill(RedisRequest request, String status) {
     TrafficCall load = world.history.loadOf(RedisText.arg(request, 1));
     StateAtRequest then = requests.get(RedisText.arg(request, 0).substring(0, 49));
     if (load == null || then == null) {
@@ -149,6 +142,8 @@ final class ReceiptRules {
     if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }
+    // Redis itself leaves the first value after an eviction unconfirmed, or discards it.
+    load.unconfirmed |= then.followsEviction || status.equals("DISCARDED");
     // Check whose value Redis holds, because all loads that share a lease get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
       receiptExpiresAt = Scheduler.NEVER;

@@ -19,7 +19,7 @@ import java.util.Objects;
  * Checks which results the callers of one key may share (I25), also under overload (I28).
  *
  * <p>I34: A caller that misses after another client's DEL never gets an earlier load's value, if
- * the key had a {@linkplain ReceiptRules receipt} or was {@linkplain DoubtTracker in doubt}. This
+ * the key had a {@linkplain ReceiptRules receipt} or {@code confirm-loads} is {@code always}. This
  * does not hold at the limit on confirming loads, or after a Redis fault.
  *
  * <p>I47: A call that gets no permit may share only the latest timeout of its own process, from a

@@ -41,6 +41,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,16 +117,27 @@ final class TrafficApp {
     if (commits) {
       transaction.changes.forEach(world.writer::commit);
       for (String key : transaction.changes.keySet()) {
-        fenced = revokeLeasesIfEvicted(transaction, key);
+        fenced = afterCommit(transaction, key);
       }
     } else {
-      transaction.rollbackSteps.values().forEach(Runnable::run);
+      transaction.rollbackSteps.values().forEach(Supplier::get);
     }
     fenced.thenRun(
         () -> {
           transaction.endedAt = now();
           transaction.committed.complete(commits);
         });
+  }
+
+  /** Repeats an eviction, or only revokes the key's leases if the transaction has stored it. */
+  private CompletableFuture<?> afterCommit(Transaction transaction, String key) {
+    if (world.isControl || !transaction.hasEvicted(key) || transaction.storedKeys.contains(key)) {
+      return revokeLeasesIfEvicted(transaction, key);
+    }
+    return writes
+        .evictInBackground(
+            List.of(new KeyRange(key, false)), redis, List.copyOf(transaction.deferredGrants))
+        .whenSettled();
   }
 
   private void evict(String key) {
@@ -389,6 +401,9 @@ final class TrafficApp {
     private CompletableFuture<Boolean> store(@Nullable ActiveLoad load, String value) {
       world.scheduler.after(
           TrafficHistory.TOLERANCE_NANOS, () -> call.stored = world.valueAt(redisKey) != null);
+      if (call.transaction != null) {
+        call.transaction.storedKeys.add(redisKey);
+      }
       if (load == null || !load.isGranted()) {
         return set(value);
       }
@@ -405,7 +420,7 @@ final class TrafficApp {
 
     /** Does the same as {@link ActiveLoad#writeAndNotify}, without blocking. */
     private CompletableFuture<Boolean> writeAndNotify(ActiveLoad load, String value) {
-      boolean writes = load.grant().isStorable();
+      boolean writes = load.grant().isStorable() && !load.grant().willBeRepeated();
       return (writes ? set(value) : DONE)
           .thenCompose(written -> notifyWaiters(load.grant()))
           .thenApply(

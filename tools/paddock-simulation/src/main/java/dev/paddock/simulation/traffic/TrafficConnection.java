@@ -49,7 +49,8 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   CompletableFuture<?> set(String key, String value) {
-    return eval(SET, bytes(key), bytes(value), bytes("" + TrafficApp.TTL.toMillis()));
+    byte[][] keys = {bytes(key)};
+    return eval(SET, keys, bytes(value), bytes("" + TrafficApp.TTL.toMillis()));
   }
 
   @Override
@@ -58,8 +59,8 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletableFuture<?> eval(byte[] script, byte[] key, byte[]... args) {
-    return withTimeout(connection.eval(script, new byte[][] {key}, args));
+  protected CompletableFuture<?> eval(byte[] script, byte[][] keys, byte[]... args) {
+    return withTimeout(connection.eval(script, keys, args));
   }
 
   @Override

@@ -8,6 +8,7 @@ import static dev.paddock.simulation.world.RedisText.bytes;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
+import dev.paddock.ConfirmLoads;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.miss.ValueAccess;
@@ -58,10 +59,13 @@ public // Pod.call checks that calls are answered.
 final class TrafficWorld extends FleetWorld {
   static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
+  /** How long a sign of a write lasts. */
+  static final Duration MARK_LIFETIME = Duration.ofSeconds(5);
+
   /** How long the last release or poll may take after every call has been answered. */
   private static final Duration SETTLING_TIME = Duration.ofMillis(500);
 
-  private static final Set<String> REMOVAL_SCRIPTS = Set.of("APP_DEL", "ADOPTED_REVOKE");
+  private static final Set<String> REMOVAL_SCRIPTS = Set.of("APP_DEL", "ADOPTED_EVICT", "ADOPTED_REVOKE");
 
   final TrafficShape shape;
   final @Nullable TrafficLimit limit;
@@ -336,7 +340,11 @@ final class TrafficWorld extends FleetWorld {
     ValueAccess placement = shape.hasTenants ? ValueAccess.SIGNALLED : ValueAccess.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);
     if (value == null || placement == ValueAccess.SIGNALLED) {
-      command("DEL", AdoptedForm.leaseKey(placement.engineKey(bytes(key))));
+      byte[] lease = AdoptedForm.leaseKey(placement.engineKey(bytes(key)));
+      command("DEL", lease);
+      if (value == null && shape.confirmLoads != ConfirmLoads.NEVER) {
+        command("SET", lease, "E", "PX", MARK_LIFETIME.toMillis());
+      }
     }
     for (int tenant = 0; tenant < 2; tenant++) {
       if (value == null) {
@@ -414,10 +422,7 @@ final class TrafficWorld extends FleetWorld {
       shortages.afterPermitRequest(request, reply, scheduler.now());
     } else if (app != null && !request.keys().isEmpty()) {
       String key = RedisText.text(request.keys().get(0));
-      hedgeRules
-          .computeIfAbsent(
-              key, any -> new HedgeRules(this, process -> mayTakeOverEarly(process, key)))
-          .after(request, reply);
+      hedgeRules.computeIfAbsent(key, any -> new HedgeRules(this)).after(request, reply);
       if (!shape.hasTenants) {
         receipts(key).afterRequest(request, reply);
       }
@@ -435,9 +440,11 @@ final class TrafficWorld extends FleetWorld {
 
   /** Records that an application deletes a value, its lease record, or both. */
   private void beforeRemoval(RedisRequest request) {
-    String last = RedisText.text(request.keys().get(request.keys().size() - 1));
-    boolean isLease = last.startsWith("pdk:");
-    String key = isLease ? last.substring(last.indexOf("}:") + 2) : last;
+    // A script names the value first, and a DEL last.
+    int index = RedisText.name(request).equals("APP_DEL") ? request.keys().size() - 1 : 0;
+    String name = RedisText.text(request.keys().get(index));
+    boolean isLease = name.startsWith("pdk:");
+    String key = isLease ? name.substring(name.indexOf("}:") + 2) : name;
     if (isLease) {
       history.recordRevocation(key, scheduler.now());
     } else if (request.keys().size() > 1) {
@@ -447,19 +454,6 @@ final class TrafficWorld extends FleetWorld {
       return;
     }
     receipts(key).onEvicted();
-  }
-
-  /**
-   * Returns whether the process may take over the key's lease before its load is overdue. This is
-   * allowed for a read-write transaction that misses a key {@linkplain DoubtTracker in doubt}.
-   */
-  private boolean mayTakeOverEarly(int process, String key) {
-    long now = scheduler.now();
-    return receipts(key).doubtTracker.mayBeInDoubt(process, now, now)
-        && history.calls.stream()
-            .filter(call -> call.mayWrite() && call.arrival.process() == process)
-            .filter(call -> call.arrival.key().equals(key))
-            .anyMatch(call -> call.waitsAt(now) || !history.isFaultFree(now));
   }
 
   @Override
@@ -493,7 +487,7 @@ final class TrafficWorld extends FleetWorld {
       new HerdChecks(this).run();
     }
     if (shape.hasUpdates && !shape.ordinaryTraffic) {
-      new DoubtChecks(this).run();
+      new SteadyTransactions(this).run();
     }
     pause(Duration.ofSeconds(1));
     for (String key : history.keys()) {

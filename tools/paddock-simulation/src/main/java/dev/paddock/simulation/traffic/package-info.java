@@ -12,7 +12,7 @@
  *       it with the control.
  *   <li>{@code deletes}: {@code SavePlans} and {@code ExternalWriter}, checked by {@code
  *       ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
- *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code DoubtChecks} and
+ *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code SteadyTransactions} and
  *       {@code UpdateCounts}.
  *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}
  *       and {@code TypicalBounds}. {@code PermitShortages} lists the relaxed invariants, and {@code
@@ -20,10 +20,9 @@
  * </ul>
  *
  * <p>A <i>plain delete</i> is a DEL from a client without Paddock. A load leaves a <i>receipt</i>
- * in Redis, by which the next load detects such a delete. The key is then <i>in doubt</i> for an
- * hour, and a second load must <i>confirm</i> a shared value. A result is <i>vetoed</i> if the
- * application declines to cache it, as with {@code unless}. The <i>control</i> is a run of the same
- * plan without Paddock.
+ * in Redis, by which the next load detects such a delete. A second load must then <i>confirm</i> a
+ * shared value. A result is <i>vetoed</i> if the application declines to cache it, as with {@code
+ * unless}. The <i>control</i> is a run of the same plan without Paddock.
  */
 @NullMarked
 package dev.paddock.simulation.traffic;

@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Checks that a key {@linkplain DoubtTracker in doubt} gets cached under a steady stream of
- * read-write transactions (I43), although their values differ and one in five rolls back.
+ * Checks that a key gets cached after a plain delete under a steady stream of read-write
+ * transactions (I43), although their values differ and one in five rolls back.
  */
-final class DoubtChecks {
-  private static final String KEY = "c::doubt";
+final class SteadyTransactions {
+  private static final String KEY = "c::steady";
 
   /** Allows many attempts, because a round's last transaction may roll back and evict the key. */
   private static final int MAX_ROUNDS = 12;
@@ -27,7 +27,7 @@ final class DoubtChecks {
   private final long loadNanos;
   private int calls;
 
-  DoubtChecks(TrafficWorld world) {
+  SteadyTransactions(TrafficWorld world) {
     this.world = world;
     this.random = world.random.split();
     this.loadNanos = world.shape.medianLoadMillis * 1_000_000L;
