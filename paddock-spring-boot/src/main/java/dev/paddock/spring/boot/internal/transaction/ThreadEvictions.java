@@ -17,6 +17,9 @@ import org.springframework.util.ReflectionUtils;
  * It tells them of this thread's Spring transaction and web request.
  */
 public final class ThreadEvictions {
+  public static final String REQUEST_HOLDER_CLASS =
+      "org.springframework.web.context.request.RequestContextHolder";
+
   private static final @Nullable Method CURRENT_REQUEST = findRequestGetter();
   private static final OwnEvictions EVICTIONS = new OwnEvictions(System::nanoTime);
 
@@ -56,9 +59,7 @@ public final class ThreadEvictions {
 
   private static @Nullable Method findRequestGetter() {
     try {
-      return ClassUtils.forName(
-              "org.springframework.web.context.request.RequestContextHolder",
-              ThreadEvictions.class.getClassLoader())
+      return ClassUtils.forName(REQUEST_HOLDER_CLASS, ThreadEvictions.class.getClassLoader())
           .getMethod("getRequestAttributes");
     } catch (ReflectiveOperationException | LinkageError noWeb) {
       return null;

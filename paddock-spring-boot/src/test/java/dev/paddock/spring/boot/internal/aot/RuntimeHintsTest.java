@@ -13,6 +13,7 @@ import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import java.io.IOException;
 import java.lang.reflect.Member;
 import java.util.function.Predicate;
+import org.apache.commons.pool2.impl.GenericObjectPool;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.FieldHint;
 import org.springframework.aot.hint.MemberCategory;
@@ -24,6 +25,7 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnection;
+import redis.clients.jedis.Connection;
 import redis.clients.jedis.Pipeline;
 
 final class RuntimeHintsTest {
@@ -81,6 +83,16 @@ final class RuntimeHintsTest {
             RuntimeHintsPredicates.reflection()
                 .onType(Pipeline.class)
                 .withMemberCategory(MemberCategory.INVOKE_PUBLIC_METHODS));
+  }
+
+  @Test
+  void nativeImage_canWatchAJedisPool() {
+    assertThat(hints.reflection().getTypeHint(GenericObjectPool.class).fields())
+        .extracting(FieldHint::getName)
+        .contains("factory");
+    assertThat(hints.reflection().getTypeHint(Connection.class).fields())
+        .extracting(FieldHint::getName)
+        .contains("outputStream");
   }
 
   @SuppressWarnings({"deprecation", "removal"}) // Spring 7 deprecates onMethod; Spring 6 needs it.
