@@ -113,10 +113,13 @@ final class WatchedClientsIT {
       try (Instance app = start(redis.port(), factory, "paddock.caches.lists.confirm-loads=never")) {
         assertThat(log).contains("sends through " + client);
         HeldQuery query = new HeldQuery(() -> "Tides");
-        var calls = Instance.herd(4, query, library -> library.find("1", query), app);
+        var first = Library.later(() -> app.library.find("1", query));
+        query.awaitRuns(1);
+        var late = Library.later(() -> app.library.find("1", query));
+        Instance.awaitWaiters(1, app);
         query.release();
 
-        assertThat(calls).allSatisfy(call -> assertThat(call.join()).isEqualTo("Tides"));
+        assertThat(List.of(first.join(), late.join())).containsOnly("Tides");
         assertThat(query.runs()).isEqualTo(2);
         assertThat(confirmLoads(app, "books")).isEqualTo("always");
         assertThat(confirmLoads(app, "lists")).isEqualTo("never");
