@@ -71,16 +71,27 @@ public final class OwnEvictions {
       oldestFirst.remove();
     }
     if (known.size() >= MAX_RANGES) {
-      known.clear();
-      put(getOrCreate(patterns), KeyRange.ALL, eviction);
+      // Expired evictions may be left behind one of a transaction, which counts for longer.
+      known.values().removeIf(each -> !counts(each, now, request));
     }
-    put(known, valueKeyOf(range), eviction);
+    if (known.size() >= MAX_RANGES) {
+      long[] longest =
+          known.values().stream()
+              .filter(each -> each[TRANSACTION] != NO_TRANSACTION)
+              .findFirst()
+              .orElse(eviction);
+      known.clear();
+      put(getOrCreate(patterns), KeyRange.ALL, longest, now);
+    }
+    put(known, valueKeyOf(range), eviction, now);
   }
 
   /** Moves a range to the end. A transaction's eviction outlasts those that follow it. */
-  private static void put(Map<String, long[]> known, KeyRange range, long[] eviction) {
+  private static void put(Map<String, long[]> known, KeyRange range, long[] eviction, long now) {
     long[] earlier = known.remove(range.text());
-    known.put(range.text(), earlier != null && earlier[TRANSACTION] != NO_TRANSACTION ? earlier : eviction);
+    boolean keepsEarlier =
+        earlier != null && earlier[TRANSACTION] != NO_TRANSACTION && now - earlier[DEADLINE] < 0;
+    known.put(range.text(), keepsEarlier ? earlier : eviction);
   }
 
   private static Map<String, long[]> getOrCreate(ThreadLocal<@Nullable Map<String, long[]>> local) {
