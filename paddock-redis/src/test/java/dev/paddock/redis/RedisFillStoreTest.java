@@ -256,7 +256,15 @@ final class RedisFillStoreTest {
             OWNER + " 0000000000000abc 0000000007",
             new String(EntryFormat.encode(LOADED), ISO_8859_1),
             "20000",
-            "P");
+            "P",
+            "",
+            "");
+
+    store.fill(
+        new FillRequest(KEY, OWNER, LOADED, 20_000)
+            .withReceipt(FillRequest.Receipt.UNCONFIRMED, 1)
+            .withIfOutdated(FillRequest.IfOutdated.DISCARD, false, true));
+    assertThat(args(transport.last())).endsWith("P", "U1", "D01");
 
     store.put(KEY, PUT, 20_000, 1_500);
     assertThat(args(transport.last()))

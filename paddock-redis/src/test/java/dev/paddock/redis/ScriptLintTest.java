@@ -80,6 +80,12 @@ final class ScriptLintTest {
     assertContract(name, source(name));
   }
 
+  /** The lint rules cannot follow a script that takes any number of keys. */
+  @Test
+  void evictScript_startsWithACommentOnItsKeysAndReply() throws IOException {
+    assertContract("ADOPTED_EVICT", source("ADOPTED_EVICT"));
+  }
+
   private static void assertContract(String name, String source) {
     String header = source.substring(0, source.indexOf("\n\n"));
     String code = source.substring(header.length());

@@ -4,6 +4,9 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.spi.FillRequest.IfOutdated;
+import dev.paddock.spi.AcquireReply.Reason;
+import dev.paddock.redis.StoredForm;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -73,6 +76,7 @@ public abstract class FillStoreTck {
 
   private static final Duration EXPIRY_WAIT = Duration.ofMillis(SHORT_MILLIS + 20);
   private static final long CLIENT_PAUSE_MILLIS = 2_000;
+  private static final long MARK_MILLIS = 5_000;
   private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int HEADER_MUTATION_COUNT = 250;
 
@@ -522,7 +526,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_afterItsTime_doesNothing() {
     acquireLease("warm-up");
-    await(store.invalidate(key, 0));
+    assertThat(release("warm-up", 0)).isTrue();
     harness.console().command("CLIENT", "PAUSE", CLIENT_PAUSE_MILLIS);
     AcquireReply reply = acquire(requestBy("a").validFor(20));
     assertThat(reply.status()).isEqualTo(Status.TOO_LATE);
@@ -684,8 +688,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquireLease("a");
     await(store.invalidate(key, 0));
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
-    assertThat(read()).isEqualTo(ReadReply.MISSING);
-    assertThat(leaseKey()).isNull();
+    assertOnlyMarksAreLeft("E");
   }
 
   @Test
@@ -765,12 +768,118 @@ public abstract class FillStoreTck {
   }
 
   @Test
-  public final void invalidate_value_isGoneAndNothingIsLeft() {
+  public final void invalidate_value_isGoneAndOnlyAMarkIsLeft() {
     put(freshEntry());
     await(store.invalidate(key, 0));
-    assertThat(harness.console().snapshot()).isEmpty();
+    assertOnlyMarksAreLeft("E");
     await(store.invalidate(key, 0));
-    assertThat(harness.console().snapshot()).isEmpty();
+    assertOnlyMarksAreLeft("E");
+  }
+
+  @Test
+  public final void firstLoadAfterAnEviction_withoutLateCallers_isStored() {
+    AcquireReply first = acquireAfterMark("E");
+    assertThat(first.reason()).isEqualTo(Reason.RECENT_EVICTION);
+    assertThat(await(store.fill(discardable(first, false)))).isEqualTo(FillOutcome.STORED);
+    assertThat(leaseKey()).isNull();
+  }
+
+  @Test
+  public final void firstLoadAfterAnEviction_withALateCaller_isDiscarded() {
+    FillRequest local = discardable(acquireAfterMark("E"), true);
+    assertThat(await(store.fill(local))).isEqualTo(FillOutcome.DISCARDED);
+    assertThat(await(store.fill(local))).as("sent again").isEqualTo(FillOutcome.INVALIDATED);
+    assertOnlyMarksAreLeft("S");
+
+    FillRequest remote = discardable(acquireAfterMark("E"), false);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(await(store.fill(remote))).isEqualTo(FillOutcome.DISCARDED);
+    assertOnlyMarksAreLeft("S");
+  }
+
+  @Test
+  public final void secondLoadAfterAnEviction_withLateCallers_isStored() {
+    AcquireReply second = acquireAfterMark("S");
+    assertThat(second.reason()).isEqualTo(Reason.SECOND_LOAD);
+    assertThat(acquire(requestBy("b")).status()).isEqualTo(Status.WAIT);
+    assertThat(await(store.fill(discardable(second, true)))).isEqualTo(FillOutcome.STORED);
+    assertThat(leaseKey()).isNull();
+  }
+
+  @Test
+  public final void loadWithLateCallers_withoutAMark_isDiscardedOnlyAfterAClear() {
+    FillRequest usual = discardable(acquireLease("a"), true);
+    assertThat(await(store.fill(usual))).isEqualTo(FillOutcome.STORED);
+    harness.console().command("DEL", key.bytes());
+
+    FillRequest afterClear =
+        discardable(acquireLease("a"), true).withIfOutdated(IfOutdated.DISCARD, true, true);
+    assertThat(await(store.fill(afterClear))).isEqualTo(FillOutcome.DISCARDED);
+    assertOnlyMarksAreLeft("S");
+  }
+
+  @Test
+  public final void outdatedLoad_withoutTimeForASecond_isStoredButSoonStale() {
+    FillRequest request =
+        discardable(acquireAfterMark("E"), true)
+            .withIfOutdated(IfOutdated.EXPIRE_SOON, false, true);
+    long before = readServerMillis();
+    assertThat(await(store.fill(request))).isEqualTo(FillOutcome.STORED);
+    assertThat(await(store.fill(request))).as("sent again").isEqualTo(FillOutcome.STORED);
+    assertThat(readEntry().payload()).isEqualTo(request.entry().payload());
+    assertThat(readEntry().softExpiryMillis())
+        .isBetween(before + 2_000, readServerMillis() + 2_000);
+  }
+
+  @Test
+  public final void outdatedLoad_outOfMemory_isStillDiscarded() {
+    FillRequest request = discardable(acquireAfterMark("E"), true);
+    setOutOfMemory(true);
+    FillOutcome outcome = await(store.fill(request));
+    setOutOfMemory(false);
+    assertThat(outcome).isEqualTo(FillOutcome.DISCARDED);
+    assertOnlyMarksAreLeft("S");
+  }
+
+  @Test
+  public final void unshared_withoutAHolder_makesNobodyWait_andYieldsToALaterLoad() {
+    AcquireReply own = acquire(requestBy("a").unshared());
+    assertThat(own.status()).isEqualTo(Status.DEGRADED);
+    AcquireReply later = acquireLease("b");
+    assertThat(fillUnshared("a", own, 1)).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill("b", entry(later, randomBytes(2)))).isEqualTo(FillOutcome.STORED);
+    assertThat(readEntry().payload()).hasSize(2);
+  }
+
+  @Test
+  public final void unshared_besideAHolder_eachReplacesTheEarlierValue() {
+    AcquireReply holder = acquireLease("a");
+    AcquireReply first = acquire(requestBy("b").unshared());
+    AcquireReply second = acquire(requestBy("c").unshared());
+    assertThat(fill("a", entry(holder, randomBytes(1)))).isEqualTo(FillOutcome.STORED);
+    assertThat(fillUnshared("b", first, 2)).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fillUnshared("c", second, 3)).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(readEntry().payload()).hasSize(3);
+  }
+
+  @Test
+  public final void unshared_whileOthersWaitForTheHolder_storesNothing() {
+    acquireLease("a");
+    AcquireReply own = acquire(requestBy("b").unshared());
+    assertThat(acquire(requestBy("c")).status()).isEqualTo(Status.WAIT);
+    assertThat(fillUnshared("b", own, 1)).isEqualTo(FillOutcome.SUPERSEDED);
+    assertThat(read()).isEqualTo(ReadReply.MISSING);
+  }
+
+  @Test
+  public final void unshared_afterAnInvalidateOrPut_storesNothing() {
+    AcquireReply beforeInvalidate = acquire(requestBy("a").unshared());
+    await(store.invalidate(key, 0));
+    assertThat(fillUnshared("a", beforeInvalidate, 1)).isEqualTo(FillOutcome.INVALIDATED);
+    AcquireReply beforePut = acquire(requestBy("b").unshared());
+    put(freshEntry(randomBytes(5)));
+    assertThat(fillUnshared("b", beforePut, 1)).isEqualTo(FillOutcome.INVALIDATED);
+    assertThat(readEntry().payload()).hasSize(5);
   }
 
   @Test
@@ -861,7 +970,7 @@ public abstract class FillStoreTck {
     await(store.expire(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
     assertThat(fill("a", entry(lease, randomBytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
-    assertThat(harness.console().snapshot()).isEmpty();
+    assertOnlyMarksAreLeft("E");
   }
 
   @Test
@@ -924,7 +1033,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquireLease("a");
     await(store.invalidate(key, 0));
     assertThat(extend("a", lease, LONG_MILLIS, GRACE_MILLIS)).isEqualTo(ExtendOutcome.INVALIDATED);
-    assertThat(harness.console().snapshot()).isEmpty();
+    assertOnlyMarksAreLeft("E");
 
     AcquireReply second = acquireLease("b");
     fill("b", entry(second, randomBytes(9)));
@@ -1222,7 +1331,7 @@ public abstract class FillStoreTck {
   public final void garbage_inPlaceOfTheLease_isNoLease() {
     acquire(requestBy("a"));
     StoreKey lease = requireNonNull(leaseKey());
-    await(store.invalidate(key, 0));
+    harness.console().command("DEL", lease.bytes());
 
     harness.console().command("RPUSH", lease.bytes(), "x");
     harness.console().command("PEXPIRE", lease.bytes(), LONG_MILLIS);
@@ -1395,7 +1504,7 @@ public abstract class FillStoreTck {
       await(store.invalidate(each, 0));
       assertThat(await(store.read(each))).as(described).isEqualTo(ReadReply.MISSING);
     }
-    assertThat(harness.console().snapshot()).isEmpty();
+    assertOnlyMarksAreLeft("E");
   }
 
   @Test
@@ -1778,6 +1887,7 @@ public abstract class FillStoreTck {
     private Mode mode = Mode.NORMAL;
     private @Nullable StoredEntry entryToReplace;
     private boolean degraded;
+    private boolean unshared;
     private long validForMillis = LONG_MILLIS;
 
     AcquireBuilder(String ownerName) {
@@ -1814,6 +1924,11 @@ public abstract class FillStoreTck {
       return this;
     }
 
+    AcquireBuilder unshared() {
+      unshared = true;
+      return this;
+    }
+
     AcquireBuilder validFor(long millis) {
       validForMillis = millis;
       return this;
@@ -1829,7 +1944,11 @@ public abstract class FillStoreTck {
           mode,
           degraded,
           entryToReplace,
-          validForMillis);
+          validForMillis,
+          0,
+          0,
+          0,
+          unshared);
     }
   }
 
@@ -1849,6 +1968,33 @@ public abstract class FillStoreTck {
 
   private FillOutcome fill(String ownerName, StoredEntry entry) {
     return await(store.fill(new FillRequest(key, ownerId(ownerName), entry, LONG_MILLIS)));
+  }
+
+  private FillOutcome fillUnshared(String ownerName, AcquireReply lease, int size) {
+    FillRequest request =
+        new FillRequest(key, ownerId(ownerName), entry(lease, randomBytes(size)), LONG_MILLIS);
+    return await(store.fill(request.withReceipt(FillRequest.Receipt.UNCONFIRMED, 1)));
+  }
+
+  /** Gives "a" the lease of a marked key. The test writes the mark, so that it cannot expire. */
+  private AcquireReply acquireAfterMark(String mark) {
+    harness.console().command("SET", StoredForm.fillLeaseKey(key), mark, "PX", LONG_MILLIS);
+    return acquireLease("a");
+  }
+
+  private FillRequest discardable(AcquireReply lease, boolean hasLateCallers) {
+    return new FillRequest(key, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS)
+        .withIfOutdated(IfOutdated.DISCARD, false, hasLateCallers);
+  }
+
+  /** Asserts that there is no value and no lease record. The marks may already have expired. */
+  private void assertOnlyMarksAreLeft(String mark) {
+    assertThat(harness.console().snapshot().values())
+        .allSatisfy(
+            state -> {
+              assertThat(state.string()).isEqualTo(mark);
+              assertThat(state.ttlMillis()).isBetween(0L, MARK_MILLIS);
+            });
   }
 
   private PutOutcome put(StoredEntry entry) {

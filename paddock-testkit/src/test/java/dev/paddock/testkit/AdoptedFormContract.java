@@ -4,6 +4,7 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.spi.FillRequest.IfOutdated;
 import static dev.paddock.spi.FillOutcome.INVALIDATED;
 import static dev.paddock.spi.FillOutcome.STORED;
 import static dev.paddock.spi.FillOutcome.STORED_LATE;
@@ -124,7 +125,9 @@ abstract class AdoptedFormContract {
 
     assertThat(fill(load, "old")).isEqualTo(INVALIDATED);
     assertThat(redis.text("GET", NAME)).isEqualTo(left);
-    assertThat(redis.command("GET", AdoptedForm.leaseKey(bytes(NAME)))).isNull();
+    // An eviction's mark may already have expired.
+    assertThat(redis.text("GET", AdoptedForm.leaseKey(bytes(NAME))))
+        .isIn(change.equals("evict") || change.equals("expire") ? List.of("E", "nil") : List.of("nil"));
     assertThat(fill(neighbor, "other")).isEqualTo(STORED);
   }
 
@@ -181,7 +184,45 @@ abstract class AdoptedFormContract {
 
     assertThat(fill(holder, "row", Receipt.UNCONFIRMED)).isEqualTo(SUPERSEDED);
 
-    assertThat(redis.text("GET", AdoptedForm.leaseKey(bytes(NAME)))).isEqualTo("0");
+    assertThat(acquire().reply.status()).as("no confirming load").isEqualTo(Status.HIT);
+    redis.command("DEL", NAME);
+    Load next = acquire();
+    assertThat(next.reply.status()).isEqualTo(Status.GRANTED);
+    assertThat(next.reply.reason()).isEqualTo(AcquireReply.Reason.UNSEEN_DELETE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "E, NORMAL, RECENT_EVICTION, DISCARDED, nil",
+    "-, AFTER_CLEAR, RECENT_EVICTION, DISCARDED, nil",
+    "S, NORMAL, SECOND_LOAD, STORED, row",
+    "S, AFTER_CLEAR, SECOND_LOAD, STORED, row",
+    "-, NORMAL, USUAL, STORED, row"
+  })
+  void loadWithAWaiter_isDiscardedOnlyIfItIsTheFirstAfterAnEvictionOrClear(
+      String mark, Mode waiterMode, AcquireReply.Reason reason, FillOutcome outcome, String left) {
+    Load load = mark.equals("-") ? acquire() : acquireAfterMark(mark);
+    AcquireReply waiter = acquire(KEY, waiterMode, null).reply;
+
+    assertThat(waiter.status()).isEqualTo(Status.WAIT);
+    assertThat(waiter.reason()).isEqualTo(reason);
+    assertThat(fill(load, IfOutdated.DISCARD, false)).isEqualTo(outcome);
+    assertThat(redis.text("GET", NAME)).isEqualTo(left);
+  }
+
+  @Test
+  void firstLoadAfterAnEviction_withoutLateCallers_isStored() {
+    assertThat(fill(acquireAfterMark("E"), IfOutdated.DISCARD, false)).isEqualTo(STORED);
+
+    assertThat(redis.snapshot()).containsOnlyKeys(StoreKey.of(NAME));
+  }
+
+  @Test
+  void outdatedLoad_withoutTimeForASecond_expiresWithinTwoSeconds() {
+    assertThat(fill(acquireAfterMark("E"), IfOutdated.EXPIRE_SOON, true)).isEqualTo(STORED);
+
+    // The value may already have expired, which gives -2. Without a TTL, it would be -1.
+    assertThat((Long) redis.command("PTTL", NAME)).isBetween(-2L, 2_000L).isNotEqualTo(-1L);
   }
 
   @Test
@@ -414,6 +455,18 @@ abstract class AdoptedFormContract {
     StoredEntry entry = entry(value, null, load.reply.epoch(), load.reply.seq());
     return harness.await(
         store.fill(new FillRequest(load.key, load.owner, entry, 1).withReceipt(receipt, HOUR)));
+  }
+
+  private FillOutcome fill(Load load, IfOutdated ifOutdated, boolean hasLateCallers) {
+    StoredEntry entry = entry("row", null, load.reply.epoch(), load.reply.seq());
+    FillRequest request = new FillRequest(load.key, load.owner, entry, 1);
+    return harness.await(store.fill(request.withIfOutdated(ifOutdated, false, hasLateCallers)));
+  }
+
+  /** Writes the mark itself, so that it cannot expire during the test. */
+  private Load acquireAfterMark(String mark) {
+    redis.command("SET", AdoptedForm.leaseKey(bytes(NAME)), mark, "PX", HOUR);
+    return acquire();
   }
 
   private List<String> valueAndRecord() {

@@ -91,6 +91,15 @@ final class CacheAsideIT extends ClientSuite {
     return redis.command("GET", key) instanceof byte[] value ? new String(value, UTF_8) : null;
   }
 
+  /** Leaves out the marks of deletes, which expire within seconds. */
+  private static Object keysBesidesMarks() {
+    return redis.command(
+        "EVAL",
+        "local n = 0 for _, key in ipairs(redis.call('KEYS', '*')) do"
+            + " if redis.call('GET', key) ~= 'E' then n = n + 1 end end return n",
+        "0");
+  }
+
   private <T> @Nullable T held(@Nullable T result) throws InterruptedException {
     loads.incrementAndGet();
     released.await();
@@ -164,7 +173,7 @@ final class CacheAsideIT extends ClientSuite {
         .map(key -> redis.command("PTTL", key))
         .containsOnly(-1L);
     aside.delete("user:1");
-    assertThat(redis.command("DBSIZE")).as("four values and two receipts").isEqualTo(6L);
+    assertThat(keysBesidesMarks()).as("four values and two receipts").isEqualTo(6L);
     assertThat(events).filteredOn(CacheEvent.Hit.class::isInstance).hasSize(2);
   }
 
@@ -282,14 +291,14 @@ final class CacheAsideIT extends ClientSuite {
 
     aside.get("b", TTL, () -> elsewhere(() -> other.deleteAll(List.of("a*", "b"))));
     aside.deleteAll(IntStream.rangeClosed(1, 300).mapToObj(id -> "user:" + id).toList());
-    assertThat(redis.command("DBSIZE")).isEqualTo(2_202L);
+    assertThat(keysBesidesMarks()).isEqualTo(2_202L);
     aside.get("user:0", TTL, () -> elsewhere(() -> other.deleteMatching("user:*")));
     aside.get("own", TTL, () -> after(() -> aside.deleteMatching("o*")));
     assertThat(List.of("a1", "own")).map(CacheAsideIT::stored).containsExactly("v", "old");
-    assertThat(redis.command("DBSIZE")).as("three keys and a receipt").isEqualTo(4L);
+    assertThat(keysBesidesMarks()).as("three keys and a receipt").isEqualTo(4L);
     aside.deleteMatching("*");
     assertThat(stored("pdk:lease:{x}")).isEqualTo("v");
-    assertThat(redis.command("DBSIZE")).isEqualTo(1L);
+    assertThat(keysBesidesMarks()).isEqualTo(1L);
   }
 
   private static String after(Runnable change) {

@@ -52,16 +52,19 @@ final class AdoptedOutageTest {
   }
 
   @Test
-  void concurrentCallers_afterFailedRedisReads_shareOneLoadAndSendNoCommands() {
+  void concurrentCallers_afterFailedRedisReads_shareTheNextLoadAndSendNoCommands() {
     fleet.advance(ofSeconds(1));
     fleet.redis.resetCommandCounts();
     Grant grant = a.granted(claimInProcess());
     fleet.advance(ofMillis(10));
-    Claim waiter = claimInProcess();
+    Claim late = claimInProcess();
+    Claim later = claimInProcess();
+    fleet.advance(ofMillis(10));
 
-    assertThat(a.fill(grant, "v")).isEqualTo(Grant.Fill.UNPROTECTED);
+    assertThat(a.fill(grant, "old")).isEqualTo(Grant.Fill.UNPROTECTED);
+    assertThat(a.fill(a.granted(late), "new")).isEqualTo(Grant.Fill.UNPROTECTED);
 
-    assertThat(a.value(waiter)).isEqualTo("v");
+    assertThat(a.value(later)).isEqualTo("new");
     assertThat(fleet.commands()).isZero();
     a.granted(claimInProcess()).skip().join();
     fleet.assertAtRest();

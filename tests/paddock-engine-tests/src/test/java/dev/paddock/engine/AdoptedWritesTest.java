@@ -4,6 +4,8 @@
  */
 package dev.paddock.engine;
 
+import dev.paddock.testkit.RequestFate;
+import dev.paddock.ConfirmLoads;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -56,7 +58,11 @@ final class AdoptedWritesTest {
     boolean holding;
     boolean direct = true;
     boolean exclusive = true;
+    boolean refusesScripts;
+
+    /** The keys of each DEL and script. */
     final List<List<String>> deletes = new ArrayList<>();
+
     Function<List<String>, String> refusal = keys -> "";
 
     Connection(boolean cluster) {
@@ -80,21 +86,38 @@ final class AdoptedWritesTest {
 
     @Override
     protected CompletionStage<?> del(byte[]... keys) {
+      Object[] words = Stream.concat(Stream.of("DEL"), Stream.of(keys)).toArray();
+      return send(keys, false, () -> fleet.redis.command(words));
+    }
+
+    private CompletionStage<?> send(byte[][] keys, boolean isScript, Runnable command) {
       List<String> names = Stream.of(keys).map(key -> KeyRange.key(key).text()).toList();
       deletes.add(names);
-      if (!refusal.apply(names).isEmpty()) {
-        return CompletableFuture.failedFuture(new RedisReplyException(refusal.apply(names)));
-      }
-      Object[] words = Stream.concat(Stream.of("DEL"), Stream.of(keys)).toArray();
-      return run(() -> fleet.redis.command(words));
+      String error =
+          refusesScripts && isScript
+              ? "NOPERM User u has no permissions to run the 'eval' command"
+              : refusal.apply(names);
+      return error.isEmpty()
+          ? run(command)
+          : CompletableFuture.failedFuture(new RedisReplyException(error));
     }
 
     @Override
     protected CompletionStage<?> eval(byte[] script, byte[][] keys, byte[]... args) {
-      List<Object> words = new ArrayList<>(List.of("EVAL", script, keys.length));
-      words.addAll(List.of(keys));
-      words.addAll(List.of(args));
-      return run(() -> fleet.redis.command(words.toArray()));
+      if (keys.length > 1) {
+        return send(keys, true, () -> evictKeyByKey(script, keys, args[0]));
+      }
+      Object[] words =
+          Stream.concat(Stream.of("EVAL", script, 1, keys[0]), Stream.of(args)).toArray();
+      return send(keys, true, () -> fleet.redis.command(words));
+    }
+
+    /** Splits the evict script, because the in-memory Redis refuses keys in different slots. */
+    private void evictKeyByKey(byte[] script, byte[][] keys, byte[] letters) {
+      for (int i = 0; i < keys.length; i++) {
+        byte[] letter = i < letters.length ? new byte[] {letters[i]} : new byte[0];
+        fleet.redis.command("EVAL", script, 1, keys[i], letter);
+      }
     }
 
     @Override
@@ -492,8 +515,195 @@ final class AdoptedWritesTest {
     a.writes.evictInBackground(eviction(K));
     a.writes.run(eviction(K), Supplier::get, null, false);
 
-    List<String> all = List.of(lease(SIGNALLED), lease(K), K);
+    // A proxy sends a script to the server of its first key, so that must be the value.
+    List<String> all = List.of(K, lease(K), lease(SIGNALLED));
     assertThat(redis.deletes).containsExactly(all, all);
+    assertThat(stored(lease(K))).isEqualTo("E");
+  }
+
+  @Test
+  void eviction_redisIsFull_deletesTheValueAndTheLeaseWithoutAMark() {
+    a.grant(K);
+    set(K, "old");
+    fleet.redis.setOutOfMemory(true);
+
+    a.writes.evictInBackground(eviction(K));
+
+    assertThat(fleet.redis.snapshot()).isEmpty();
+  }
+
+  private List<KeyRange> storeKeys(int count) {
+    List<KeyRange> keys = IntStream.range(0, count).mapToObj(i -> range("c::" + i)).toList();
+    keys.forEach(key -> set(key.text(), "old"));
+    return keys;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // A DEL and a script for each 250 keys.
+    "false, false, 4, E",
+    // A script and the signal key's DEL for each key.
+    "true, false, 600, E",
+    // After one refusal, no more scripts are tried.
+    "false, true, 3, nil"
+  })
+  void evictionOfManyKeys_deletesThemAndStopsTheirLoads(
+      boolean cluster, boolean refusesScripts, int commands, String mark) {
+    redis = new Connection(cluster);
+    redis.refusesScripts = refusesScripts;
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    Grant load = b.grant("c::299");
+    List<KeyRange> keys = storeKeys(300);
+
+    a.await(a.writes.evictInBackground(keys, redis, List.of()).whenSettled());
+
+    assertThat(redis.deletes).hasSize(commands);
+    assertThat(keys).map(key -> stored(key.text())).containsOnly("nil");
+    assertThat(keys).map(key -> stored(lease(key.text()))).containsOnly(mark);
+    assertThat(b.fill(load, "old")).isEqualTo(Fill.REFUSED);
+    assertThat(a.writes.isIdle()).isTrue();
+  }
+
+  @Test
+  void evictionOfManyKeys_proxyRefusesMixedSlots_evictsThemOneByOne() {
+    redis.refusal = keys -> keys.size() > 2 ? "CROSSSLOT Keys don't hash to the same slot" : "";
+    List<KeyRange> keys = storeKeys(3);
+
+    a.await(a.writes.evictInBackground(keys, redis, List.of()).whenSettled());
+
+    assertThat(keys).map(key -> stored(key.text())).containsOnly("nil");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void evictionOfManyKeys_slowOrRetried_doesNotUndoALaterPut(boolean fails) {
+    List<KeyRange> keys = storeKeys(2);
+    redis.holding = !fails;
+    redis.down = fails;
+    a.writes.evictInBackground(keys, redis, List.of());
+    redis.down = false;
+
+    putNow("c::0", "new");
+    redis.release();
+    fleet.advance(RECOVERY);
+
+    assertThat(keys).map(key -> stored(key.text())).containsExactly("new", "nil");
+    assertThat(a.writes.isIdle()).isTrue();
+  }
+
+  @Test
+  void evictionOfManyKeys_keepsTheCallersOwnLease() {
+    Grant own = a.grant(K);
+
+    a.writes.evictInBackground(List.of(range(K), range("c::other")), redis, List.of(own));
+    fleet.env.run();
+
+    assertThat(a.fill(own, "new")).isEqualTo(Fill.STORED);
+  }
+
+  /** Lets a load run while a caller arrives, and returns whether that caller loads again. */
+  private boolean lateCallerLoadsAgain(AdoptedNode holder, AdoptedNode other) {
+    Grant first = holder.grant(K);
+    fleet.advance(Duration.ofMillis(10));
+    Claim late = other.claim(K);
+    fleet.advance(Duration.ofMillis(10));
+    holder.fill(first, "first");
+    if (!(other.await(late.answer()) instanceof Grant second)) {
+      return false;
+    }
+    Claim later = holder.claim(K);
+    fleet.advance(Duration.ofMillis(10));
+    assertThat(other.fill(second, "second")).isEqualTo(Fill.STORED);
+    assertThat(holder.value(later)).isEqualTo("second");
+    assertThat(stored(K)).isEqualTo("second");
+    return true;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "c::k, 4900, true",
+    "c::k, 5100, false",
+    "c::other, 0, false",
+    "c::*, 4900, true",
+    "c::*, 5100, false"
+  })
+  void lateCallers_shareASecondLoad_onlyWithinFiveSecondsOfAnEvictionOrClear(
+      String evicted, int millis, boolean loadsAgain) {
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    for (AdoptedNode other : List.of(a, b)) {
+      fleet.redis.flushAll();
+      a.writes.evictInBackground(eviction(evicted));
+      fleet.advance(Duration.ofMillis(millis));
+
+      assertThat(lateCallerLoadsAgain(a, other)).as(other.node.name).isEqualTo(loadsAgain);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void loadAfterAnEvictionOrClear_withoutLateCallers_isStored(String evicted) {
+    a.writes.evictInBackground(eviction(evicted));
+
+    assertThat(a.fill(a.grant(K), "first")).isEqualTo(Fill.STORED);
+    assertThat(stored(K)).isEqualTo("first");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void lateCallers_ifLoadsAreNeverConfirmed_shareTheFirstLoad(String evicted) {
+    AdoptedNode never = new AdoptedNode(fleet, "never", ConfirmLoads.NEVER);
+    never.writes.evictInBackground(eviction(evicted));
+
+    assertThat(fleet.redis.snapshot()).isEmpty();
+    assertThat(lateCallerLoadsAgain(never, never)).isFalse();
+  }
+
+  @Test
+  void lateCaller_underATimeLimit_getsTheFirstValue_whichExpiresInTwoSeconds() {
+    a.writes.evictInBackground(eviction(K));
+    Claimant timed = Claimant.UNKNOWN.withTimeLimit(true);
+    Grant first = a.granted(a.protector.claim(bytes(K), true, null, timed));
+    Claim late = a.claim(K);
+
+    assertThat(a.fill(first, "first")).isEqualTo(Fill.STORED);
+
+    assertThat(a.value(late)).isEqualTo("first");
+    assertThat(fleet.redis.command("PTTL", K)).isEqualTo(2_000L);
+  }
+
+  @Test
+  void fill_whileTheReadOfTheClearMarkHangs_waitsOnlyBriefly() {
+    Grant first = a.grant(K);
+    fleet.redis.setInterceptor(
+        request -> request.name().equals("GET") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    Claim late = a.claim(K);
+
+    CompletableFuture<Fill> fill = first.fill(bytes("first"), null).toCompletableFuture();
+    fleet.advance(Duration.ofMillis(50));
+
+    assertThat(fill).isCompletedWithValue(Fill.STORED);
+    assertThat(a.value(late)).isEqualTo("first");
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void clearMark_isReadOnlyIfSomebodyWaits_andOnceForCallersThatArriveTogether() {
+    List<String> reads = new ArrayList<>();
+    Grant first = a.grant(K);
+    fleet.redis.setInterceptor(
+        request -> {
+          if (request.name().equals("GET")) {
+            reads.add(request.client());
+          }
+          return RequestFate.DELIVERED.delayed(Duration.ofMillis(1), Duration.ZERO);
+        });
+    a.fill(a.grant("c::alone"), "v");
+    assertThat(reads).isEmpty();
+
+    IntStream.range(0, 10).forEach(i -> a.claim(K));
+    a.fill(first, "v");
+
+    assertThat(reads).hasSize(1);
   }
 
   @ParameterizedTest
@@ -509,7 +719,7 @@ final class AdoptedWritesTest {
 
     a.writes.evictInBackground(eviction(K));
 
-    assertThat(redis.deletes).containsExactly(List.of(lease(SIGNALLED)), List.of(lease(K), K));
+    assertThat(redis.deletes).containsExactly(List.of(lease(SIGNALLED)), List.of(K, lease(K)));
   }
 
   @Test
@@ -524,7 +734,7 @@ final class AdoptedWritesTest {
 
     a.writes.evictInBackground(eviction(K));
 
-    assertThat(redis.deletes).containsExactly(List.of(lease(K), K));
+    assertThat(redis.deletes).containsExactly(List.of(K, lease(K)));
   }
 
   @ParameterizedTest
@@ -571,9 +781,11 @@ final class AdoptedWritesTest {
   void revokeLeases_ofManyKeys_sendsBatchesAndDoesNotTimeOutWhileRepliesKeepArriving() {
     List<KeyRange> keys = IntStream.range(0, 5_000).mapToObj(i -> range("c::" + i)).toList();
     redis.holding = true;
+    // Without marks, each batch is one command.
+    AdoptedNode never = new AdoptedNode(fleet, "never", ConfirmLoads.NEVER);
 
     CompletableFuture<Boolean> settled =
-        a.writes.revokeLeases(keys, redis, List.of()).whenSettled();
+        never.writes.revokeLeases(keys, redis, List.of()).whenSettled();
 
     assertThat(redis.held).hasSize(20);
     while (redis.held.size() > 1) {

@@ -71,15 +71,16 @@ final class FlightStressTest {
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     for (int t = 0; t < THREADS; t++) {
       SplittableRandom random = new SplittableRandom(SEED + t);
+      boolean writes = t % 2 == 0;
       Thread thread =
           new Thread(
               () -> {
                 try {
                   for (int i = 0; i < CALLS; i++) {
                     int key = random.nextInt(KEYS);
-                    switch (random.nextInt(8)) {
-                      case 0, 1 -> change(key);
-                      case 2, 3, 4 -> {
+                    switch (writes ? random.nextInt(8) : random.nextInt(4, 10)) {
+                      case 0, 1, 2, 3 -> change(key);
+                      case 4, 5, 8 -> {
                         calls.incrementAndGet();
                         int least = told.get(key);
                         int quiet = quiet(key);
@@ -97,7 +98,8 @@ final class FlightStressTest {
                       }
                       default -> {
                         int least = told.get(key);
-                        int quiet = quiet(key);
+                        // A thread that has just invalidated the key loads beside the others.
+                        int quiet = writes ? -1 : quiet(key);
                         checkAge(key, cache.get("k" + key, k -> load(key, quiet, true)), least);
                       }
                     }

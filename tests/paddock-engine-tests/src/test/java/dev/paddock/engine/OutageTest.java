@@ -81,15 +81,15 @@ final class OutageTest {
     fleet.advance(OUTAGE_TTL);
     assertThat(waves(a, 1, Duration.ofSeconds(1))).extracting(Answer::value).containsOnly("v2");
     assertThat(fleet.source.loads).isEqualTo(3);
-    assertThat(a.events(CacheEvent.OutageServed.class)).hasSize(175);
+    assertThat(a.events(CacheEvent.OutageServed.class)).as("all but the loaders").hasSize(400 - 2);
   }
 
   @Test
-  void redisDown_withZeroOutageTtl_eachBurstOfCallersLoadsAgain() {
+  void redisDown_withZeroOutageTtl_eachBurstLoadsAgainAndItsLateCallersShareASecondLoad() {
     Node a = fleet.node("a", OutageTest::notKept);
     refusing();
     waves(a, 8, Duration.ofMillis(500));
-    assertThat(fleet.source.loads).isEqualTo(8);
+    assertThat(fleet.source.loads).isEqualTo(2 * 8);
     assertThat(a.events(CacheEvent.OutageServed.class)).isEmpty();
   }
 
@@ -144,7 +144,7 @@ final class OutageTest {
     refusing();
     fleet.source.onLoad = context -> context.skipCaching();
     waves(a, 4, Duration.ofSeconds(1));
-    assertThat(fleet.source.loads).isEqualTo(4);
+    assertThat(fleet.source.loads).as("two for each wave").isEqualTo(2 * 4);
   }
 
   @Test

@@ -160,7 +160,7 @@ final class TagsTest {
     assertThat(before.value()).isEqualTo("v1");
     assertThat(after.value()).isEqualTo("v2");
     assertThat(elsewhere.value()).isEqualTo("v2");
-    assertThat(fleet.source.loads).isEqualTo(2);
+    assertThat(fleet.source.loads).as("the old load, and two after the invalidation").isEqualTo(3);
   }
 
   @Test

@@ -52,8 +52,8 @@ final class UnseenDeleteNoteTest {
     assertThat(log).containsExactly("INFO Cache adopted: " + app.protector.unseenDeleteMessage());
     assertThat(log.get(0))
         .hasLineCount(1)
-        .contains("transactions now load it for themselves")
-        .contains("Redis may have evicted it", "not in doubt yet", "load twice", "read-write")
+        .contains("The next load of such a key is confirmed")
+        .contains("Redis may have evicted it", "keys that are not cached", "load twice")
         .endsWith(" .confirmLoads(ConfirmLoads.ALWAYS)")
         .doesNotContain("user:");
   }

@@ -4,6 +4,8 @@
  */
 package dev.paddock.engine;
 
+import dev.paddock.CacheEvent.ExtraLoad;
+import dev.paddock.redis.AdoptedForm;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +14,6 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
-import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;
@@ -23,8 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests loads of a key in doubt, which is one that another client has recently deleted. */
-final class KeysInDoubtTest {
+/** Tests an adopted cache's loads by callers that may have an uncommitted change. */
+final class UnsharedLoadTest {
   private static final Duration MOMENT = Duration.ofMillis(20);
   private static final Claimant WRITING = Claimant.UNKNOWN.withMayWrite(true);
 
@@ -48,17 +49,6 @@ final class KeysInDoubtTest {
     fleet.redis.command("DEL", "k");
   }
 
-  private void evict() {
-    fleet.redis.command("DEL", AdoptedForm.leaseKey(bytes("k")), "k");
-  }
-
-  /** Leaves the key empty, and in doubt in the first process. */
-  private void raiseDoubt() {
-    cacheAndDelete();
-    fill(a.grant("k"), "second");
-    evict();
-  }
-
   private Claim transaction(AdoptedNode node) {
     Claim claim = node.protector.claim(bytes("k"), true, null, WRITING);
     fleet.env.run();
@@ -75,29 +65,10 @@ final class KeysInDoubtTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"59,true", "61,false"})
-  void concurrentMisses_withinAnHourOfADeleteByAnotherClient_loadTwiceInsteadOfOnce(
-      int minutes, boolean confirmed) {
-    raiseDoubt();
-    fleet.advance(Duration.ofMinutes(minutes));
-    Grant first = a.grant("k");
-    Claim waiter = b.claim("k");
-
-    fill(first, "old");
-
-    assertThat(waiter.answer().getNow(null))
-        .isInstanceOf(confirmed ? Grant.class : Claim.Value.class);
-    if (confirmed) {
-      fill(b.granted(waiter), "new");
-    }
-  }
-
-  @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void missInATransaction_afterAnExternalDelete_loadsItselfAndOverwritesAnOlderLoadsValue(
+  void missInATransaction_loadsItselfAndOverwritesAnOlderLoadsValue(
       boolean olderEndsFirst, boolean adaptive) {
     a = a.withCache("other", builder -> builder.adaptiveWaiting(adaptive));
-    raiseDoubt();
     Grant older = b.grant("k");
 
     Grant own = ownLoad(transaction(a));
@@ -112,15 +83,18 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void waiter_neverGetsATransactionsUncommittedValue(boolean sameProcess) {
+  void otherCallers_neitherWaitForATransactionsLoadNorGetItsValue(boolean sameProcess) {
     AdoptedNode other = sameProcess ? a : b;
-    raiseDoubt();
     Grant own = ownLoad(transaction(a));
-    Claim waiter = other.claim("k");
+    Grant later = ownLoad(other.claim("k"));
+    Claim waiter = b.claim("k");
 
     fill(own, "uncommitted");
+    fleet.advance(Duration.ofMillis(300));
+    assertThat(waiter.answer()).isNotDone();
 
-    fill(other.granted(waiter), "committed");
+    fill(later, "committed");
+    assertThat(b.value(waiter)).isEqualTo("committed");
     assertThat(stored()).isEqualTo("committed");
   }
 
@@ -142,8 +116,7 @@ final class KeysInDoubtTest {
   }
 
   @Test
-  void concurrentTransactions_afterAnExternalDelete_eachLoadAndOverwriteAnOlderLoadsValue() {
-    raiseDoubt();
+  void concurrentTransactions_eachLoadAndOverwriteAnOlderLoadsValue() {
     Grant older = b.grant("k");
     List<Claim> herd =
         List.of(1, 2, 3, 4).stream()
@@ -161,7 +134,7 @@ final class KeysInDoubtTest {
 
   @ParameterizedTest
   @EnumSource(ConfirmLoads.class)
-  void transaction_keyNeverDeleted_waitsForNoOtherLoad(ConfirmLoads setting) {
+  void transaction_withAnySetting_waitsForNoOtherLoad(ConfirmLoads setting) {
     a = new AdoptedNode(fleet, "c", setting);
     Grant first = b.grant("k");
 
@@ -171,5 +144,27 @@ final class KeysInDoubtTest {
     fill(first, "old");
     fill(own, "new");
     assertThat(stored()).isEqualTo("new");
+  }
+
+  @Test
+  void transaction_keyEvictedDuringItsLoad_storesNothing() {
+    Grant own = ownLoad(transaction(a));
+    fleet.redis.command("DEL", AdoptedForm.leaseKey(bytes("k")), "k");
+
+    assertThat(fill(own, "old")).isEqualTo(Fill.REFUSED);
+  }
+
+  @Test
+  void transaction_isCountedAsAnExtraLoadOnlyBesideAnotherLoad() {
+    Grant alone = ownLoad(transaction(a));
+    assertThat(a.node.events(ExtraLoad.class)).isEmpty();
+
+    Grant beside = ownLoad(transaction(a));
+
+    assertThat(a.node.events(ExtraLoad.class))
+        .extracting(ExtraLoad::cause)
+        .containsExactly(ExtraLoad.Cause.UNSHARED);
+    fill(alone, "first");
+    fill(beside, "second");
   }
 }
