@@ -182,6 +182,7 @@ final class ClaimApp {
     }
     Value value = history.newValue(pod, key, null);
     value.fromEarlyRefresh = refresh;
+    value.unshared = open.grant().isUnshared();
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
     if (reach == SharingScope.PROCESS_IN_OUTAGE) {
       // Exempt the value from other processes' writes, which a load cannot see while Redis is down.

@@ -97,6 +97,9 @@ final class ClaimHistory {
 
     boolean fromEarlyRefresh;
 
+    /** Whether the caller may have an uncommitted change, and so takes no stored value. */
+    boolean unshared;
+
     boolean overlappedPut;
 
     /** Whether this load may be stored after a later put, for example if the key was deleted. */
@@ -264,13 +267,13 @@ final class ClaimHistory {
 
   /**
    * Checks that a load overwrote a put's value only if the load's own method made that put, or if
-   * the load is an early refresh of that value (I22).
+   * the load began after that put and is an early refresh or unshared (I22).
    */
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
-    boolean refreshesIt = value.fromEarlyRefresh && !value.overlappedPut;
-    if (put != null && !value.equals(put.madeByLoad) && !refreshesIt) {
+    boolean isNewer = (value.fromEarlyRefresh || value.unshared) && !value.overlappedPut;
+    if (put != null && !value.equals(put.madeByLoad) && !isNewer) {
       world.reportViolation(Invariant.I22, "the fill of " + after + " replaced " + before);
     }
   }

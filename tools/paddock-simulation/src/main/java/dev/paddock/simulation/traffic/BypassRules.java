@@ -34,6 +34,7 @@ final class BypassRules {
       if (load.loadStatus == LoadStatus.VALUE
           && history.isFaultFree(load.releasedAt)
           && !load.stored
+          && !load.discarded
           && !key.mayBeInvalidated(load, load.releasedAt + TOLERANCE_NANOS)
           && !mayBeDeletedByInvalidatedLoad(load)) {
         world.reportViolation(Invariant.I27, "the value of " + load + " was not stored");

@@ -67,6 +67,7 @@ final class ReceiptRules {
   }
 
   void onEvicted() {
+    confirmingLoads = 0;
     receiptExpiresAt = 0;
     deletedSinceFill = false;
     valueUnconfirmed = false;
@@ -85,7 +86,7 @@ final class ReceiptRules {
   void afterRequest(RedisRequest request, @Nullable Object reply) {
     switch (RedisText.name(request)) {
       case "GET_OR_ACQUIRE" -> onLeaseRequest(request, RedisText.words(reply));
-      case "ADOPTED_FILL" -> onFill(request, RedisText.words(reply).get(0));
+      case "ADOPTED_FILL" -> onFill(request);
       case "RELEASE" ->
           receiptExpiresAt = Math.min(receiptExpiresAt, world.scheduler.now() + GRACE_NANOS);
       default -> {}
@@ -130,7 +131,7 @@ final class ReceiptRules {
     }
   }
 
-  private void onFill(RedisRequest request, String status) {
+  private void onFill(RedisRequest request) {
     TrafficCall load = world.history.loadOf(RedisText.arg(request, 1));
     StateAtRequest then = requests.get(RedisText.arg(request, 0).substring(0, 49));
     if (load == null || then == null) {
@@ -142,8 +143,8 @@ final class ReceiptRules {
     if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }
-    // Redis itself leaves the first value after an eviction unconfirmed, or discards it.
-    load.unconfirmed |= then.followsEviction || status.equals("DISCARDED");
+    // Redis itself leaves the first value after an eviction unconfirmed.
+    load.unconfirmed |= then.followsEviction;
     // Check whose value Redis holds, because all loads that share a lease get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
       receiptExpiresAt = Scheduler.NEVER;

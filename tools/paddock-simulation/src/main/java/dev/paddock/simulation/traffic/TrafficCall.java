@@ -83,8 +83,11 @@ final class TrafficCall {
   /** Whether Redis had a value of the key shortly after this load's put. */
   boolean stored;
 
-  /** Whether the value was sent to Redis marked as needing a confirming load. */
+  /** Whether Redis keeps the value from callers that have missed, so that they load again. */
   boolean unconfirmed;
+
+  /** Whether Redis discarded the value, because a caller arrived during this first load. */
+  boolean discarded;
 
   /**
    * Whether Paddock must detect another client's DEL during this load. If so, callers that miss

@@ -169,6 +169,19 @@ final class TrafficHistory {
     }
   }
 
+  /** Records that Redis has discarded the value of the load that has just ended in a process. */
+  void recordDiscard(int process, String key, long now) {
+    for (TrafficCall load : calls) {
+      if (load.arrival.process() == process
+          && key.endsWith(load.arrival.key())
+          && now - TOLERANCE_NANOS <= load.releasedAt
+          && load.releasedAt <= now) {
+        load.discarded = true;
+        load.unconfirmed = true;
+      }
+    }
+  }
+
   boolean wasLeaseGranted(String key, long from, long to) {
     return leaseGrants.getOrDefault(key, List.of()).stream().anyMatch(at -> from < at && at <= to);
   }

@@ -434,6 +434,9 @@ final class TrafficWorld extends FleetWorld {
       } else if (RedisText.name(request).equals("RELEASE")) {
         long askedAt = app.lastLeaseRequests.getOrDefault(key, -1L);
         history.recordRelease(processOf(request.client()), key, askedAt, scheduler.now());
+      } else if (RedisText.name(request).equals("ADOPTED_FILL")
+          && RedisText.words(reply).get(0).equals("DISCARDED")) {
+        history.recordDiscard(processOf(request.client()), key, scheduler.now());
       }
     }
   }
