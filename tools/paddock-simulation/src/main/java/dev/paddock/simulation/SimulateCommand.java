@@ -93,7 +93,7 @@ public final class SimulateCommand implements Callable<Integer> {
       description =
           "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted, claims,"
               + " eviction, replay, outbox, changes, limit, traffic, deletes, updates, permits,"
-              + " jobs.")
+              + " jobs, staleness.")
   private @Nullable String world;
 
   @Option(
@@ -337,7 +337,7 @@ public final class SimulateCommand implements Callable<Integer> {
         out().println("  To keep it as a test, add this row to a table in SimulationTest:");
         out().println("    " + each.testRow());
       } else {
-        out().println("  The replay passes, but its trace shows the bound that this run exceeded.");
+        out().println("  The replay passes, because only several runs together fail this check.");
       }
     }
   }

@@ -21,8 +21,12 @@ public final class Transaction {
     NONE,
     /** Changes the row, and evicts its key through the cache. */
     EVICTS,
-    /** Changes the row, and deletes its key with a plain {@code DEL}. */
-    DELETES
+    /** Changes the row, and deletes its key with a plain {@code DEL} that Paddock does not see. */
+    DELETES,
+    /** Like {@link #DELETES}, but on the application's own client, which Paddock watches. */
+    DELETES_ON_OWN_CLIENT,
+    /** Like {@link #EVICTS}, but outside Spring's transactions, so Paddock misses its end. */
+    EVICTS_UNMANAGED
   }
 
   /**
@@ -65,7 +69,9 @@ public final class Transaction {
     this.behavior = behavior;
   }
 
+  /** Returns whether Paddock knows that this transaction has evicted the key. */
   public boolean hasEvicted(String key) {
-    return behavior.change == Change.EVICTS && changes.containsKey(key);
+    return (behavior.change == Change.EVICTS || behavior.change == Change.DELETES_ON_OWN_CLIENT)
+        && changes.containsKey(key);
   }
 }

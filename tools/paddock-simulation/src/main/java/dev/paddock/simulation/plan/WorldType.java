@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the three worlds that
+ * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the four worlds that
  * extend it, each run has three processes and a plan of about 20 to 60 operations.
  */
 public enum WorldType {
@@ -67,7 +67,9 @@ public enum WorldType {
    */
   PERMITS,
   /** Jobs under a lock, on a store that keeps the lock for longer than its lease. */
-  JOBS;
+  JOBS,
+  /** Like {@link #TRAFFIC}, with writes whose outcome is compared with plain Spring's. */
+  STALENESS;
 
   public String label() {
     return name().toLowerCase(Locale.ROOT);

@@ -118,7 +118,8 @@ public final class Simulator {
         failedRuns.add(new FailedRun(kind, world.seed, null, violation, true));
       } else if (control != null && world instanceof TrafficWorld run) {
         traffic.add(run, control);
-        Violation tooMany = atypicalRate.add(run);
+        Violation atypical = atypicalRate.add(run);
+        Violation tooMany = atypical != null ? atypical : traffic.staleness().check(run);
         if (tooMany != null) {
           failedRuns.add(new FailedRun(kind, world.seed, null, tooMany, false));
         }

@@ -39,7 +39,7 @@ public final class Worlds {
       case OUTBOX -> new OutboxWorld(FleetWorld.Setup.generate(type, seed, planFilter), traced);
       case CHANGES -> new ChangeLogWorld(FleetWorld.Setup.generate(type, seed, planFilter), traced);
       case LIMIT -> new LimitWorld(FleetWorld.Setup.generate(type, seed, planFilter), traced);
-      case TRAFFIC, DELETES, UPDATES, PERMITS ->
+      case TRAFFIC, DELETES, UPDATES, PERMITS, STALENESS ->
           TrafficWorld.of(type, seed, planFilter, traced, false);
       case LEASE -> LeaseWorld.single(seed, planFilter, traced);
       case REDLOCK -> LeaseWorld.redlock(seed, planFilter, traced);

@@ -21,28 +21,18 @@ import java.util.SplittableRandom;
 final class ExternalWriter {
   private static final long MILLI = 1_000_000L;
 
-  /** The delay between a save and its change check, which lets concurrent calls finish. */
-  static final long CHECK_DELAY_NANOS = 30 * TrafficHistory.SECOND;
-
   enum Pattern {
-    SINGLE("one save"),
-    TWICE("two saves in a row"),
-    BURST("three to eight saves in a row"),
-    BEFORE_COMMIT("a delete before the commit"),
+    SINGLE,
+    TWICE,
+    BURST,
+    BEFORE_COMMIT,
     /** The eviction also deletes the key's receipt, so Paddock cannot detect the save. */
-    AFTER_EVICTION("a save just after an eviction");
-
-    final String text;
-
-    Pattern(String text) {
-      this.text = text;
-    }
+    AFTER_EVICTION
   }
 
-  final OldKeys oldKeys = new OldKeys();
   private final TrafficWorld world;
   private final Map<String, Integer> versions = new HashMap<>();
-  private final Map<String, Long> lastCommits = new HashMap<>();
+  private final Map<String, Integer> snapshotsByCall = new HashMap<>();
   private final Set<String> deletedByMethod = new HashSet<>();
   private int lastVersion;
 
@@ -61,16 +51,19 @@ final class ExternalWriter {
     if (deletedByMethod.contains(key)) {
       world.scheduler.after(arrival.workNanos() / 2, () -> delete(key));
     }
-    return version(key);
+    return snapshotsByCall.getOrDefault(arrival.name(), version(key));
   }
 
-  private int version(String key) {
+  /** Makes a later call read the row as it is now. */
+  void takeSnapshot(TrafficCall.Arrival arrival) {
+    snapshotsByCall.put(arrival.name(), version(arrival.key()));
+  }
+
+  int version(String key) {
     return versions.getOrDefault(key, 0);
   }
 
-  /** Saves a row in a random pattern, and later records whether its cached value is outdated. */
-  void startSaves(String key, SplittableRandom random) {
-    Pattern pattern = Pattern.values()[random.nextInt(Pattern.values().length)];
+  void startSaves(String key, Pattern pattern, SplittableRandom random) {
     switch (pattern) {
       case SINGLE -> save(key, 1, random);
       case TWICE -> save(key, 2, random);
@@ -85,9 +78,6 @@ final class ExternalWriter {
         world.scheduler.after(gapNanos(random), () -> save(key, 1, random));
       }
     }
-    world.scheduler.after(
-        CHECK_DELAY_NANOS,
-        () -> oldKeys.add(pattern, isCachedValueStale(key), isMissedSinceCommit(key)));
   }
 
   /** Deletes the value but not its lease record. Does nothing on a read-only server. */
@@ -123,24 +113,13 @@ final class ExternalWriter {
     return ++lastVersion;
   }
 
-  private void commit(String key) {
+  void commit(String key) {
     commit(key, nextVersion());
   }
 
   void commit(String key, int version) {
     versions.put(key, version);
-    lastCommits.put(key, world.scheduler.now());
+    
     world.trace.add("writer", () -> "COMMITS version " + version + " of " + key);
-  }
-
-  private boolean isMissedSinceCommit(String key) {
-    long commit = lastCommits.getOrDefault(key, 0L);
-    return world.history.forKey(key).calls().stream()
-        .anyMatch(call -> call.start > commit && call.missedAt != Scheduler.NEVER);
-  }
-
-  boolean isCachedValueStale(String key) {
-    TrafficCall load = world.history.loadOf(world.valueAt(key));
-    return load != null && load.rowVersion != version(key);
   }
 }

@@ -13,6 +13,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.paddock.Cache;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Deleter.ClearGuard;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Protector;
@@ -22,6 +23,7 @@ import dev.paddock.internal.miss.AppKey;
 import dev.paddock.internal.miss.AppKey.Found;
 import dev.paddock.internal.miss.AppKey.SharingScope;
 import dev.paddock.internal.miss.ClaimLoop;
+import dev.paddock.simulation.cache.ClaimantLoader;
 import dev.paddock.simulation.claims.SimulatedKey;
 import dev.paddock.simulation.claims.Transaction;
 import dev.paddock.simulation.claims.Transaction.Behavior;
@@ -46,30 +48,41 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One process with a cached method. After a miss it runs {@link ClaimLoop}, as the Spring module
- * does. In the control run, it simply loads and stores the value. Both continue without Redis if a
- * command fails.
+ * does, unless it has one of Paddock's own caches. In the control run, it simply loads and stores
+ * the value, as plain Spring does. All continue without Redis if a command fails.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class TrafficApp {
   static final Duration TTL = Duration.ofMinutes(30);
+  private static final KeyRange ALL_KEYS = new KeyRange("c::*", true);
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
 
   private final TrafficWorld world;
   private final Pod pod;
   private final List<Cache<?, ?>> caches;
   private final TrafficConnection redis;
+  private final TrafficConnection deleteWatcher;
   private final WriteSequencer writes;
+
+  /** Null in the control run, and if the cache is adopted. */
+  private final @Nullable Cache<String, String> ownCache;
 
   /** When Redis last executed a lease request from this process, by key. */
   final Map<String, Long> lastLeaseRequests = new HashMap<>();
 
   private boolean lastReadSucceeded = true;
 
-  TrafficApp(TrafficWorld world, Pod pod, List<Cache<?, ?>> caches) {
+  TrafficApp(
+      TrafficWorld world,
+      Pod pod,
+      List<Cache<?, ?>> caches,
+      @Nullable Cache<String, String> ownCache) {
+    this.ownCache = ownCache;
     this.world = world;
     this.pod = pod;
     this.caches = caches;
-    this.redis = new TrafficConnection(world, pod);
+    this.redis = new TrafficConnection(world, pod, false);
+    this.deleteWatcher = new TrafficConnection(world, pod, true);
     // Write through the first cache. Only Incident runs have several caches, and they never write.
     this.writes = Protector.of(caches.get(0)).writeSequencer();
   }
@@ -78,10 +91,10 @@ final class TrafficApp {
     return new Invocation(arrival, null).run();
   }
 
-  /** Runs a transaction, which optionally changes a row and then makes the calls in order. */
-  void runTransaction(Behavior behavior, List<Arrival> arrivals) {
+  /** Runs a transaction, which optionally changes the key's row and then makes the calls. */
+  void runTransaction(Behavior behavior, String key, List<Arrival> arrivals) {
     Transaction transaction = new Transaction(behavior);
-    CompletableFuture<?> steps = changeRow(transaction, arrivals.get(0).key());
+    CompletableFuture<?> steps = changeRow(transaction, key);
     for (Arrival arrival : arrivals) {
       steps =
           steps
@@ -90,7 +103,7 @@ final class TrafficApp {
               .thenCompose(paused -> new Invocation(arrival, transaction).run());
     }
     steps.thenCompose(read -> pause(behavior.endDelayNanos())).thenRun(() -> end(transaction));
-    pod.call("transaction of " + arrivals.get(0).name(), transaction.committed);
+    pod.call("transaction on " + key, transaction.committed);
   }
 
   private CompletableFuture<?> changeRow(Transaction transaction, String key) {
@@ -104,11 +117,46 @@ final class TrafficApp {
       world.writer.delete(key);
       return DONE;
     }
+    return transaction.behavior.change() == Change.DELETES_ON_OWN_CLIENT
+        ? deleteOnOwnClient(key)
+        : evict(key);
+  }
+
+  CompletableFuture<?> evict(String key) {
     if (world.isControl) {
       return ignoreFailure(redis.del(bytes(key)));
     }
-    evict(key);
+    if (ownCache != null) {
+      return ownCache.invalidateAsync(key);
+    }
+    evictInBackground(new KeyRange(key, false));
     return awaitPendingWrites(key);
+  }
+
+  void clear() {
+    if (world.isControl) {
+      redis.scanAndDeleteMatching(ALL_KEYS.bytes(), new ClearGuard() {});
+    } else if (ownCache != null) {
+      ownCache.clearAsync();
+    } else {
+      evictInBackground(ALL_KEYS);
+    }
+  }
+
+  /** Sends a plain DEL. Paddock sees it, and revokes the key's leases without making it wait. */
+  CompletableFuture<?> deleteOnOwnClient(String key) {
+    if (!world.isControl) {
+      writes.revokeLeases(List.of(new KeyRange(key, false)), deleteWatcher, List.of());
+    }
+    return ignoreFailure(redis.del(bytes(key)));
+  }
+
+  /** Deletes the key if a listing finds it. Paddock sees the listing, and marks the cache. */
+  void listAndDelete(String key) {
+    if (!world.isControl) {
+      redis.markClear(ALL_KEYS.clearMark(caches.get(0).name()));
+    }
+    redis.get(key).thenCompose(found -> found == null ? DONE : ignoreFailure(deleteOnOwnClient(key)));
   }
 
   private void end(Transaction transaction) {
@@ -131,7 +179,9 @@ final class TrafficApp {
 
   /** Repeats an eviction, or only revokes the key's leases if the transaction has stored it. */
   private CompletableFuture<?> afterCommit(Transaction transaction, String key) {
-    if (world.isControl || !transaction.hasEvicted(key) || transaction.storedKeys.contains(key)) {
+    if (world.isControl
+        || transaction.behavior.change() != Change.EVICTS
+        || transaction.storedKeys.contains(key)) {
       return revokeLeasesIfEvicted(transaction, key);
     }
     return writes
@@ -140,9 +190,8 @@ final class TrafficApp {
         .whenSettled();
   }
 
-  private void evict(String key) {
-    writes.evictInBackground(
-        new WriteSequencer.Change(new KeyRange(key, false), null, redis, List.of()));
+  private void evictInBackground(KeyRange range) {
+    writes.evictInBackground(new WriteSequencer.Change(range, null, redis, List.of()));
   }
 
   private CompletableFuture<?> revokeLeasesIfEvicted(
@@ -151,7 +200,9 @@ final class TrafficApp {
         ? DONE
         : writes
             .revokeLeases(
-                List.of(new KeyRange(key, false)), redis, List.copyOf(transaction.deferredGrants))
+                List.of(new KeyRange(key, false)),
+                transaction.behavior.change() == Change.EVICTS ? redis : deleteWatcher,
+                List.copyOf(transaction.deferredGrants))
             .whenSettled();
   }
 
@@ -194,7 +245,10 @@ final class TrafficApp {
         world.scheduler.after(arrival.leavesAfterNanos(), this::cancel);
       }
       CompletableFuture<@Nullable String> answer =
-          read().handle(this::afterRead).thenCompose(next -> next);
+          ownCache == null
+              ? read().handle(this::afterRead).thenCompose(next -> next)
+              : ownCache.getAsync(
+                  redisKey, new ClaimantLoader(claimant(), (key, context) -> runMethod(null)));
       return pod.call(arrival.name() + " for " + redisKey, answer)
           .handleAsync(
               (value, thrown) -> {
@@ -236,12 +290,7 @@ final class TrafficApp {
         return CompletableFuture.<@Nullable String>completedFuture(text(found));
       }
       call.missedAt = now();
-      Claimant claimant =
-          Claimant.of("the method", List.of(arrival.key(), arrival.user()))
-              .withDbConnection(call.transaction != null)
-              .withLockCheck(call::mayWrite)
-              .withMayWrite(call.mayWrite())
-              .withDeferredPuts(call.hasDeferredPuts);
+      
       // If the transaction has evicted this key, revoke the key's leases before asking to load it.
       // The Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
       return world.isControl
@@ -249,8 +298,16 @@ final class TrafficApp {
           : (hasDeferredPut() ? DONE : revokeLeasesIfEvicted(call.transaction, redisKey))
               .thenCompose(
                   fenced ->
-                      new ClaimLoop<>(key, () -> claimant, null, null)
+                      new ClaimLoop<>(key, this::claimant, null, null)
                           .getAsync(this::load, cancelled));
+    }
+
+    private Claimant claimant() {
+      return Claimant.of("the method", List.of(arrival.key(), arrival.user()))
+          .withDbConnection(call.transaction != null)
+          .withLockCheck(call::mayWrite)
+          .withMayWrite(call.mayWrite())
+          .withDeferredPuts(call.hasDeferredPuts);
     }
 
     private boolean hasDeferredPut() {
@@ -282,7 +339,7 @@ final class TrafficApp {
           got -> new Found<>(text(got)),
           null,
           call.transaction,
-          () -> evict(redisKey));
+          () -> evictInBackground(new KeyRange(redisKey, false)));
     }
 
     /** Reads the value directly, in place of the Spring module's blocking read. */
@@ -297,6 +354,14 @@ final class TrafficApp {
     }
 
     private CompletableFuture<@Nullable String> load(@Nullable ActiveLoad load) {
+      return runMethod(load)
+          .thenCompose(
+              value ->
+                  (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
+                      .<@Nullable String>thenApply(put -> value));
+    }
+
+    private CompletableFuture<@Nullable String> runMethod(@Nullable ActiveLoad load) {
       if (call.ranLoad()) {
         world.reportViolation(Invariant.I25, call + " ran its method twice");
       }
@@ -312,13 +377,8 @@ final class TrafficApp {
           .thenCompose(
               gone -> goesOn ? ignoreFailure(requireNonNull(load).grant().whenUnneeded()) : DONE)
           .thenRun(() -> query.cancel(false));
-      return query
-          .<@Nullable String>handleAsync(
-              (done, failure) -> finishLoad(failure), pod.machine.executor())
-          .thenCompose(
-              value ->
-                  (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
-                      .<@Nullable String>thenApply(put -> value));
+      return query.<@Nullable String>handleAsync(
+          (done, failure) -> finishLoad(failure), pod.machine.executor());
     }
 
     private void readRow() {
@@ -420,7 +480,8 @@ final class TrafficApp {
 
     /** Does the same as {@link ActiveLoad#writeAndNotify}, without blocking. */
     private CompletableFuture<Boolean> writeAndNotify(ActiveLoad load, String value) {
-      boolean writes = load.grant().isStorable() && !load.grant().willBeRepeated();
+      call.discarded = load.grant().willBeRepeated();
+      boolean writes = load.grant().isStorable() && !call.discarded;
       return (writes ? set(value) : DONE)
           .thenCompose(written -> notifyWaiters(load.grant()))
           .thenApply(

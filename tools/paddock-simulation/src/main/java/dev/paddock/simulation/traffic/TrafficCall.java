@@ -86,7 +86,7 @@ final class TrafficCall {
   /** Whether Redis keeps the value from callers that have missed, so that they load again. */
   boolean unconfirmed;
 
-  /** Whether Redis discarded the value, because a caller arrived during this first load. */
+  /** Whether the application did not write the value, because a second load was certain. */
   boolean discarded;
 
   /**

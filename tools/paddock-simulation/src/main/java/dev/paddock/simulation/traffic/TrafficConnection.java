@@ -13,9 +13,12 @@ import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.simulation.fleet.Pod;
 import dev.paddock.simulation.world.ProcessConnection;
+import dev.paddock.spi.StoreKey;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 final class TrafficConnection extends RedisDeleter {
@@ -36,11 +39,14 @@ final class TrafficConnection extends RedisDeleter {
 
   private final TrafficWorld world;
   private final RedisTransport connection;
+  private final boolean keepsReceipts;
 
-  TrafficConnection(TrafficWorld world, Pod pod) {
+  /** Creates a connection. One that follows the application's own deletes keeps receipts. */
+  TrafficConnection(TrafficWorld world, Pod pod, boolean keepsReceipts) {
     // Delete keys as on a Redis Cluster, because InMemoryRedis rejects cross-slot scripts.
     super(new ServerState(true));
     this.world = world;
+    this.keepsReceipts = keepsReceipts;
     this.connection = new ProcessConnection(pod.machine, pod.connection());
   }
 
@@ -64,8 +70,29 @@ final class TrafficConnection extends RedisDeleter {
   }
 
   @Override
-  protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-    throw new UnsupportedOperationException("these applications evict only single keys");
+  protected boolean keepsReceipts() {
+    return keepsReceipts;
+  }
+
+  /** Lists the keys in one batch, which takes a round trip. */
+  @Override
+  protected CompletableFuture<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
+    Predicate<KeyRange> matcher = KeyRange.pattern(pattern).matcher();
+    return withTimeout(connection.get(pattern))
+        .thenApply(
+            answered ->
+                world.server().snapshot().keySet().stream()
+                    .map(StoreKey::bytes)
+                    .filter(key -> matcher.test(KeyRange.key(key)))
+                    .sorted(Arrays::compare)
+                    .toList())
+        .thenCompose(
+            found ->
+                CompletableFuture.allOf(
+                        sweep.beginBatch(found).stream()
+                            .map(this::del)
+                            .toArray(CompletableFuture[]::new))
+                    .whenComplete((deleted, failure) -> sweep.endBatch()));
   }
 
   @Override

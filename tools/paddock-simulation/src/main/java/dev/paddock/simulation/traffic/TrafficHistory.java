@@ -46,14 +46,16 @@ final class TrafficHistory {
 
   /**
    * The history of one key. Calls are sorted by start and loads by end. {@code revocations} holds
-   * the times at which a transaction revoked the key's leases.
+   * the times at which a transaction revoked the key's leases, and {@code discards} those at which
+   * Redis discarded a first load's value.
    */
   record KeyHistory(
       List<TrafficCall> calls,
       List<TrafficCall> loads,
       List<Write> writes,
       List<Delete> deletes,
-      List<Long> revocations) {
+      List<Long> revocations,
+      List<Long> discards) {
     /**
      * Returns whether a transaction revoked the key's leases in the interval. After a revocation,
      * Redis no longer knows that the cached value needs a confirming load.
@@ -82,10 +84,11 @@ final class TrafficHistory {
               write -> !write.isPut || !isDeleted(write.at, load.releasedAt + TOLERANCE_NANOS));
     }
 
-    /** Returns whether a put, eviction or DEL may have invalidated the load by the given time. */
+    /** Returns whether a write or a discarded value may have invalidated the load by then. */
     boolean mayBeInvalidated(TrafficCall load, long time) {
       return isWritten(load.earliestLeaseAt - TOLERANCE_NANOS, time)
-          || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));
+          || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time))
+          || discards.stream().anyMatch(at -> load.earliestLeaseAt <= at && at <= time);
     }
 
     Stream<TrafficCall> otherLoads(TrafficCall call, long from, long to) {
@@ -109,6 +112,7 @@ final class TrafficHistory {
   private final Map<String, List<Write>> writes = new HashMap<>();
   private final Map<String, List<Delete>> deletes = new HashMap<>();
   private final Map<String, List<Long>> revocations = new HashMap<>();
+  private final Map<String, List<Long>> discards = new HashMap<>();
   private final Map<String, TrafficCall> callsByName = new HashMap<>();
 
   void add(TrafficCall call) {
@@ -169,17 +173,9 @@ final class TrafficHistory {
     }
   }
 
-  /** Records that Redis has discarded the value of the load that has just ended in a process. */
-  void recordDiscard(int process, String key, long now) {
-    for (TrafficCall load : calls) {
-      if (load.arrival.process() == process
-          && key.endsWith(load.arrival.key())
-          && now - TOLERANCE_NANOS <= load.releasedAt
-          && load.releasedAt <= now) {
-        load.discarded = true;
-        load.unconfirmed = true;
-      }
-    }
+  /** Records that Redis has discarded a first load's value, which stops the key's other loads too. */
+  void recordDiscard(String key, long time) {
+    discards.computeIfAbsent(key, any -> new ArrayList<>()).add(time);
   }
 
   boolean wasLeaseGranted(String key, long from, long to) {
@@ -196,6 +192,7 @@ final class TrafficHistory {
             .toList(),
         writes.getOrDefault(key, List.of()),
         deletes.getOrDefault(key, List.of()),
-        revocations.getOrDefault(key, List.of()));
+        revocations.getOrDefault(key, List.of()),
+        discards.getOrDefault(key, List.of()));
   }
 }

@@ -126,10 +126,7 @@ public final class TrafficReport {
 
   final Totals paddock = new Totals();
   final Totals control = new Totals();
-  final OldKeys oldKeys = new OldKeys();
-  final OldKeys oldKeysOfControl = new OldKeys();
-  final UpdateCounts updates = new UpdateCounts();
-  final UpdateCounts updatesOfControl = new UpdateCounts();
+  private final Staleness staleness = new Staleness();
   private final Map<Regression, Seeds> regressions = new TreeMap<>();
   private long runs;
   private long incidents;
@@ -139,6 +136,10 @@ public final class TrafficReport {
 
   public boolean isEmpty() {
     return runs == 0;
+  }
+
+  public Staleness staleness() {
+    return staleness;
   }
 
   public void add(TrafficWorld run, TrafficWorld without) {
@@ -151,12 +152,7 @@ public final class TrafficReport {
     }
     paddock.add(run.plannedCalls());
     control.add(without.plannedCalls());
-    if (run.shape.ordinaryTraffic) {
-      oldKeys.addAll(run.writer.oldKeys);
-      oldKeysOfControl.addAll(without.writer.oldKeys);
-      updates.addAll(run.updates.counts);
-      updatesOfControl.addAll(without.updates.counts);
-    }
+    staleness.add(run.rounds.outcomes, without.rounds.outcomes);
     Map<TrafficCall.Arrival, TrafficCall> controlCalls =
         without.plannedCalls().stream().collect(toMap(call -> call.arrival, call -> call));
     for (Measure measure : Measure.values()) {
@@ -246,11 +242,8 @@ public final class TrafficReport {
                   incidents,
                   atypical.count == 0 ? "" : ", first with seed " + atypical.first));
     }
-    if (!oldKeys.isEmpty()) {
-      lines.addAll(oldKeys.comparisonLines(oldKeysOfControl));
-    }
-    if (!updates.isEmpty()) {
-      lines.addAll(updates.comparisonLines(updatesOfControl));
+    if (!staleness.isEmpty()) {
+      lines.addAll(staleness.lines());
     }
     return lines;
   }
@@ -270,16 +263,13 @@ public final class TrafficReport {
                             each.getValue().count,
                             each.getValue().first))
             .collect(joining(","));
-    String old =
-        oldKeys.isEmpty() ? "" : ",\"oldKeys\":" + oldKeys.comparisonJson(oldKeysOfControl);
-    String updated =
-        updates.isEmpty() ? "" : ",\"updates\":" + updates.comparisonJson(updatesOfControl);
+    String stale = staleness.isEmpty() ? "" : ",\"staleness\":" + staleness.json();
     String limits =
         incidents == 0
             ? ""
             : ",\"incidents\":{\"runs\":%s,\"atypical\":%s}".formatted(incidents, atypical.count);
-    return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s%s}"
-        .formatted(runs, paddock.format(side), control.format(side), kinds, old, updated, limits);
+    return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s}"
+        .formatted(runs, paddock.format(side), control.format(side), kinds, stale, limits);
   }
 
   private static String label(Enum<?> name) {

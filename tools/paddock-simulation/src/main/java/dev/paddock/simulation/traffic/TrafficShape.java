@@ -4,6 +4,10 @@
  */
 package dev.paddock.simulation.traffic;
 
+import static dev.paddock.simulation.traffic.TrafficShape.CacheKind.ADOPTED;
+import static dev.paddock.simulation.traffic.TrafficShape.CacheKind.CONFIRMING;
+import static dev.paddock.simulation.traffic.TrafficShape.CacheKind.OWN;
+
 import dev.paddock.ConfirmLoads;
 import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.plan.Plan;
@@ -25,6 +29,16 @@ import org.jspecify.annotations.Nullable;
  * end, apart from a timeout.
  */
 final class TrafficShape {
+  enum CacheKind {
+    ADOPTED,
+    /** An adopted cache with {@code confirm-loads=always}. */
+    CONFIRMING,
+    OWN;
+
+    ConfirmLoads confirmLoads() {
+      return this == CONFIRMING ? ConfirmLoads.ALWAYS : ConfirmLoads.AUTO;
+    }
+  }
   static final List<Kind> SOURCE_FAULTS = List.of(Kind.DATABASE_STALL, Kind.DATABASE_DOWN);
   static final List<Kind> REDIS_FAULTS =
       List.of(
@@ -34,6 +48,10 @@ final class TrafficShape {
           Kind.RESTART_LOST,
           Kind.READONLY,
           Kind.OOM);
+
+  /** Weighted by how many kinds of writes each has. */
+  private static final List<CacheKind> CACHE_KINDS =
+      List.of(ADOPTED, ADOPTED, ADOPTED, ADOPTED, ADOPTED, ADOPTED, OWN, OWN, CONFIRMING);
 
   private static final List<ConfirmLoads> CONFIRM_SETTINGS =
       List.of(ConfirmLoads.AUTO, ConfirmLoads.AUTO, ConfirmLoads.ALWAYS, ConfirmLoads.NEVER);
@@ -75,6 +93,11 @@ final class TrafficShape {
   /** Whether transactions are read-write, and some of them change rows. */
   final boolean hasUpdates;
 
+  /** Whether the run consists of {@link WriteRounds}. */
+  final boolean hasRounds;
+
+  final CacheKind cacheKind;
+
   /** Whether the puts of a transaction wait for its commit. */
   final boolean defersPuts;
 
@@ -104,6 +127,8 @@ final class TrafficShape {
     hasTenants = false;
     hasTransactions = false;
     hasUpdates = false;
+    hasRounds = false;
+    cacheKind = ADOPTED;
     defersPuts = true;
     transactionalThirds = 0;
   }
@@ -111,12 +136,14 @@ final class TrafficShape {
   TrafficShape(WorldType kind, SplittableRandom random) {
     incident = null;
     hasUpdates = kind == WorldType.UPDATES;
-    boolean deletes = kind == WorldType.DELETES || hasUpdates;
-    ordinaryTraffic = deletes && random.nextBoolean();
+    hasRounds = kind == WorldType.STALENESS;
+    cacheKind = hasRounds ? pick(random, CACHE_KINDS) : ADOPTED;
+    boolean deletes = kind == WorldType.DELETES || hasUpdates || hasRounds;
+    ordinaryTraffic = hasRounds || (deletes && random.nextBoolean());
     boolean unusualDeletes = deletes && !ordinaryTraffic;
-    confirmLoads = unusualDeletes ? pick(random, CONFIRM_SETTINGS) : ConfirmLoads.AUTO;
+    confirmLoads = unusualDeletes ? pick(random, CONFIRM_SETTINGS) : cacheKind.confirmLoads();
     deletesOwnKey = unusualDeletes && !hasUpdates && random.nextInt(4) == 0;
-    processes = random.nextInt(1, random.nextBoolean() ? 5 : 17);
+    processes = random.nextInt(1, hasRounds || random.nextBoolean() ? 5 : 17);
     hasTransactions = !ordinaryTraffic && random.nextInt(4) == 0;
     keys = hasTransactions ? random.nextInt(2, 9) : random.nextInt(1, 4);
     hasTenants = !deletes && random.nextInt(5) == 0;
@@ -140,8 +167,9 @@ final class TrafficShape {
       }
       outcomesByKey.add(ofKey);
     }
-    defersPuts = !hasUpdates || random.nextBoolean();
-    transactionalThirds = hasUpdates ? random.nextInt(4) : 0;
+    boolean hasWriters = hasUpdates || (hasRounds && cacheKind != OWN);
+    defersPuts = !hasWriters || random.nextBoolean();
+    transactionalThirds = hasWriters ? random.nextInt(4) : 0;
   }
 
   static <T> T pick(SplittableRandom random, List<T> choices) {
@@ -165,7 +193,7 @@ final class TrafficShape {
         key(key),
         hasTenants ? random.nextInt(2) : 0,
         hasUserArgument ? random.nextInt(3) : 0,
-        pick(random, outcomesByKey.get(key)),
+        pick(random, outcomesByKey.get(key % keys)),
         Math.max(SHORTEST_LOAD_NANOS, (long) work),
         SHORTEST_LOAD_NANOS + random.nextLong(2_000_000L * medianLoadMillis));
   }
@@ -225,13 +253,15 @@ final class TrafficShape {
         .formatted(
             processes,
             keys,
-            hasTenants ? ", tenants" : "",
+            hasTenants ? ", tenants" : cacheKind == OWN ? ", own cache" : "",
             hasUserArgument ? ", per user" : "",
             hasWarmUp ? "" : ", cold",
             confirmLoads == ConfirmLoads.AUTO ? "" : ", confirms " + confirmLoads,
             deletesOwnKey ? ", deletes its own key" : "",
             defersPuts ? "" : ", puts immediately",
-            hasUpdates ? ", " + transactionalThirds + " of 3 readers in transactions" : "",
+            hasUpdates || hasRounds
+                ? ", " + transactionalThirds + " of 3 readers in transactions"
+                : "",
             medianLoadMillis,
             loadTimeSigma,
             sourceCapacity,

@@ -8,8 +8,11 @@ import static dev.paddock.simulation.world.RedisText.bytes;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
+import dev.paddock.Codecs;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.Paddock;
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.miss.ValueAccess;
 import dev.paddock.redis.AdoptedForm;
@@ -24,8 +27,10 @@ import dev.paddock.simulation.plan.Plan;
 import dev.paddock.simulation.plan.RandomChoices;
 import dev.paddock.simulation.plan.Step;
 import dev.paddock.simulation.plan.WorldType;
+import dev.paddock.simulation.traffic.ExternalWriter.Pattern;
 import dev.paddock.simulation.traffic.TrafficCall.Arrival;
 import dev.paddock.simulation.traffic.TrafficCall.PlannedOutcome;
+import dev.paddock.simulation.traffic.TrafficShape.CacheKind;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.RedisText;
 import dev.paddock.simulation.world.Violation;
@@ -52,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The callers' results are always checked. Waiting times and load counts are checked until the
  * first Redis fault and again after recovery. {@link WaitingRules} and {@link BypassRules} do not
- * apply to {@code updates}.
+ * apply to {@code updates}, and {@code staleness} is checked only against its control.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public // Pod.call checks that calls are answered.
@@ -74,6 +79,7 @@ final class TrafficWorld extends FleetWorld {
   final TrafficHistory history = new TrafficHistory();
   final ExternalWriter writer = new ExternalWriter(this);
   final Updates updates = new Updates(this);
+  final WriteRounds rounds = new WriteRounds(this);
   final boolean isControl;
 
   /** Whether every warm-up call ran its method. A load limit without a queue may reject some. */
@@ -130,8 +136,12 @@ final class TrafficWorld extends FleetWorld {
         incident == null ? new TrafficShape(kind, random.split()) : new TrafficShape(incident);
     SplittableRandom steps = random.split();
     Plan plan =
-        planFilter.apply(hasSaves(kind) ? SavePlans.generate(shape, steps) : shape.plan(steps));
-    Setup setup = new Setup(seed, plan, random, choices, new DrawnOptions(choices, true));
+        planFilter.apply(
+            shape.hasRounds
+                ? WriteRounds.plan()
+                : hasSaves(kind) ? SavePlans.generate(shape, steps) : shape.plan(steps));
+    boolean adopted = shape.cacheKind != CacheKind.OWN;
+    Setup setup = new Setup(seed, plan, random, choices, new DrawnOptions(choices, adopted));
     return new TrafficWorld(kind, setup, shape, limit, traced, isControl);
   }
 
@@ -166,32 +176,38 @@ final class TrafficWorld extends FleetWorld {
 
   @Override
   protected void build(Pod pod, Paddock paddock) {
+    if (shape.cacheKind == CacheKind.OWN) {
+      Cache<String, String> own =
+          withSpringDefaults(paddock.cache("c", Codecs.string()))
+              .timeToLive(TrafficApp.TTL)
+              .tagLag(Duration.ofSeconds(1))
+              .build();
+      apps.put(pod.connectionName, new TrafficApp(this, pod, List.of(own), isControl ? null : own));
+      return;
+    }
     List<Cache<?, ?>> caches = new ArrayList<>();
     for (int i = 0; i < cacheCount(); i++) {
       caches.add(buildCache(paddock, i == 0 ? "c" : "c" + i));
     }
-    apps.put(pod.connectionName, new TrafficApp(this, pod, caches));
+    apps.put(pod.connectionName, new TrafficApp(this, pod, caches, null));
   }
 
   private int cacheCount() {
     return limit == null ? 1 : limit.caches();
   }
 
-  /** Builds a cache with the options that the Spring module gives an adopted one. */
+  private static <K, V> CacheBuilder<K, V> withSpringDefaults(CacheBuilder<K, V> builder) {
+    return builder.adaptiveWaiting(true).coolDown(Duration.ZERO).maxWait(MAX_WAIT);
+  }
   private Cache<?, ?> buildCache(Paddock paddock, String name) {
-    var builder =
-        paddock
-            .cache(name, RawValues.INSTANCE)
-            .adaptiveWaiting(true)
-            .coolDown(Duration.ZERO)
-            .maxWait(MAX_WAIT);
+    var builder = withSpringDefaults(paddock.cache(name, RawValues.INSTANCE));
     if (limit != null) {
       limit.apply(builder);
     }
     return RawValues.build(builder, shape.confirmLoads);
   }
 
-  private TrafficApp app(int process) {
+  TrafficApp app(int process) {
     return requireNonNull(apps.get(pods.get(process).connectionName));
   }
 
@@ -239,6 +255,10 @@ final class TrafficWorld extends FleetWorld {
       shape.incident.perform(this, step, own);
       return;
     }
+    if (shape.hasRounds) {
+      rounds.begin(step.number(), own);
+      return;
+    }
     int key = shape.randomKey(own);
     switch (step.kind()) {
       case GET -> scheduleCallStream(step, own);
@@ -261,7 +281,8 @@ final class TrafficWorld extends FleetWorld {
         if (shape.hasUpdates && (shape.ordinaryTraffic || own.nextInt(4) > 0)) {
           updates.begin(step, own);
         } else {
-          writer.startSaves(TrafficShape.key((int) step.amount()), own);
+          Pattern pattern = TrafficShape.pick(own, List.of(Pattern.values()));
+          writer.startSaves(TrafficShape.key((int) step.amount()), pattern, own);
         }
       }
       case PUT -> write(TrafficShape.key(key), "put" + step.number());
@@ -283,8 +304,8 @@ final class TrafficWorld extends FleetWorld {
     }
   }
 
-  private void read(long delayNanos, Arrival arrival, SplittableRandom own) {
-    if (shape.hasUpdates && own.nextInt(3) < shape.transactionalThirds) {
+  void read(long delayNanos, Arrival arrival, SplittableRandom own) {
+    if ((shape.hasUpdates || shape.hasRounds) && own.nextInt(3) < shape.transactionalThirds) {
       scheduleTransaction(delayNanos, updates.readerBehavior(own), List.of(arrival));
     } else {
       scheduleCall(delayNanos, arrival);
@@ -293,7 +314,8 @@ final class TrafficWorld extends FleetWorld {
 
   void scheduleTransaction(long delayNanos, Behavior behavior, List<Arrival> reads) {
     int process = reads.get(0).process();
-    scheduleCalls(delayNanos, process, () -> app(process).runTransaction(behavior, reads));
+    String key = reads.get(0).key();
+    scheduleCalls(delayNanos, process, () -> app(process).runTransaction(behavior, key, reads));
   }
 
   void scheduleCall(long delayNanos, Arrival arrival) {
@@ -408,6 +430,9 @@ final class TrafficWorld extends FleetWorld {
 
   @Override
   protected void beforeCommand(RedisRequest request) {
+    if (shape.hasRounds) {
+      return;
+    }
     if (RedisText.name(request).equals("GET_OR_ACQUIRE")) {
       receipts(RedisText.text(request.keys().get(0))).beforeLeaseRequest();
     } else if (REMOVAL_SCRIPTS.contains(RedisText.name(request)) && !server().isReadOnly()) {
@@ -420,7 +445,7 @@ final class TrafficWorld extends FleetWorld {
     TrafficApp app = apps.get(request.client());
     if (RedisText.name(request).equals("PERMITS")) {
       shortages.afterPermitRequest(request, reply, scheduler.now());
-    } else if (app != null && !request.keys().isEmpty()) {
+    } else if (app != null && !request.keys().isEmpty() && !shape.hasRounds) {
       String key = RedisText.text(request.keys().get(0));
       hedgeRules.computeIfAbsent(key, any -> new HedgeRules(this)).after(request, reply);
       if (!shape.hasTenants) {
@@ -436,7 +461,7 @@ final class TrafficWorld extends FleetWorld {
         history.recordRelease(processOf(request.client()), key, askedAt, scheduler.now());
       } else if (RedisText.name(request).equals("ADOPTED_FILL")
           && RedisText.words(reply).get(0).equals("DISCARDED")) {
-        history.recordDiscard(processOf(request.client()), key, scheduler.now());
+        history.recordDiscard(key.replace(KeyRange.SIGNAL_PREFIX, ""), scheduler.now());
       }
     }
   }
@@ -477,7 +502,7 @@ final class TrafficWorld extends FleetWorld {
     checkNoFlightIsLeft();
     pause(Duration.ofMinutes(3).minus(SETTLING_TIME));
     plannedCalls = List.copyOf(history.calls);
-    if (isControl) {
+    if (isControl || shape.hasRounds) {
       return;
     }
     history.recoveredAt = scheduler.now();

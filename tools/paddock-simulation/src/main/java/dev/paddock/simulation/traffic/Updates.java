@@ -23,7 +23,7 @@ import java.util.SplittableRandom;
 final class Updates {
   private static final long MILLI = 1_000_000L;
 
-  final UpdateCounts counts = new UpdateCounts();
+  
   private final TrafficWorld world;
 
   Updates(TrafficWorld world) {
@@ -41,7 +41,7 @@ final class Updates {
         change, true, world.shape.defersPuts, pause, random.nextLong(50 * MILLI), commits);
   }
 
-  /** Starts a writing transaction, and later counts whether it read or left a wrong value. */
+  /** Starts a writing transaction. */
   void begin(Step step, SplittableRandom random) {
     int key = (int) step.amount();
     int process = random.nextInt(world.shape.processes);
@@ -52,18 +52,5 @@ final class Updates {
       reads.add(world.shape.arrival(random, "update" + step.number() + "." + i, process, key));
     }
     world.scheduleTransaction(0, behavior, reads);
-    world.scheduler.after(
-        ExternalWriter.CHECK_DELAY_NANOS,
-        () ->
-            counts.add(
-                behavior,
-                reads.stream().anyMatch(this::lacksOwnChange),
-                world.writer.isCachedValueStale(TrafficShape.key(key))));
-  }
-
-  private boolean lacksOwnChange(Arrival read) {
-    TrafficCall call = world.history.loadOf(read.name());
-    TrafficCall from = call == null ? null : world.history.loadOf(call.answer);
-    return call != null && from != null && from.transaction != call.transaction;
   }
 }

@@ -11,9 +11,10 @@
  *       SharingRules}, {@code WaitingRules} and {@code BypassRules}. {@code TrafficReport} compares
  *       it with the control.
  *   <li>{@code deletes}: {@code SavePlans} and {@code ExternalWriter}, checked by {@code
- *       ReceiptRules}, {@code HerdChecks} and {@code OldKeys}.
- *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code SteadyTransactions} and
- *       {@code UpdateCounts}.
+ *       ReceiptRules} and {@code HerdChecks}.
+ *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules} and {@code
+ *       SteadyTransactions}.
+ *   <li>{@code staleness}: {@code WriteRounds}, compared with the control by {@code Staleness}.
  *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}
  *       and {@code TypicalBounds}. {@code PermitShortages} lists the relaxed invariants, and {@code
  *       AdvisedLimitTest} has the workloads for the recommended limit.
