@@ -63,6 +63,7 @@ public final class Transaction {
 
   public final Map<String, Supplier<CompletableFuture<?>>> rollbackSteps = new TreeMap<>();
 
+  public long changedAt = Scheduler.NEVER;
   public long endedAt = Scheduler.NEVER;
 
   public Transaction(Behavior behavior) {

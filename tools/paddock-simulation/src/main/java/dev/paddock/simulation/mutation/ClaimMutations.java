@@ -133,6 +133,12 @@ final class ClaimMutations {
             "a load that began before a commit stores its row afterwards",
             REVOCATIONS_FILE,
             "revoke(keys, null, deleter, own)",
-            "CompletableFuture.completedFuture(true)"));
+            "CompletableFuture.completedFuture(true)"),
+        of(
+            "commit-evicts-first-key",
+            "a commit repeats only the first eviction of a batch",
+            ORDERED_WRITES_FILE,
+            "writes.stream().map(write -> write.key)",
+            "writes.stream().limit(1).map(write -> write.key)"));
   }
 }

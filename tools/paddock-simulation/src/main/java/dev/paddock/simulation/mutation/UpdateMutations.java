@@ -9,9 +9,9 @@ import static dev.paddock.simulation.mutation.Mutation.ENGINE;
 import dev.paddock.simulation.plan.WorldType;
 import java.util.List;
 
-/** Deliberate bugs in how transactions load, and in how keys load after another client's DEL. */
+/** Deliberate bugs in how read-write transactions load. */
 final class UpdateMutations {
-  private static final String KEYS_IN_DOUBT_FILE = ENGINE + "load/KeysInDoubt.java";
+  private static final String CALL_FILE = ENGINE + "load/Call.java";
   private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
   private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "miss/UncommittedLoad.java";
 
@@ -24,46 +24,28 @@ final class UpdateMutations {
   static List<Mutation> all() {
     return List.of(
         of(
-            "doubt-never-begins",
-            "an unseen delete puts no key in doubt",
-            KEYS_IN_DOUBT_FILE,
-            "confirmLoads == ConfirmLoads.AUTO",
-            "false"),
-        of(
-            "doubt-never-ends",
-            "a key stays in doubt after an hour",
-            KEYS_IN_DOUBT_FILE,
-            "HOURS.toNanos(1)",
-            "DAYS.toNanos(1)"),
-        of(
-            "doubt-confirms-nothing",
-            "a shared load of a key in doubt is not confirmed",
-            RECEIPTS_FILE,
-            "keysInDoubt.isInDoubt(load.flight.key())",
-            "confirmLoads == ConfirmLoads.ALWAYS"),
-        of(
             "transaction-waits",
-            "a read-write transaction shares a load of a key in doubt",
-            KEYS_IN_DOUBT_FILE,
-            "caller.mayWrite() && isInDoubt(key)",
-            "false"),
+            "a read-write transaction shares a load",
+            CALL_FILE,
+            "? claimant.mayWrite()",
+            "? false"),
         of(
             "transactions-never-share",
-            "a herd of read-write transactions loads any key once each",
-            KEYS_IN_DOUBT_FILE,
-            "caller.mayWrite() && isInDoubt(key)",
-            "caller.mayWrite()"),
+            "a herd of read-only transactions loads a key once each",
+            CALL_FILE,
+            "? claimant.mayWrite()",
+            "? claimant.holdsDbConnection()"),
         of(
             "own-load-is-shared",
-            "waiters get a transaction's value for a key in doubt",
+            "waiters get the value of a read-write transaction",
             RECEIPTS_FILE,
-            "load.flight.mode == FlightMode.IN_DOUBT",
-            "false"),
+            "return load.flight.mode == FlightMode.UNSHARED",
+            "return false"),
         of(
             "own-load-borrows",
-            "a transaction's value for a key in doubt does not replace an older load's",
-            ENGINE + "load/AcquireStage.java",
-            "hedging.tryScheduleTakeover(reply)",
+            "a transaction's value does not replace an older load's",
+            ENGINE + "load/LeaseRequests.java",
+            "flightMode == FlightMode.UNSHARED",
             "false"),
         of(
             "no-second-eviction",
@@ -75,8 +57,8 @@ final class UpdateMutations {
             "no-eviction-after-delete",
             "the old row stays if it keeps a deleting transaction's value out",
             UNCOMMITTED_LOAD_FILE,
-            "grant.checkValueDiffers(bytes)",
-            "completedFuture(false)"),
+            "stored -> !Arrays.equals(stored, bytes)",
+            "stored -> false"),
         of(
             "superseded-fill-ignored",
             "a transaction evicts again only if its fill is refused",
@@ -87,17 +69,17 @@ final class UpdateMutations {
             "rollback-keeps-value",
             "an evicting transaction's row stays cached after its rollback",
             UNCOMMITTED_LOAD_FILE,
-            "evictsAtRollback.set(evictedByTransaction || ",
-            "evictsAtRollback.set("),
+            "own == ANY_VALUE",
+            "false"),
         of(
             "rollback-keeps-last-value",
-            "a rolled-back row stays cached for a key in doubt",
+            "a rolled-back row stays cached if its transaction has not evicted the key",
             UNCOMMITTED_LOAD_FILE,
-            " || grant.wasStoredUnderLease()",
-            ""),
+            "checksum(stored) == own",
+            "false"),
         of(
             "every-transaction-evicts",
-            "transactions keep evicting each other's values for a key in doubt",
+            "transactions keep evicting each other's values",
             UNCOMMITTED_LOAD_FILE,
             " && grant.followsUnseenDelete()",
             ""));

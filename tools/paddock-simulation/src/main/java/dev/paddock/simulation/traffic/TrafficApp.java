@@ -10,6 +10,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.paddock.AsyncLoader;
 import dev.paddock.Cache;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
@@ -23,7 +24,7 @@ import dev.paddock.internal.miss.AppKey;
 import dev.paddock.internal.miss.AppKey.Found;
 import dev.paddock.internal.miss.AppKey.SharingScope;
 import dev.paddock.internal.miss.ClaimLoop;
-import dev.paddock.simulation.cache.ClaimantLoader;
+import dev.paddock.simulation.cache.EvictingCallers;
 import dev.paddock.simulation.claims.SimulatedKey;
 import dev.paddock.simulation.claims.Transaction;
 import dev.paddock.simulation.claims.Transaction.Behavior;
@@ -111,6 +112,7 @@ final class TrafficApp {
       return DONE;
     }
     transaction.changes.put(key, world.writer.nextVersion());
+    transaction.changedAt = now();
     pod.trace(
         () -> "a transaction changes the row, and " + transaction.behavior.change() + " " + key);
     if (transaction.behavior.change() == Change.DELETES) {
@@ -247,8 +249,7 @@ final class TrafficApp {
       CompletableFuture<@Nullable String> answer =
           ownCache == null
               ? read().handle(this::afterRead).thenCompose(next -> next)
-              : ownCache.getAsync(
-                  redisKey, new ClaimantLoader(claimant(), (key, context) -> runMethod(null)));
+              : readOwnCache(ownCache);
       return pod.call(arrival.name() + " for " + redisKey, answer)
           .handleAsync(
               (value, thrown) -> {
@@ -262,6 +263,21 @@ final class TrafficApp {
                 return true;
               },
               pod.machine.executor());
+    }
+
+    private CompletableFuture<@Nullable String> readOwnCache(Cache<String, String> own) {
+      AsyncLoader<String, String> loader = (key, context) -> runMethod(null);
+      return mayHaveChange()
+          ? EvictingCallers.get(own, pod.machine, redisKey, loader, own.options())
+          : own.getAsync(redisKey, loader);
+    }
+
+    /** Outside Spring's transactions, Paddock knows only of the thread's recent eviction. */
+    private boolean mayHaveChange() {
+      Transaction transaction = call.transaction;
+      return transaction != null && transaction.behavior.change() == Change.EVICTS_UNMANAGED
+          ? now() - transaction.changedAt < TrafficWorld.MARK_LIFETIME.toNanos()
+          : call.mayWrite();
     }
 
     private CompletableFuture<byte @Nullable []> read() {
@@ -306,7 +322,7 @@ final class TrafficApp {
       return Claimant.of("the method", List.of(arrival.key(), arrival.user()))
           .withDbConnection(call.transaction != null)
           .withLockCheck(call::mayWrite)
-          .withMayWrite(call.mayWrite())
+          .withMayWrite(mayHaveChange())
           .withDeferredPuts(call.hasDeferredPuts);
     }
 

@@ -42,7 +42,7 @@ final class SimulationTest {
   private static int cost(WorldType kind) {
     return switch (kind) {
       case PERMITS -> 7;
-      case LIMIT, DELETES, UPDATES -> 5;
+      case LIMIT, DELETES, UPDATES, STALENESS -> 5;
       case TRAFFIC -> 3;
       case EVICTION, REPLAY, OUTBOX, CHANGES -> 2;
       default -> 1;
@@ -101,7 +101,7 @@ final class SimulationTest {
     "TRAFFIC, 306731371814, 1bf140f9, a waiter with a connection runs its own load under overload",
     "TRAFFIC, 333099880364, de41fe38, a transaction that stops waiting for a commit is no hedge",
     "UPDATES, 52615638772, 5f6216a9, a transaction rejects a value that is stored after its miss",
-    "UPDATES, 56, 6e84c196, a transaction that takes over a lease gets no other load's timeout",
+    "UPDATES, 56, 6e84c196, a transaction beside another load does not get that load's timeout",
   })
   void simulation_regressionSeed_keepsTheInvariants(
       WorldType kind, long seed, String fingerprint, String situation) {
@@ -189,7 +189,7 @@ final class SimulationTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"TRAFFIC", "DELETES", "UPDATES", "PERMITS", "JOBS"})
+      names = {"TRAFFIC", "DELETES", "UPDATES", "PERMITS", "JOBS", "STALENESS"})
   void simulation_hundredSeeds_injectEveryKindOfFault(WorldType kind) {
     Simulator simulator = new Simulator(List.of(kind));
 
