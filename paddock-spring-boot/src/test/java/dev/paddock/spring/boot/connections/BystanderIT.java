@@ -16,6 +16,12 @@ import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisCommandTimeoutException;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.protocol.Command;
+import io.lettuce.core.protocol.CommandArgs;
+import io.lettuce.core.protocol.CommandType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,12 +33,18 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.RedisOperations;
+import org.springframework.data.redis.core.SessionCallback;
+import org.springframework.data.redis.core.StringRedisTemplate;
 
 /**
  * Checks that the application's own Redis commands get the right replies while Paddock uses the
@@ -86,6 +98,78 @@ final class BystanderIT {
     // them, which could hide the errors of a later fault.
     faults.sort(Comparator.comparing(ServerFault::dropsConnections));
     run(client, sharded, SHORT_TIMEOUT, faults);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void watchedCommands_inTransactionsAndPipelines_getTheirOwnReplies(String client) {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        Instance app =
+            new Instance(
+                redis.port(), Instance.ADOPTED, "spring.data.redis.client-type=" + client)) {
+      StringRedisTemplate template = Templates.plain(app);
+      String large = "*2\r\n$3\r\nDEL\r\n".repeat(5_000);
+      Runnable commands =
+          () -> {
+            template.opsForValue().set("books::1", large);
+            template.hasKey("books::1");
+            template.keys("books::1*");
+            template.opsForValue().getAndDelete("books::1");
+            template.delete("books::1");
+          };
+      List<Object> replies = List.of(true, true, Set.of("books::1"), large, 0L);
+
+      assertThat(template.executePipelined(session(commands, () -> null))).isEqualTo(replies);
+      Runnable multi =
+          () -> {
+            template.watch("books::1");
+            template.multi();
+            commands.run();
+          };
+      assertThat(template.execute(session(multi, template::exec))).isEqualTo(replies);
+
+      var popped = Library.later(() -> template.opsForList().leftPop("jobs", Duration.ZERO));
+      eventually(() -> redis.console().text("INFO", "clients").contains("blocked_clients:1"));
+      assertThat(template.delete("books::1")).isFalse();
+      template.opsForList().rightPush("jobs", "job");
+      assertThat(popped.join()).isEqualTo("job");
+    }
+  }
+
+  private static SessionCallback<Object> session(Runnable commands, Supplier<Object> result) {
+    return new SessionCallback<>() {
+      @Override
+      public <K, V> Object execute(RedisOperations<K, V> operations) {
+        commands.run();
+        return result.get();
+      }
+    };
+  }
+
+  @Test
+  void lettuceCommands_underTheListener_stillTimeOutCancelAndFireAndForget() {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        Instance app = new Instance(redis.port(), Instance.ADOPTED);
+        var connection =
+            ((RedisClient) app.context.getBean(LettuceConnectionFactory.class).getNativeClient())
+                .connect()) {
+      var key = new CommandArgs<>(StringCodec.UTF8).addKey("visits");
+      connection.dispatch(new Command<>(CommandType.INCR, null, key));
+      assertThat(connection.sync().get("visits")).isEqualTo("1");
+
+      connection.setAutoFlushCommands(false);
+      connection.async().del("visits").cancel(true);
+      connection.setTimeout(Duration.ofMillis(1));
+      assertThat(connection.async().del("visits").toCompletableFuture())
+          .failsWithin(LONG_TIMEOUT)
+          .withThrowableThat()
+          .withCauseInstanceOf(RedisCommandTimeoutException.class);
+      connection.setTimeout(LONG_TIMEOUT);
+      connection.flushCommands();
+      connection.setAutoFlushCommands(true);
+
+      assertThat(connection.reactive().get("visits").block()).isEqualTo("1");
+    }
   }
 
   @Test
