@@ -7,8 +7,10 @@ package dev.paddock.spring.boot.adoption;
 import dev.paddock.CacheAside;
 import dev.paddock.ValuePolicy;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -34,8 +36,19 @@ record AsideCalls(
   private static final Duration TTL = Duration.ofHours(5);
   private static final ValuePolicy<List<?>> ANY_LIST = ValuePolicy.of(List.class);
 
+  /** The keys that the calls of one transaction have touched. */
+  static final class Touched {
+    /** A rollback may evict these keys. */
+    final Set<String> loaded = new HashSet<>();
+
+    /** A commit may delete these keys again, because Paddock does not see a template's SET. */
+    final Set<String> setAfterDelete = new HashSet<>();
+
+    private final Set<String> deleted = new HashSet<>();
+  }
+
   /** Makes one call, and adds it and its outcome to the trace. */
-  void makeNext(Random random, List<String> trace) {
+  void makeNext(Random random, List<String> trace, Touched touched) {
     String key = oneOf(random, KEYS);
     Object value = oneOf(random, VALUES);
     int action = random.nextInt(12);
@@ -44,6 +57,7 @@ record AsideCalls(
     Supplier<@Nullable List<?>> query =
         () -> {
           trace.add("loaded");
+          touched.loaded.add(key);
           maybeSwitch.run();
           if (ending.equals("throws")) {
             throw new ArithmeticException();
@@ -53,9 +67,21 @@ record AsideCalls(
     maybeSwitch.run();
     switch (action) {
       case 0, 1 -> put(key, value);
-      case 2 -> redis.opsForValue().set(key, value);
-      case 3 -> delete(key);
-      case 4 -> deleteAll(KEYS.stream().filter(each -> random.nextInt(3) == 0).toList(), trace);
+      case 2 -> {
+        redis.opsForValue().set(key, value);
+        if (touched.deleted.contains(key)) {
+          touched.setAfterDelete.add(key);
+        }
+      }
+      case 3 -> {
+        delete(key);
+        touched.deleted.add(key);
+      }
+      case 4 -> {
+        List<String> keys = KEYS.stream().filter(each -> random.nextInt(3) == 0).toList();
+        deleteAll(keys, trace);
+        touched.deleted.addAll(keys);
+      }
       case 5 -> deleteMatching(oneOf(random, PATTERNS), trace);
       case 6 -> trace.add("got " + get(key, query));
       case 7 -> trace.add("got " + getAnyList(key, query));

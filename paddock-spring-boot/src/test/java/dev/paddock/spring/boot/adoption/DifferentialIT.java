@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.adoption;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -54,11 +56,16 @@ import org.springframework.util.ReflectionUtils;
  * exceptions, loads, statistics, and the keys, bytes and TTLs in Redis after each of them.
  * Paddock's protection is switched between on, observe and off at random moments, also within
  * calls. {@link RandomPrograms} adds nested calls, and several calls in one transaction.
+ *
+ * <p>The end of a transaction evicts some keys only while protection is on, so these tests delete
+ * such keys in both runs. {@code RandomPrograms} switches nothing, and demands those evictions.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("ci")
 final class DifferentialIT {
   private static final int STEPS = 120;
+  private static final String ROLLS_BACK = "rolls back";
+  private static final String ALONE = "alone";
   private static final long SEED = Long.getLong("paddock.seed", 1);
   private static final List<ProtectionMode> MODES =
       List.of(ProtectionMode.ON, ProtectionMode.OBSERVE, ProtectionMode.ON, ProtectionMode.OFF);
@@ -140,28 +147,35 @@ final class DifferentialIT {
         template.afterPropertiesSet();
         var aside = instance.context.getBean(CacheAsideFactory.class).create("books", template);
         assertSame(
-            trace(new AsideCalls(template, null, () -> {})),
-            trace(new AsideCalls(template, aside, switcher(instance))));
+            trace(instance, new AsideCalls(template, null, () -> {})),
+            trace(instance, new AsideCalls(template, aside, switcher(instance))));
       }
     }
   }
 
-  private static List<String> trace(AsideCalls calls) {
+  private static List<String> trace(Instance instance, AsideCalls calls) {
     redis.console().command("FLUSHALL");
     List<String> trace = new ArrayList<>();
     Random random = new Random(SEED);
     for (int i = 0; i < STEPS; i++) {
       int count = random.nextBoolean() ? 1 : 2 + random.nextInt(2);
 
+      AsideCalls.Touched touched = new AsideCalls.Touched();
+      int start = trace.size();
       sometimesInTransaction(
           random,
           () -> {
             for (int call = 0; call < count; call++) {
-              calls.makeNext(random, trace);
+              calls.makeNext(random, trace, touched);
             }
             return null;
           },
           trace);
+      if (!trace.get(start).equals(ALONE)) {
+        instance.awaitIdle();
+        (trace.get(start).equals(ROLLS_BACK) ? touched.loaded : touched.setAfterDelete)
+            .forEach(DifferentialIT::delete);
+      }
       trace.add(dump());
     }
     return trace;
@@ -187,6 +201,18 @@ final class DifferentialIT {
         protection.set("books", MODES.get(random.nextInt(MODES.size())));
       }
     };
+  }
+
+  private static Set<String> keys() {
+    return ((List<?>) redis.console().command("KEYS", "*"))
+        .stream()
+            .map(key -> new String((byte[]) key, UTF_8))
+            .filter(key -> !key.startsWith("pdk:"))
+            .collect(toSet());
+  }
+
+  private static void delete(String key) {
+    redis.console().command("DEL", key);
   }
 
   private static String dump() {
@@ -216,9 +242,12 @@ final class DifferentialIT {
       }
       Random random = new Random(SEED);
       Runnable maybeSwitch = paddock ? switcher(instance) : () -> {};
+      Runnable awaitEvictions = paddock ? instance::awaitIdle : () -> {};
       for (int i = 0; i < STEPS; i++) {
         Library.TENANT.set(random.nextBoolean() ? "north" : "south");
         Supplier<Object> call = nextCall(instance, setup, random, trace, maybeSwitch);
+        Set<String> before = keys();
+        int start = trace.size();
         sometimesInTransaction(
             random,
             () -> {
@@ -227,12 +256,17 @@ final class DifferentialIT {
               return result;
             },
             trace);
+        if (trace.subList(start, trace.size()).containsAll(List.of(ROLLS_BACK, "loaded"))) {
+          awaitEvictions.run();
+          keys().stream().filter(key -> !before.contains(key)).forEach(DifferentialIT::delete);
+        }
         trace.add(dump());
         trace.add(statistics(instance.cache("books")));
       }
       if (paddock) {
         Library.TENANT.remove();
         instance.context.getBean(PaddockSwitch.class).set("books", ProtectionMode.ON);
+        instance.expireMarks();
         Instance.assertHerdLoadsOnce(Shape.UNLESS, instance);
       }
     }
@@ -242,7 +276,7 @@ final class DifferentialIT {
   private static void sometimesInTransaction(
       Random random, Supplier<Object> call, List<String> trace) {
     int transaction = random.nextInt(4);
-    trace.add(List.of("rolls back", "commits", "alone", "alone").get(transaction));
+    trace.add(List.of(ROLLS_BACK, "commits", ALONE, ALONE).get(transaction));
     try {
       trace.add(
           "returned "

@@ -48,7 +48,7 @@ record Auditor(History history, List<Node> nodes) {
                 look.thrown == null
                     && NoStaleAnswer.check(history, look).isEmpty()
                     && NoLostValue.check(history, look).isEmpty()
-                    && OwnLoadInDoubt.check(history, look).isEmpty()
+                    && OwnLoadInTransaction.check(history, look).isEmpty()
                     && OutboxRules.check(history, look).isEmpty());
   }
 

@@ -88,6 +88,11 @@ final class Call {
     return last != null && (last.step.is(Trait.ROLLED_BACK) || last.step.fails());
   }
 
+  /** Whether this call, or the end of its transaction, may mark its key as just evicted. */
+  boolean mayLeaveMark() {
+    return inTransaction() || (action.changesRows() && !is(Action.Kind.PUT));
+  }
+
   /** Whether this call is a put or a successful load. */
   boolean stores() {
     return is(Action.Kind.PUT) || (loaded() && !step.fails());

@@ -56,9 +56,9 @@ final class Comparison {
     return adopted.calls.stream().anyMatch(call -> call.refreshed);
   }
 
-  /** How many calls in transactions missed a key in doubt. */
-  long missesInDoubt() {
-    return adopted.calls.stream().filter(call -> OwnLoadInDoubt.appliesTo(adopted, call)).count();
+  /** How many calls in transactions missed a key. */
+  long missesInTransactions() {
+    return adopted.calls.stream().filter(call -> OwnLoadInTransaction.appliesTo(adopted, call)).count();
   }
 
   /**

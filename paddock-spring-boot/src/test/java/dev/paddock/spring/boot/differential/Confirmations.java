@@ -7,20 +7,20 @@ package dev.paddock.spring.boot.differential;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.differential.Step.Trait;
 
-/** Paddock's guarantees after a plain {@code DEL} of a key in doubt (see {@link Doubts}). */
+/** Paddock's guarantees after a plain {@code DEL} of a key that has a receipt (see {@link Receipts}). */
 final class Confirmations {
   private static final int MAX_IN_A_ROW = 3;
 
   private final History history;
   private final Application application;
   private final Ordering order;
-  private final Doubts doubts;
+  private final Receipts receipts;
 
   Confirmations(History history) {
     this.history = history;
     this.application = history.application;
     this.order = new Ordering(history);
-    this.doubts = new Doubts(history);
+    this.receipts = new Receipts(history);
   }
 
   /**
@@ -57,12 +57,12 @@ final class Confirmations {
    * replaced the load's value or kept it from being stored.
    */
   private boolean isReplacedByReadBack(Call read, Call load, Call delete) {
-    return doubts.isKnown(load, read.end)
+    return receipts.isKnown(load, read.end)
         && history
             .touching(read.action)
             .filter(own -> own.sharesTransactionWith(delete) && delete.end < own.start)
             .filter(own -> own.storesItsLoad() && order.committed(own) < read.start)
-            .filter(own -> OwnLoadInDoubt.appliesTo(history, own))
+            .filter(own -> receipts.needsConfirmation(own) && !own.refreshed)
             .anyMatch(own -> load.loadStart < own.start || mustEvict(own, load));
   }
 
@@ -75,26 +75,26 @@ final class Confirmations {
     return application.confirms(ConfirmLoads.AUTO)
         && order.issued(load) < (order.deferred(own) ? order.earliest(own) : own.loadEnd)
         && !own.replaces
-        && doubts.findsReceipt(own, own.loadStart)
+        && receipts.findsReceipt(own, own.loadStart)
         && !mayExceedTheCap(own, own.loadStart);
   }
 
   /** Whether this is a confirming load. Replacing a value that a policy rejects does not count. */
   private boolean confirms(Call load) {
     return load.replaces
-        && doubts
+        && receipts
             .before(load, load.loadStart)
             .noneMatch(call -> call.action.isWrite() && call.step.is(Trait.VETOED));
   }
 
-  /** Whether the load's key is in doubt, and no write has replaced the load's value. */
+  /** Whether the load must be confirmed, and no write has replaced its value. */
   private boolean isWatched(Call load, Call read) {
     if (!load.loaded()
-        || !doubts.isKnown(load, read.end)
+        || !receipts.isKnown(load, read.end)
         || mayExceedTheCap(load, load.loadStart)) {
       return false;
     }
-    return doubts.covers(load) && doubts.isUnwritten(load, read.end);
+    return receipts.needsConfirmation(load) && receipts.isUnwritten(load, read.end);
   }
 
   /**
@@ -102,7 +102,7 @@ final class Confirmations {
    * possibly confirming if its call began before another load was stored.
    */
   boolean mayExceedTheCap(Call load, long time) {
-    return doubts
+    return receipts
             .before(load, time)
             .filter(call -> call.loadStart < time)
             .filter(this::followsAnotherLoad)

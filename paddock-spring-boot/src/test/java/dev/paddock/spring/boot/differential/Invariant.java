@@ -19,7 +19,7 @@ interface Invariant {
           new NoStaleAnswer(),
           new NoLostValue(),
           new NoNeedlessLoad(),
-          new OwnLoadInDoubt(),
+          new OwnLoadInTransaction(),
           new OutboxRules(),
           new NoNewException(),
           new OwnOutcome(),

@@ -56,7 +56,32 @@ final class NoLostValue implements Invariant {
         .touching(read.action)
         .filter(other -> other.start < read.end && !other.equals(read) && !other.equals(store))
         .filter(other -> mayRemove(history, other) && !(other.isUndone() && order.deferred(other)))
-        .anyMatch(other -> !order.precedes(other, store) && !isOwnEviction(history, other, store));
+        .anyMatch(
+            other ->
+                (!order.precedes(other, store) && !isOwnEviction(history, other, store))
+                    || mayRemoveAtEnd(history, other, store, read));
+  }
+
+  /** Whether the end of the call's transaction may remove a value that was stored after the call. */
+  private static boolean mayRemoveAtEnd(History history, Call call, Call store, Call read) {
+    Ordering order = new Ordering(history);
+    Call end = call.commit;
+    if (end == null || read.end < end.start) {
+      return false;
+    }
+    // On a healthy Redis, the end of a transaction waits for its evictions, or the test does.
+    if (history.application.healthy() && end.end < order.earliest(store)) {
+      return false;
+    }
+    if (order.isRepeatable(call)) {
+      return order.laterStores(call).noneMatch(store::equals);
+    }
+    // A rollback compares the value before it evicts, unless the transaction has changed the key.
+    return isRemovedAtRollback(history, call)
+        && (followsOwnWrite(history, call)
+            || !history.application.setup().isDirect()
+            || order.issued(store) > end.start
+            || !history.application.healthy());
   }
 
   /** Whether the call may remove a value. A failed put or fill may be replayed as an eviction. */
@@ -64,7 +89,7 @@ final class NoLostValue implements Invariant {
     if (call.is(Kind.EVICT) || call.is(Kind.CLEAR) || call.is(Kind.DELETE)) {
       return true;
     }
-    if (isRemovedAtRollback(history, call) || new Doubts(history).mayEvictWhenOvertaken(call)) {
+    if (isRemovedAtRollback(history, call) || new Receipts(history).mayEvictWhenOvertaken(call)) {
       return true;
     }
     if (call.loaded() && !history.application.setup().isDirect() && meetsWrite(history, call)) {
@@ -75,20 +100,16 @@ final class NoLostValue implements Invariant {
     return call.stores() && !history.application.healthy() && !new Ordering(history).succeeds(call);
   }
 
-  /**
-   * Whether a rollback evicts the load's value. It does for a confirming load, for a key in doubt,
-   * and for a load that follows a write in the same transaction.
-   */
+  /** Whether a rollback may evict the load's value. */
   static boolean isRemovedAtRollback(History history, Call load) {
-    return history.withPaddock
-        && load.loaded()
-        && load.isUndone()
-        && (load.replaces
-            || new Doubts(history).mayCover(load)
-            || history
-                .touching(load.action)
-                .filter(other -> other.action.isWrite() && other.sharesTransactionWith(load))
-                .anyMatch(write -> write.start < load.start));
+    return history.withPaddock && load.loaded() && load.isUndone();
+  }
+
+  private static boolean followsOwnWrite(History history, Call load) {
+    return history
+        .touching(load.action)
+        .filter(other -> other.action.changesRows() && other.sharesTransactionWith(load))
+        .anyMatch(write -> write.start < load.start);
   }
 
   private static boolean meetsWrite(History history, Call load) {
@@ -103,7 +124,7 @@ final class NoLostValue implements Invariant {
         || load.step.is(Trait.VETOED)
         || !history.application.healthy()
         || isRemovedAtRollback(history, load)
-        || new Doubts(history).mayEvictWhenOvertaken(load)) {
+        || new Receipts(history).mayEvictWhenOvertaken(load)) {
       return false;
     }
     if (history.modes.wasOffFor(load)) {

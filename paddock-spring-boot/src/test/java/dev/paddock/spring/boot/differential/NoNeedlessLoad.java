@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Step.Trait;
 import java.util.List;
@@ -12,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks that callers who arrive during a load share its result, unless a write or a failure
- * interferes. If the key may be in doubt, they may share one more load, and each transaction runs
- * its own.
+ * interferes. After a sign of a write they may share one more load, and each transaction runs its
+ * own.
  */
 final class NoNeedlessLoad implements Invariant {
   @Override
@@ -36,7 +37,7 @@ final class NoNeedlessLoad implements Invariant {
             .filter(call -> call.loaded() && !call.refreshed)
             .filter(call -> load.loadStart < call.loadStart && call.start < load.end)
             .toList();
-    int allowed = new Doubts(history).mayCover(load) ? 1 : 0;
+    int allowed = mayBeRepeated(history, load) ? 1 : 0;
     if (followers.size() <= allowed) {
       return Optional.empty();
     }
@@ -47,6 +48,17 @@ final class NoNeedlessLoad implements Invariant {
             .anyMatch(call -> disturbs(history, call, load))
         ? Optional.empty()
         : Optional.of("needless load: " + followers + " loaded instead of sharing " + load);
+  }
+
+  /** Whether the load may be the first after a write, or needs confirming for another reason. */
+  private static boolean mayBeRepeated(History history, Call load) {
+    if (history.application.confirms(ConfirmLoads.NEVER)) {
+      return false;
+    }
+    Receipts receipts = new Receipts(history);
+    return history.application.confirms(ConfirmLoads.ALWAYS)
+        || receipts.mayShowDelete(load)
+        || receipts.before(load, load.end).anyMatch(Call::mayLeaveMark);
   }
 
   /**
@@ -61,10 +73,7 @@ final class NoNeedlessLoad implements Invariant {
     if (storesNothing || !history.modes.wasOnFor(call)) {
       return true;
     }
-    boolean loadsAlone =
-        call.inTransaction()
-            && (new Ordering(history).deferred(call) || new Doubts(history).mayCover(call));
-    boolean plainRead = call.is(Kind.READ) && !loadsAlone && !call.cancelled;
+    boolean plainRead = call.is(Kind.READ) && !call.inTransaction() && !call.cancelled;
     return !plainRead && !NoLostValue.isOver(history, call, load.start);
   }
 }

@@ -13,7 +13,8 @@ import java.util.stream.Stream;
  *
  * <p>Plain Spring lets a load that overlaps a write store its old row. Paddock must prevent that if
  * Redis is healthy and writes are synchronous. Otherwise only plain Spring's guarantees apply.
- * {@link Confirmations} has the extra guarantees for plain deletes.
+ * A commit also removes the old rows that were loaded since its transaction's eviction. A plain
+ * delete stops a running load too, and {@link Confirmations} has its further guarantees.
  */
 final class NoStaleAnswer implements Invariant {
   @Override
@@ -45,10 +46,15 @@ final class NoStaleAnswer implements Invariant {
 
   /** Whether Paddock guarantees that, after the write, the read cannot return the load's value. */
   private static boolean fences(History history, Call write, Call load, Call read) {
-    if (write.is(Kind.DELETE)) {
-      return new Confirmations(history).keepFrom(read, load, write);
-    }
     Ordering order = new Ordering(history);
+    if (write.is(Kind.DELETE)) {
+      if (new Confirmations(history).keepFrom(read, load, write)) {
+        return true;
+      }
+      if (!order.isSeenDelete(write)) {
+        return false;
+      }
+    }
     if (!history.withPaddock
         || !history.modes.wasOnFor(write)
         || !history.modes.wasOnFor(load)
@@ -74,7 +80,12 @@ final class NoStaleAnswer implements Invariant {
             && !write.is(Kind.PUT)
             && committed < load.loadEnd
             && committed < read.start;
-    return load.loadStart < order.earliest(write) || runsAcrossCommit;
+    boolean isEvictedAtCommit =
+        order.isRepeatable(write)
+            && !write.step.is(Step.Trait.VETOED)
+            && committed < read.start
+            && order.laterStores(write).findAny().isEmpty();
+    return load.loadStart < order.earliest(write) || runsAcrossCommit || isEvictedAtCommit;
   }
 
   private static boolean isDeletedPut(History history, Call write, Call load) {

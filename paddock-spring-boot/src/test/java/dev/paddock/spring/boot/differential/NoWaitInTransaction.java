@@ -8,8 +8,7 @@ import dev.paddock.spring.boot.differential.Application.Limit;
 import java.time.Duration;
 
 /**
- * Checks that a transaction never waits for another load of a key in doubt. A transaction with
- * deferred puts must not wait for another transaction's commit either.
+ * Checks that a transaction never waits for another load, or for another transaction's commit.
  */
 final class NoWaitInTransaction {
   /** How long to watch a call. Added to the runner's own wait, it stays below the hedge delay. */
@@ -25,7 +24,7 @@ final class NoWaitInTransaction {
     if (call.start != Call.NEVER
         && !call.gotOn()
         && history.application.limit() != Limit.LOAD_LIMIT
-        && (OwnLoadInDoubt.appliesTo(history, call) || meetsAnotherCommit(history, call))
+        && (OwnLoadInTransaction.appliesTo(history, call) || meetsAnotherCommit(history, call))
         && !Waits.within(LIMIT, call::gotOn)) {
       history.suspectWaits.add("wait in a transaction: " + call + " did not run its own method");
     }

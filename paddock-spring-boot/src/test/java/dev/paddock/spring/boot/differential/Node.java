@@ -112,6 +112,7 @@ final class Node implements AutoCloseable {
   void delete(Action action) {
     if (history.application.healthy()) {
       context.getBean(StringRedisTemplate.class).delete(action.redisKey());
+      awaitWrites();
     } else {
       redis.delete(action.tenant(), action.redisKey());
     }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Checks that no thread, connection or lease record outlasts its grace period. Receipts may remain,
- * but must have a TTL.
+ * Checks that no thread, connection or lease record outlasts its grace period. Receipts and marks
+ * may remain, but must have a TTL.
  */
 final class NothingLeft implements Invariant {
   /** Ten times the longest default lease duration. */
@@ -23,14 +23,14 @@ final class NothingLeft implements Invariant {
   private static final Duration RECEIPT_TTL = Duration.ofDays(30);
 
   /**
-   * With {@code confirm-loads=always}, a lease record lasts a few command timeouts, which are long
-   * in this test.
+   * With {@code confirm-loads=always} or after a transaction's load, a lease record lasts a few
+   * command timeouts, which are long in this test.
    */
   private static final Duration BRIEF_TTL = Waits.LIMIT.multipliedBy(3);
 
+  private static final Duration MARK_TTL = Duration.ofSeconds(5);
   private static final Duration NONE = Duration.ofMillis(-1);
   private static final Duration CHANGE_LOG_TTL = Duration.ofHours(1);
-  private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
 
   @Override
   public Stream<String> violations(History history) {
@@ -56,7 +56,18 @@ final class NothingLeft implements Invariant {
     if (!left.isReceipt() && !isNeedless(history, left)) {
       return MAX_GRACE;
     }
-    return application.confirms(ConfirmLoads.ALWAYS) ? BRIEF_TTL : NONE;
+    if (application.confirms(ConfirmLoads.ALWAYS)
+        || callsOfCache(history, left).anyMatch(call -> call.loaded() && call.inTransaction())) {
+      return BRIEF_TTL;
+    }
+    return !application.healthy() || callsOfCache(history, left).anyMatch(Call::mayLeaveMark)
+        ? MARK_TTL
+        : NONE;
+  }
+
+  private static Stream<Call> callsOfCache(History history, LeaseRecord left) {
+    return history.calls.stream()
+        .filter(call -> left.name().contains(":" + call.action.cache() + ":"));
   }
 
   /**
@@ -65,8 +76,7 @@ final class NothingLeft implements Invariant {
    */
   private static boolean followsDelete(History history, LeaseRecord left) {
     return !history.application.healthy()
-        || history.calls.stream()
-            .filter(call -> left.name().contains(":" + call.action.cache() + "::"))
+        || callsOfCache(history, left)
             .anyMatch(
                 call ->
                     call.is(Kind.DELETE)
@@ -75,7 +85,7 @@ final class NothingLeft implements Invariant {
 
   /**
    * Whether the lease record should be gone. It may remain only after waiters, a failure backoff, a
-   * late fill, a write in a transaction or a fault.
+   * call in a transaction or a fault.
    */
   private static boolean isNeedless(History history, LeaseRecord left) {
     List<Call> reads =
@@ -92,20 +102,6 @@ final class NothingLeft implements Invariant {
     boolean backsOff =
         history.application.limit() == Limit.COOL_DOWN && (read.step.fails() || read.cancelled);
     return !backsOff
-        && !fillsLate(history, read)
-        && history
-            .touchingInAnyTenant(read.action)
-            .noneMatch(call -> call.action.isWrite() && call.inTransaction());
-  }
-
-  /**
-   * Whether the load's put waited so long for its commit that the lease was released. The lease
-   * record then remains.
-   */
-  private static boolean fillsLate(History history, Call read) {
-    Call commit = read.commit;
-    return commit != null
-        && new Ordering(history).deferred(read)
-        && read.took.plusNanos(commit.endNanos - read.endNanos).compareTo(COMMIT_WAIT) >= 0;
+        && history.touchingInAnyTenant(read.action).noneMatch(Call::inTransaction);
   }
 }

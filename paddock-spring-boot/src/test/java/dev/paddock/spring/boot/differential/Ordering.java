@@ -10,6 +10,7 @@ import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Shape;
 import dev.paddock.spring.boot.differential.Application.Transactions;
 import dev.paddock.spring.boot.differential.Setup.Feature;
+import java.util.stream.Stream;
 
 /**
  * Works out the order of writes that plain Spring guarantees, however slow the machine was. Here a
@@ -59,6 +60,40 @@ final class Ordering {
     }
     Call commit = call.commit;
     return commit == null ? NEVER : commit.end;
+  }
+
+  /** Whether Paddock repeats the call's eviction or clear at the commit, if protection is on. */
+  boolean isRepeatable(Call call) {
+    return history.withPaddock
+        && (call.is(Kind.EVICT)
+            || (call.is(Kind.CLEAR) && !application.setup().has(Feature.CACHE_ASIDE)))
+        && call.inTransaction()
+        && !call.isUndone()
+        && !deferred(call)
+        && application.setup().isDirect()
+        && !history.hasOutbox();
+  }
+
+  /** Returns the calls with which the write's transaction may since have stored one of its keys. */
+  Stream<Call> laterStores(Call write) {
+    return history.calls.stream()
+        .filter(call -> write.sharesTransactionWith(call) && write.end < call.start)
+        .filter(call -> write.action.touches(call.action))
+        .filter(call -> call.stores() || call.step.is(Step.Trait.VETOED));
+  }
+
+  /** Whether a plain delete certainly reached Paddock, whose instance must know the cache. */
+  boolean isSeenDelete(Call call) {
+    return call.is(Kind.DELETE)
+        && history.withPaddock
+        && application.healthy()
+        && application.setup().isDirect()
+        && history
+            .touching(call.action)
+            .filter(earlier -> earlier.action.instance() == call.action.instance())
+            .anyMatch(
+                earlier ->
+                    earlier.loadStart < call.start && history.modes.wasOnFor(earlier));
   }
 
   /** Whether Redis has executed the write, or will execute it. */

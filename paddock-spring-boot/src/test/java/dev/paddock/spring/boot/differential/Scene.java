@@ -103,8 +103,8 @@ final class Scene {
     finish();
   }
 
-  /** Generates a scene whose key may be in doubt from the start, with or without a receipt. */
-  void drawDoubts() {
+  /** Generates a scene in which a key is read after its delete, with or without a receipt. */
+  void drawReadBacks() {
     mayRollBack = true;
     prepareRefresh();
     read();

@@ -46,7 +46,7 @@ record Schedule(List<Step> steps) {
       if (number < each) {
         scene.drawDeletes();
       } else {
-        scene.drawDoubts();
+        scene.drawReadBacks();
       }
     }
     return new Schedule(List.copyOf(steps));

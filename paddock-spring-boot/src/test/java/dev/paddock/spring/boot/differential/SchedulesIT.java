@@ -49,12 +49,12 @@ final class SchedulesIT {
 
   @Tag("ci")
   @ParameterizedTest(name = "{0}")
-  @MethodSource("doubting")
+  @MethodSource("readingBack")
   void interleavingWithExternalDeletes_letsTransactionsReadTheirOwnChanges(Path file)
       throws IOException {
     Comparison comparison = new Comparison(file);
     comparison.verify();
-    assertThat(comparison.missesInDoubt()).as("misses of keys in doubt").isPositive();
+    assertThat(comparison.missesInTransactions()).as("misses in transactions").isPositive();
   }
 
   @Tag("ci")
@@ -75,7 +75,7 @@ final class SchedulesIT {
 
   @Tag("full")
   @ParameterizedTest(name = "{0}")
-  @MethodSource("moreDoubting")
+  @MethodSource("moreReadingBack")
   void moreInterleavingsWithExternalDeletes_letTransactionsReadTheirOwnChanges(Path file)
       throws IOException {
     interleavingWithExternalDeletes_letsTransactionsReadTheirOwnChanges(file);
@@ -139,12 +139,12 @@ final class SchedulesIT {
     return files("hung");
   }
 
-  static List<Path> doubting() throws IOException {
-    return files("doubt").subList(0, 1);
+  static List<Path> readingBack() throws IOException {
+    return files("read-back").subList(0, 1);
   }
 
-  static Stream<Path> moreDoubting() throws IOException {
-    return files("doubt").stream().skip(1);
+  static Stream<Path> moreReadingBack() throws IOException {
+    return files("read-back").stream().skip(1);
   }
 
   static List<Path> committing() throws IOException {

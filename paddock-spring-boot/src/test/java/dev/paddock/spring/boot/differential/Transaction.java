@@ -82,12 +82,10 @@ final class Transaction {
                       return null;
                     }));
     method.run();
-    if (requireNonNull(last).call.isUndone()) {
-      // A rollback evicts in the background. Wait for that eviction here, because a later read on
-      // another instance would not.
-      node.awaitWrites();
-    }
-    last.finish(method::get);
+    // The end of a transaction may evict or revoke in the background. Wait for that here, because a
+    // later call on another instance would not.
+    node.awaitWrites();
+    requireNonNull(last).finish(method::get);
   }
 
   private void body() {

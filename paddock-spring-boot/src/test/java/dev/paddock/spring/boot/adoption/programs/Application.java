@@ -14,8 +14,10 @@ import dev.paddock.spring.boot.adoption.programs.Program.Transaction;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -59,9 +61,15 @@ final class Application implements AutoCloseable {
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
   private final List<String> events = new ArrayList<>();
+  private final boolean paddock;
+
+  /** The results of the current step's outermost loads. */
+  private final Set<String> loadedValues = new HashSet<>();
+
   private final Notes notes;
   private final Cache cache;
   private final StringRedisTemplate redis;
+  private int depth;
 
   @EnableCaching
   static class Caching {}
@@ -124,6 +132,7 @@ final class Application implements AutoCloseable {
   }
 
   Application(int redisPort, CacheSetup setup, boolean paddock) {
+    this.paddock = paddock;
     RedisStandaloneConfiguration server = new RedisStandaloneConfiguration("127.0.0.1", redisPort);
     server.setDatabase(paddock ? 1 : 0);
     // The timeouts are long, so that a slow machine does not look like an outage.
@@ -173,6 +182,7 @@ final class Application implements AutoCloseable {
   /** Returns the step's loads, results and errors, and then the cached values of the keys. */
   List<String> run(Step step, List<String> keys) {
     events.clear();
+    loadedValues.clear();
     if (step.transaction() == Transaction.NONE) {
       step.calls().forEach(this::makeAndRecord);
     } else {
@@ -187,6 +197,14 @@ final class Application implements AutoCloseable {
     for (String key : keys) {
       // Unlike a template, the cache waits for the eviction that a rollback has started.
       Cache.ValueWrapper hit = cache.get(key);
+      if (!paddock
+          && step.transaction() == Transaction.ROLLS_BACK
+          && hit != null
+          && loadedValues.contains(key + "=" + hit.get())) {
+        // Do by hand what Paddock must do: remove the value that a rolled-back load has stored.
+        cache.evict(key);
+        hit = null;
+      }
       events.add(hit == null ? MISSING + key : "cached " + key + "=" + hit.get());
     }
     return List.copyOf(events);
@@ -225,6 +243,19 @@ final class Application implements AutoCloseable {
   }
 
   private @Nullable StringBuilder load(Call call) {
+    depth++;
+    try {
+      StringBuilder result = runMethod(call);
+      if (depth == 1) {
+        loadedValues.add(call.key() + "=" + result);
+      }
+      return result;
+    } finally {
+      depth--;
+    }
+  }
+
+  private @Nullable StringBuilder runMethod(Call call) {
     events.add(LOADED + call.text());
     StringBuilder draft = new StringBuilder(call.text());
     for (Call nested : call.nested()) {

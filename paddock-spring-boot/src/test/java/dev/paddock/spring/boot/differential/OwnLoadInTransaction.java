@@ -9,11 +9,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Checks that a transaction that misses a key in doubt runs the method itself. No waiter may get
+ * Checks that a read-write transaction that misses a key runs the method itself. No waiter may get
  * the result, and a rollback must remove it. {@link Confirmations} checks that the result replaces
  * the values of older loads.
  */
-final class OwnLoadInDoubt implements Invariant {
+final class OwnLoadInTransaction implements Invariant {
   @Override
   public Stream<String> violations(History history) {
     return history.calls.stream().flatMap(call -> check(history, call).stream());
@@ -23,7 +23,10 @@ final class OwnLoadInDoubt implements Invariant {
     return call.inTransaction()
         && history.missed(call)
         && !call.refreshed
-        && new Doubts(history).covers(call);
+        && history.withPaddock
+        && history.application.healthy()
+        && history.application.setup().isDirect()
+        && history.modes.wasOnFor(call);
   }
 
   static Optional<String> check(History history, Call read) {
@@ -41,31 +44,19 @@ final class OwnLoadInDoubt implements Invariant {
     if (history.missed(read) && !new Confirmations(history).mayExceedTheCap(origin, read.end)) {
       return Optional.of("unconfirmed value: " + read + " waited, and got that of " + origin);
     }
-    return origin.isUndone()
-            && new Ordering(history).committed(origin) < read.start
-            && !mayBeOvertaken(history, origin)
+    return origin.isUndone() && new Ordering(history).committed(origin) < read.start
         ? Optional.of("uncommitted value: " + read + " got that of " + origin)
         : Optional.empty();
   }
 
   private static boolean isUndisturbed(History history, Call load, Call read) {
-    Doubts doubts = new Doubts(history);
-    return doubts.isKnown(load, read.end)
-        && !doubts.anyStoresNothing(load, read.end)
-        && doubts
+    Receipts receipts = new Receipts(history);
+    return !history.application.backgroundWrites()
+        && receipts.before(load, read.end).allMatch(history.modes::wasOnFor)
+        && !receipts.anyStoresNothing(load, read.end)
+        && receipts
             .before(load, read.end)
             .filter(call -> call.action.isWrite())
             .allMatch(write -> NoLostValue.isOver(history, write, load.start));
-  }
-
-  /**
-   * Whether another load may have taken over the lease. A rollback then leaves the value cached.
-   */
-  private static boolean mayBeOvertaken(History history, Call load) {
-    return history
-        .touching(load.action)
-        .filter(other -> other.is(Kind.READ) && !other.equals(load))
-        .filter(other -> other.inTransaction() || history.hedges.contains(load.action.cache()))
-        .anyMatch(other -> load.start < other.end && other.start < load.end);
   }
 }

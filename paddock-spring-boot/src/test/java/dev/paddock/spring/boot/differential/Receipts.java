@@ -10,47 +10,36 @@ import dev.paddock.spring.boot.differential.Step.Trait;
 import java.util.stream.Stream;
 
 /**
- * Works out which keys an instance must have in doubt. The answer comes from the recorded history
- * and not from Paddock, so an instance that overlooks a delete still fails the checks.
+ * Works out which loads must follow a receipt. The answer comes from the recorded history and not
+ * from Paddock, so an instance that overlooks a delete still fails the checks.
  *
  * <p>The rules for plain deletes are checked for keys with a receipt, and for all keys with {@code
  * confirm-loads=always}. They apply only if Redis is healthy, writes are synchronous and Paddock
  * stores the values itself.
  */
-final class Doubts {
+final class Receipts {
   private final History history;
   private final Application application;
   private final Ordering order;
 
-  Doubts(History history) {
+  Receipts(History history) {
     this.history = history;
     this.application = history.application;
     this.order = new Ordering(history);
   }
 
-  /** Whether the call's key may have been in doubt, on any instance, before the call ended. */
-  boolean mayCover(Call call) {
-    if (!history.withPaddock) {
-      return false;
-    }
-    return application.confirmLoads() == ConfirmLoads.ALWAYS
-        || (application.confirms(ConfirmLoads.AUTO)
-            && (!application.healthy() || before(call, call.end).anyMatch(this::mayLookUnseen)));
+  /** Whether a receipt may have shown a delete of the call's key before the call ended. */
+  boolean mayShowDelete(Call call) {
+    return history.withPaddock
+        && !application.confirms(ConfirmLoads.NEVER)
+        && (!application.healthy() || before(call, call.end).anyMatch(this::mayLookUnseen));
   }
 
-  /**
-   * Whether the call's key must have been in doubt on its instance once the call had read Redis.
-   */
-  boolean covers(Call call) {
-    if (!isKnown(call, call.end)) {
-      return false;
-    }
-    return application.confirms(ConfirmLoads.ALWAYS)
-        || findsReceipt(call, Math.min(call.loadStart, call.end))
-        || before(call, call.start)
-            .filter(earlier -> earlier.action.instance() == call.action.instance())
-            .filter(earlier -> earlier.loadStart < call.start && !earlier.replaces)
-            .anyMatch(earlier -> findsReceipt(earlier, earlier.loadStart));
+  /** Whether the call's load must be confirmed before another caller may get its value. */
+  boolean needsConfirmation(Call call) {
+    return isKnown(call, call.end)
+        && (application.confirms(ConfirmLoads.ALWAYS)
+            || findsReceipt(call, Math.min(call.loadStart, call.end)));
   }
 
   /** Whether the test can tell from the history which receipts the key had up to the given time. */
@@ -98,7 +87,7 @@ final class Doubts {
   boolean mayEvictWhenOvertaken(Call load) {
     return load.loaded()
         && load.inTransaction()
-        && mayCover(load)
+        && mayShowDelete(load)
         && before(load, order.issued(load))
             .filter(other -> !other.equals(load))
             .anyMatch(
