@@ -307,7 +307,7 @@ final class AdoptedWritesIT {
     assertThat(cached(app, "old")).isNull();
     assertThat(cached(app, "7")).isEqualTo("put");
     app.awaitIdle();
-    assertThat(redis.console().command("DBSIZE")).isEqualTo(1L);
+    assertThat(keys("books::*")).hasSize(1);
     assertThat(cached(app, "7")).isEqualTo("put");
   }
 

@@ -143,6 +143,7 @@ final class AdoptionIT {
       assertThat(load.join()).isEqualTo("old");
       assertThat(here.library.find(id, () -> "new")).isEqualTo("new");
     }
+    there.expireMarks();
   }
 
   @Test
@@ -779,18 +780,13 @@ final class AdoptionIT {
   void transactionAwareManager_storesTheLoadedValueAtCommit() {
     Instance instance =
         start(manager(factory -> RedisCacheManager.builder(factory).transactionAware().build()));
-    HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls =
-        Instance.herd(
-            4,
-            query,
-            library -> Instance.TRANSACTION.execute(status -> library.find("1", query)),
-            instance);
-    query.release();
-    assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
-    assertThat(query.runs()).isEqualTo(1);
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          instance.library.find("1", () -> "Tides");
+          assertThat(exists("books::1")).isFalse();
+        });
+    assertThat(instance.library.find("1", () -> "cold")).isEqualTo("Tides");
 
-    instance.allowHedges();
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
           instance.library.find("2", () -> "uncommitted");

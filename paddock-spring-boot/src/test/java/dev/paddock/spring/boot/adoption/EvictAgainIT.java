@@ -165,6 +165,8 @@ final class EvictAgainIT {
         TRANSACTION.executeWithoutResult(
             status -> {
               app.library.evict("1");
+              // A put keeps the commit itself from evicting the key again.
+              app.library.save("1", "old");
               slowUpdate.run();
               if (!commits) {
                 status.setRollbackOnly();
@@ -218,7 +220,8 @@ final class EvictAgainIT {
       TRANSACTION.executeWithoutResult(
           status -> {
             app.cache("books").evict("1");
-            read(app, "1", "old");
+            // A put keeps the commit itself from evicting the key again.
+            app.library.save("1", "old");
             // Stall after the commit has revoked the leases, so that only the repeat fails.
             TransactionSynchronizationManager.registerSynchronization(
                 new TransactionSynchronization() {

@@ -67,10 +67,10 @@ final class UnseenDeletesIT {
     fleet.forEach(Instance::awaitIdle);
   }
 
-  /** Removes the key from every cache of the library. */
+  /** Removes the key from every cache of the library, as another Redis client. */
   private void delete(String id) {
     awaitIdle();
-    template(fleet.get(0)).delete(List.of("books::" + id, "shelf:top::" + id, "lists::" + id));
+    redis.console().command("DEL", "books::" + id, "shelf:top::" + id, "lists::" + id);
   }
 
   private void cacheAndDelete(String id, Read read) {
@@ -135,7 +135,7 @@ final class UnseenDeletesIT {
   }
 
   @Test
-  void concurrentCallers_afterAnEvictionThroughSpring_loadOnce() {
+  void concurrentCallers_onceAnEvictionsMarkHasExpired_loadOnce() {
     start(1, "spring.data.redis.client-type=lettuce");
     Instance app = fleet.get(0);
     Read read = (any, query) -> app.library.find("1", query);
@@ -152,7 +152,7 @@ final class UnseenDeletesIT {
       awaitIdle();
       assertThat(template(app).keys("pdk:*")).as("receipts").hasSize(1);
       eviction.run();
-      awaitIdle();
+      app.expireMarks();
       assertHerdGets("old", read);
     }
   }
@@ -229,7 +229,7 @@ final class UnseenDeletesIT {
         lateFill.join();
       }
       clearing.join();
-      awaitIdle();
+      app.expireMarks();
 
       assertThat(template(app).keys("*")).isEmpty();
     }

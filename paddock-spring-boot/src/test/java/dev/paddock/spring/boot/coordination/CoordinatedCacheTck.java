@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -42,6 +43,12 @@ abstract class CoordinatedCacheTck {
     redis = RedisServerProcess.start();
     here = new Instance(redis.port(), beans(redis.port()), COORDINATE);
     there = new Instance(redis.port(), beans(redis.port()), COORDINATE);
+  }
+
+  @AfterEach
+  void forgetClears() {
+    here.awaitIdle();
+    there.expireMarks();
   }
 
   @AfterAll

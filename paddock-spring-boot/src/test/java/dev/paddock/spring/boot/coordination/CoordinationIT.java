@@ -401,35 +401,27 @@ final class CoordinationIT {
   }
 
   @Test
-  void transactionAwareCache_waiterInAnotherInstanceGetsTheValueStoredAtCommit() {
+  void transactionAwareCache_storesAtCommit_andKeepsNobodyWaitingUntilThen() {
     Instance here = transactionAware();
     Instance there = transactionAware();
+    HeldQuery query = new HeldQuery(() -> null);
 
-    var waiter =
+    var reader =
         TRANSACTION.execute(
             status -> {
-              HeldQuery query = new HeldQuery(() -> "Tides");
-              var waiting =
-                  later(
-                      () -> {
-                        query.awaitRuns(1);
-                        return there.library.find(id, () -> "second load");
-                      });
-              var unused =
-                  later(
-                      () -> {
-                        awaitWaiters(1, there);
-                        query.release();
-                        return true;
-                      });
-              here.library.find(id, query);
+              here.library.find(id, () -> "Tides");
               assertThat(values).isEmpty();
               // A second call must not wait for the commit of its own transaction.
-              here.library.find(id, query);
-              return waiting;
+              here.library.find(id, () -> "Tides");
+              var other = later(() -> there.library.unless(id, query));
+              query.awaitRuns(1);
+              return other;
             });
+    query.release();
 
-    assertThat(waiter.join()).isEqualTo("Tides");
+    assertThat(reader.join()).isNull();
+    assertThat(there.library.find(id, () -> "missed")).isEqualTo("Tides");
+    assertThat(here.waits() + there.waits()).isZero();
   }
 
   @Test

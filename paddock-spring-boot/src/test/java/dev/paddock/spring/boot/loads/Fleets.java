@@ -5,6 +5,8 @@
 package dev.paddock.spring.boot.loads;
 
 import static dev.paddock.spring.boot.fixture.Instance.ADOPTED;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
 import dev.paddock.CacheEvent;
@@ -38,6 +40,8 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 final class Fleets implements AutoCloseable {
   private static final String USE_JEDIS = "spring.data.redis.client-type=jedis";
   private static final String CONFIRM_ALWAYS = "paddock.defaults.confirm-loads=always";
+  private static final String COORDINATE = "paddock.defaults.coordinate=true";
+  private static final Duration TTL = Duration.ofMinutes(10);
 
   /** The application's configuration, and the API through which it reads the cache. */
   enum Front {
@@ -57,6 +61,9 @@ final class Fleets implements AutoCloseable {
     ALWAYS_LOCKING,
     NEVER,
     CUSTOM_WRITER,
+    COORDINATED,
+    INTERCEPTED_ASIDE,
+    OWN_MANAGER,
     ALWAYS_CUSTOM_WRITER,
     ALWAYS_COORDINATED,
     ALWAYS_INTERCEPTED_ASIDE;
@@ -67,33 +74,54 @@ final class Fleets implements AutoCloseable {
         case NOT_ADAPTIVE -> List.of("paddock.defaults.adaptive-waiting=false");
         case NEVER -> List.of("paddock.defaults.confirm-loads=never");
         case ALWAYS, ALWAYS_CUSTOM_WRITER, ALWAYS_LOCKING -> List.of(CONFIRM_ALWAYS);
-        case ALWAYS_COORDINATED -> List.of(CONFIRM_ALWAYS, "paddock.defaults.coordinate=true");
+        case COORDINATED -> List.of(COORDINATE);
+        case ALWAYS_COORDINATED -> List.of(CONFIRM_ALWAYS, COORDINATE);
         default -> List.of();
       };
     }
 
+    boolean usesCluster() {
+      return this == CLUSTER || this == JEDIS_CLUSTER;
+    }
+
     private Front application() {
       return switch (this) {
-        case SYNC, ASIDE, TRANSACTIONAL_ASIDE -> LETTUCE;
+        case SYNC, ASIDE, TRANSACTIONAL_ASIDE, INTERCEPTED_ASIDE -> LETTUCE;
         case ALWAYS_INTERCEPTED_ASIDE -> ALWAYS;
         default -> this;
       };
     }
   }
 
+  /** The ways to remove a key through the cache API, so that Paddock sees the removal. */
+  enum Removal {
+    EVICT,
+    CLEAR
+  }
+
   /** The operations on one key through one instance. */
   record Access(
-      Instance app, Function<Query, String> reader, Runnable eviction, Runnable deletion) {
+      Instance app,
+      Function<Query, String> reader,
+      Consumer<String> writer,
+      Runnable eviction,
+      Runnable clear,
+      Runnable deletion) {
     String read(Query query) {
       return reader.apply(query);
     }
 
-    /** Evicts through the cache API, so that Paddock sees the eviction. */
-    void evict() {
-      eviction.run();
+    void put(String value) {
+      writer.accept(value);
     }
 
-    /** Deletes the key directly in Redis, bypassing the cache. */
+    /** Also waits until Redis has the removal, because some caches write in the background. */
+    void remove(Removal removal) {
+      (removal == Removal.EVICT ? eviction : clear).run();
+      app.awaitIdle();
+    }
+
+    /** Deletes the key in Redis without Paddock seeing it. */
     void delete() {
       deletion.run();
     }
@@ -108,6 +136,11 @@ final class Fleets implements AutoCloseable {
     void awaitIdle() {
       here.app.awaitIdle();
       there.app.awaitIdle();
+    }
+
+    void awaitWrites() {
+      here.app.awaitWrites();
+      there.app.awaitWrites();
     }
 
     void awaitWaiters(int count) {
@@ -145,6 +178,34 @@ final class Fleets implements AutoCloseable {
     return new FleetKey(id, access(front, fleet.get(0), id), access(front, fleet.get(1), id));
   }
 
+  /** Returns the server of the fronts that use no Cluster. */
+  RedisServerProcess redis() {
+    return redis;
+  }
+
+  /** Empties Redis, because the mark of a clear would affect the keys of other tests. */
+  void flush() {
+    started.values().forEach(fleet -> fleet.forEach(Instance::awaitIdle));
+    redis.console().command("FLUSHALL");
+    if (cluster != null) {
+      cluster.masters().forEach(master -> master.console().command("FLUSHALL"));
+    }
+  }
+
+  /** Waits until a lease record says that its load follows an eviction or a clear. */
+  void awaitMarkedLease(Front front) {
+    List<RedisServerProcess> servers =
+        front.usesCluster() ? requireNonNull(cluster).masters() : List.of(redis);
+    Instance.eventually(
+        () ->
+            servers.stream()
+                .map(RedisServerProcess::console)
+                .anyMatch(
+                    console ->
+                        ((List<?>) console.command("KEYS", "pdk:adopted:{*"))
+                            .stream().anyMatch(key -> console.text("GET", key).contains(" E "))));
+  }
+
   /** Returns the number of hedged loads, and resets it to zero. */
   int takeHedges() {
     return hedges.getAndSet(0);
@@ -152,8 +213,10 @@ final class Fleets implements AutoCloseable {
 
   private Instance start(Front front) {
     List<String> properties = new ArrayList<>(front.properties());
-    properties.add(ADOPTED);
-    if (front == Front.CLUSTER || front == Front.JEDIS_CLUSTER) {
+    if (front != Front.OWN_MANAGER) {
+      properties.add(ADOPTED);
+    }
+    if (front.usesCluster()) {
       if (cluster == null) {
         cluster = RedisClusterProcess.start("--cluster-node-timeout", "600000");
       }
@@ -182,7 +245,7 @@ final class Fleets implements AutoCloseable {
       case CUSTOM_WRITER, ALWAYS_CUSTOM_WRITER ->
           Instance.manager(
               factory -> RedisCacheManager.builder(new TemplateWriter(factory)).build());
-      case ALWAYS_COORDINATED ->
+      case COORDINATED, ALWAYS_COORDINATED ->
           Instance.manager(
               factory -> new HomeMade.Manager(name -> new HomeMade.InHash(name, factory)));
       default -> context -> {};
@@ -200,33 +263,52 @@ final class Fleets implements AutoCloseable {
     }
   }
 
-  private static Access access(Front front, Instance app, String id) {
-    Runnable evict = () -> app.cache("books").evict(id);
-    Runnable delete = () -> Templates.plain(app).delete("books::" + id);
+  private Access access(Front front, Instance app, String id) {
+    Runnable delete = () -> deleteAsAnotherClient(front, "books::" + id);
     return switch (front) {
       case SYNC, LOCKING, ALWAYS_LOCKING ->
-          new Access(app, query -> app.library.sync(id, query), evict, delete);
-      case ASIDE -> access(app, Templates.aside(app, Templates.plain(app)), id);
-      case TRANSACTIONAL_ASIDE -> access(app, Templates.aside(app, transactional(app)), id);
-      case ALWAYS_INTERCEPTED_ASIDE ->
-          access(app, Templates.aside(app, Templates.intercepted(app)), id);
-      case ALWAYS_COORDINATED ->
-          new Access(
+          access(app, id, query -> app.library.sync(id, query), delete);
+      case ASIDE -> access(app, Templates.aside(app, Templates.plain(app)), id, delete);
+      case TRANSACTIONAL_ASIDE -> access(app, Templates.aside(app, transactional(app)), id, delete);
+      case INTERCEPTED_ASIDE, ALWAYS_INTERCEPTED_ASIDE ->
+          access(app, Templates.aside(app, Templates.intercepted(app)), id, delete);
+      case COORDINATED, ALWAYS_COORDINATED ->
+          access(
               app,
+              id,
               query -> app.library.find(id, query),
-              evict,
               () -> new HomeMade.InHash("books", factory(app)).evict(id));
-      default -> new Access(app, query -> app.library.find(id, query), evict, delete);
+      default -> access(app, id, query -> app.library.find(id, query), delete);
     };
   }
 
-  private static Access access(Instance app, CacheAside<String, String> aside, String id) {
+  private void deleteAsAnotherClient(Front front, String key) {
+    RedisServerProcess server =
+        front.usesCluster() ? requireNonNull(cluster).masterOf(key.getBytes(UTF_8)) : redis;
+    server.console().command("DEL", key);
+  }
+
+  private static Access access(
+      Instance app, String id, Function<Query, String> reader, Runnable delete) {
+    return new Access(
+        app,
+        reader,
+        value -> app.library.save(id, value),
+        () -> app.cache("books").evict(id),
+        () -> app.cache("books").clear(),
+        delete);
+  }
+
+  private static Access access(
+      Instance app, CacheAside<String, String> aside, String id, Runnable delete) {
     String key = "books::" + id;
     return new Access(
         app,
-        query -> aside.get(key, Duration.ofMinutes(10), query::get),
+        query -> aside.get(key, TTL, query::get),
+        value -> aside.put(key, value, TTL),
         () -> aside.delete(key),
-        () -> Templates.plain(app).delete(key));
+        () -> aside.deleteMatching("books::*"),
+        delete);
   }
 
   /**

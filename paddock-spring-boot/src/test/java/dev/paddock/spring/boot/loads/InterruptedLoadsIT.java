@@ -104,7 +104,7 @@ final class InterruptedLoadsIT {
                 return Thread.interrupted();
               });
       query.awaitRuns(1);
-      key.there().evict();
+      key.there().eviction().run();
       key.there().app().awaitIdle();
       query.release();
 

@@ -13,6 +13,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.spring.boot.fixture.Marks;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.testkit.RedisServerProcess;
@@ -49,12 +50,12 @@ final class EndpointEvictionIT {
 
       assertThat(delete(app, "books", "1")).startsWith("204");
 
-      assertThat(app.context.getBean(StringRedisTemplate.class).keys("*")).containsOnly("books::2");
+      assertThat(Marks.otherKeys(redis.console())).containsOnly("books::2");
     }
   }
 
   @Test
-  void delete_leavesNoKeysInRedis_andDiscardsAnInFlightLoad() {
+  void delete_leavesOnlyMarksInRedis_andDiscardsAnInFlightLoad() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       app.library.find("1", () -> "wrong");
       app.awaitIdle();
@@ -68,7 +69,7 @@ final class EndpointEvictionIT {
       query.release();
       load.join();
       app.awaitIdle();
-      assertThat(redis.console().command("DBSIZE")).isEqualTo(0L);
+      assertThat(Marks.otherKeys(redis.console())).isEmpty();
     }
   }
 

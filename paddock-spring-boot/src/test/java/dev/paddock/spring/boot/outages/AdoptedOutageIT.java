@@ -197,7 +197,7 @@ final class AdoptedOutageIT {
   }
 
   @Test
-  void concurrentTransactions_withTheOutboxWhileRedisIsDown_loadOnce() throws SQLException {
+  void readOnlyTransactions_withTheOutboxWhileRedisIsDown_loadOnce() throws SQLException {
     DataSource database =
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
@@ -215,6 +215,7 @@ final class AdoptedOutageIT {
     redis.kill();
     TransactionTemplate snapshot = new TransactionTemplate(manager);
     snapshot.setIsolationLevel(TransactionTemplate.ISOLATION_REPEATABLE_READ);
+    snapshot.setReadOnly(true);
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls =
         Instance.herd(4, query, library -> snapshot.execute(tx -> library.find("1", query)), app);
