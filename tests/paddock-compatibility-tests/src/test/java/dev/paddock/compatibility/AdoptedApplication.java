@@ -6,28 +6,22 @@ package dev.paddock.compatibility;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.paddock.CacheBuilder;
 import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.Cache;
-import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -37,8 +31,6 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.serializer.SerializationException;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.ClassUtils;
 
 /** An application that caches with Spring's own Redis cache manager, which Paddock adopts. */
 final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
@@ -68,8 +60,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
   /** Replaces {@link #products} if the application uses cache-aside, and is null otherwise. */
   private final AsideProducts aside;
 
-  private final List<CompletableFuture<String>> herd = new ArrayList<>();
-  private final AtomicInteger herdLoads = new AtomicInteger();
   private final ExecutorService callers = Executors.newCachedThreadPool();
   private final Deque<Load> loads = new ArrayDeque<>();
 
@@ -88,13 +78,7 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
     return new SpringApplicationBuilder(Beans.class)
         .web(WebApplicationType.NONE)
         .properties(
-            sinceThirdRelease(
-                "paddock.caches.queued.load-limit=database",
-                "paddock.caches.queued.max-wait=1s",
-                "paddock.caches.refreshed.time-to-live=2m",
-                "paddock.caches.refreshed.early-refresh-at=0.01"))
-        .properties(
-            connectionTo(redisUri),
+            "spring.data.redis.url=" + redisUri,
             "spring.cache.redis.time-to-live=1h",
             "paddock.defaults.lease-time=5m",
             "paddock.defaults.max-load-time=1h",
@@ -103,14 +87,11 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
             "paddock.load-limits.database.lease-time=1m",
             "paddock.caches.limited.load-limit=database",
             "paddock.caches.impatient.load-limit=database",
-            "paddock.caches.impatient.max-wait=1s");
-  }
-
-  /** Returns the connection property, treating a URI with several servers as a Redis Cluster. */
-  private static String connectionTo(String redisUri) {
-    return redisUri.contains(",")
-        ? "spring.data.redis.cluster.nodes=" + redisUri.substring("redis://".length())
-        : "spring.data.redis.url=" + redisUri;
+            "paddock.caches.impatient.max-wait=1s",
+            "paddock.caches.queued.load-limit=database",
+            "paddock.caches.queued.max-wait=1s",
+            "paddock.caches.refreshed.time-to-live=2m",
+            "paddock.caches.refreshed.early-refresh-at=0.01");
   }
 
   /**
@@ -119,18 +100,8 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
    */
   static SpringApplicationBuilder withPatientWaiters(SpringApplicationBuilder builder) {
     return builder.properties(
-        sinceThirdRelease(
-            "paddock.caches.products.adaptive-waiting=false",
-            "paddock.caches.refreshed.adaptive-waiting=false"));
-  }
-
-  /**
-   * Returns the properties, or none on Paddock's first two releases, which reject them as unknown.
-   */
-  private static String[] sinceThirdRelease(String... properties) {
-    return ClassUtils.hasMethod(CacheBuilder.class, "adaptiveWaiting", boolean.class)
-        ? properties
-        : new String[0];
+        "paddock.caches.products.adaptive-waiting=false",
+        "paddock.caches.refreshed.adaptive-waiting=false");
   }
 
   static SpringApplicationBuilder withOutbox(
@@ -145,12 +116,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
             });
   }
 
-  /** Starts the application with the actuator and an outbox, to collect their public names. */
-  static AdoptedApplication withAllFeatures(String redisUri, DataSource database) {
-    return new AdoptedApplication(
-        withOutbox(withPatientWaiters(on(redisUri)), database).web(WebApplicationType.SERVLET));
-  }
-
   private String call(String method, String key, Supplier<CompletableFuture<String>> source) {
     if (aside != null) {
       return aside.get(key, source);
@@ -161,27 +126,14 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
       case "future" -> products.future(key, source).join();
       case "syncFuture" -> products.syncFuture(key, source).join();
       case "unlessNull" -> products.unlessNull(key, source);
-      case "futureUnlessNull" -> products.futureUnlessNull(key, source).join();
       case "withHedging" -> products.withHedging(key, source);
       case "withHedgingAndLoadLimit" -> products.withHedgingAndLoadLimit(key, source);
       case "withEarlyRefresh" -> products.withEarlyRefresh(key, source);
       case "withCoolDown" -> products.withCoolDown(key, source);
-      case "withLoadLimit" -> withEveryPermit(() -> products.withLoadLimit(key, source));
-      case "withLoadLimitAndShortWait" ->
-          withEveryPermit(() -> products.withLoadLimitAndShortWait(key, source));
+      case "withLoadLimit" -> products.withLoadLimit(key, source);
+      case "withLoadLimitAndShortWait" -> products.withLoadLimitAndShortWait(key, source);
       default -> throw new IllegalArgumentException(method);
     };
-  }
-
-  /**
-   * Runs the call so that it may use any permit of the load limit. With a database, that takes a
-   * transaction, because one permit is reserved for callers that hold a connection.
-   */
-  private String withEveryPermit(Supplier<String> call) {
-    var database = context.getBeanProvider(JdbcTransactionManager.class).getIfAvailable();
-    return database == null
-        ? call.get()
-        : new TransactionTemplate(database).execute(tx -> call.get());
   }
 
   @Override
@@ -200,14 +152,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
 
   @Override
   public void startLoad(String method, String key) {
-    if (!Boolean.parseBoolean(tryStartLoad(method, key))) {
-      throw new AssertionError(
-          "the call returned " + loads.element().call.join() + " without running its method");
-    }
-  }
-
-  @Override
-  public String tryStartLoad(String method, String key) {
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     CompletableFuture<String> source = new CompletableFuture<>();
     Supplier<CompletableFuture<String>> gate =
@@ -218,7 +162,9 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
     var call = callAsync(method, key, gate);
     loads.push(new Load(source, call));
     await(CompletableFuture.anyOf(started, call));
-    return Boolean.toString(started.isDone());
+    if (!started.isDone()) {
+      throw new AssertionError("the call returned " + call.join() + " without running its method");
+    }
   }
 
   @Override
@@ -237,30 +183,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
     Load load = loads.pop();
     load.source.completeExceptionally(failure);
     assertThatThrownBy(() -> await(load.call)).hasRootCause(failure);
-  }
-
-  @Override
-  public void startHerd(String method, String key, String value) {
-    herd.clear();
-    herdLoads.set(0);
-    Supplier<CompletableFuture<String>> source =
-        () -> {
-          herdLoads.incrementAndGet();
-          return completedFuture(value);
-        };
-    for (int i = 0; i < HERD; i++) {
-      herd.add(callAsync(method, key, source));
-    }
-  }
-
-  @Override
-  public String finishHerd() {
-    return herd.stream().map(AdoptedApplication::await).collect(joining(" "));
-  }
-
-  @Override
-  public String herdLoads() {
-    return herdLoads.toString();
   }
 
   /** Returns the number of misses in the cache "products". */
@@ -295,11 +217,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
     } else {
       aside.evict(key);
     }
-  }
-
-  @Override
-  public String peek(String key) {
-    return context.getBean(CacheManager.class).getCache("products").get(key, String.class);
   }
 
   @Override

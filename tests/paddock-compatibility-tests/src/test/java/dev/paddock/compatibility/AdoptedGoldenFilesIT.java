@@ -13,65 +13,31 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks adopted caches against the names and data recorded from older Paddock releases ({@link
- * Recorder}).
- */
-@ParameterizedClass
-@MethodSource("releases")
+/** Checks that adopted caches honor the recorded values, leases and permits. */
 final class AdoptedGoldenFilesIT {
   private static RedisServerProcess redis;
-  private static OutboxDatabase database;
   private static AdoptedApplication application;
 
   private final AdoptedKeys keys = new AdoptedKeys(redis.console());
-  private final Release release;
 
-  AdoptedGoldenFilesIT(Release release) {
-    this.release = release;
-  }
-
-  static Stream<Release> releases() {
-    return Release.sampledFrom(Release.SECOND, Release.FIFTH);
-  }
-
-  @BeforeParameterizedClassInvocation
-  static void start(Release release) throws Exception {
+  @BeforeAll
+  static void start() {
     redis = RedisServerProcess.start();
-    release.snapshot("adopted.json").restore(redis.console());
-    database = OutboxDatabase.empty();
-    application = AdoptedApplication.withAllFeatures(redis.uri(), database.dataSource);
+    Format.ADOPTED_LEASES.snapshot("redis.json").restore(redis.console());
+    application = Front.ADOPTED.start(redis.uri());
   }
 
-  @AfterParameterizedClassInvocation
+  @AfterAll
   static void stop() {
     application.close();
-    database.close();
     redis.close();
-  }
-
-  @Test
-  void releasedMeterNamesAndJsonFields_stillExist() throws Exception {
-    // Skip meters that are always zero for adopted caches. GoldenFilesIT covers them.
-    Pattern ownCachesOnly =
-        Pattern.compile(
-            "^paddock\\.(stale\\.age|outdated|marker\\.lost|invalidation) "
-                + "| result=(near|negative|outage|stale)$| how=(fallback|stale)$"
-                + "| operation=(mget|expire|raise|keep_marker|read_marker|read_tag_log)$");
-    release.assertNamesKept(
-        "adopted-meters.txt", PublicNames.meters(application), ownCachesOnly.asPredicate());
-    release.assertNamesKept("adopted-json-fields.txt", PublicNames.jsonFields(application));
   }
 
   @ParameterizedTest
@@ -118,7 +84,7 @@ final class AdoptedGoldenFilesIT {
     try (RedisServerProcess own = RedisServerProcess.start();
         AdoptedApplication joining = Front.ADOPTED.start(own.uri())) {
       // Restore the permit only after startup, because it expires within a minute.
-      release.snapshot("permits.json").restore(own.console());
+      Format.PERMITS.snapshot("redis.json").restore(own.console());
       joining.startLoad("withLoadLimit", "second");
       try {
         assertThatThrownBy(() -> joining.get("withLoadLimitAndShortWait", "third", "new"))

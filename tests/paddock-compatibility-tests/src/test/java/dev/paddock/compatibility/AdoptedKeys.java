@@ -19,8 +19,6 @@ record AdoptedKeys(RedisConsole redis) {
   private static final int AWAITED = 112;
   private static final int NOTE = 216;
   private static final int TALLY = 250;
-  private static final int EXCLUSIVE = 267;
-  private static final int STAGE = 269;
 
   /** Returns the value that Spring would read, or null. */
   Object value(String key) {
@@ -68,14 +66,6 @@ record AdoptedKeys(RedisConsole redis) {
 
   boolean hasReceipt(String key) {
     return leaseRecord(key).matches("\\d");
-  }
-
-  boolean isUnconfirmed(String key) {
-    return leaseRecord(key).startsWith("U", STAGE);
-  }
-
-  boolean isExclusive(String key) {
-    return leaseRecord(key).startsWith("1", EXCLUSIVE);
   }
 
   /**

@@ -13,9 +13,9 @@ import java.util.Collections;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -23,14 +23,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs an older Paddock release and this version on the same cached values. Each test runs again
- * with the two swapped.
+ * Runs the last release and this version on the same cached values. Each test runs again with the
+ * two swapped.
  */
-@Tag("full")
-@ParameterizedClass(name = "{0}, {1}, {2} method, release goes first: {3}")
+@ParameterizedClass(name = "{0}, {1} method, release goes first: {2}")
 @MethodSource("arguments")
 final class AdoptedRollingUpgradeIT {
-  private static final MixedFleet FLEET = new MixedFleet();
+  @AutoClose private static MixedFleet fleet;
 
   enum Removal {
     EVICT,
@@ -45,23 +44,36 @@ final class AdoptedRollingUpgradeIT {
   private final String key = UUID.randomUUID().toString();
   private final String redisKey = "products::" + key;
 
-  AdoptedRollingUpgradeIT(Release release, Front front, String method, boolean releaseFirst)
-      throws Exception {
+  AdoptedRollingUpgradeIT(Front front, String method, boolean releaseFirst) {
     this.front = front;
     this.method = method;
-    FLEET.prepare(release, front);
-    keys = FLEET.keys();
-    first = FLEET.process(releaseFirst);
-    second = FLEET.process(!releaseFirst);
+    fleet.redis.console().command("FLUSHALL");
+    keys = new AdoptedKeys(fleet.redis.console());
+    first = fleet.process(releaseFirst);
+    second = fleet.process(!releaseFirst);
   }
 
   static Stream<Arguments> arguments() {
-    return MixedFleet.arguments(Release.SECOND);
+    Stream.Builder<Arguments> all = Stream.builder();
+    for (Front front : Front.values()) {
+      for (String method : front.methods()) {
+        all.add(Arguments.of(front, method, true));
+        all.add(Arguments.of(front, method, false));
+      }
+    }
+    return all.build();
   }
 
-  @AfterAll
-  static void stop() {
-    FLEET.close();
+  /** Starts the processes once for each front. */
+  @BeforeParameterizedClassInvocation
+  static void start(Front front) throws Exception {
+    if (fleet != null && fleet.front != front) {
+      fleet.close();
+      fleet = null;
+    }
+    if (fleet == null) {
+      fleet = new MixedFleet(front);
+    }
   }
 
   @ParameterizedTest
@@ -122,9 +134,36 @@ final class AdoptedRollingUpgradeIT {
     first.finishLoad("outdated");
     // If Paddock does not write the values itself, the outdated value overwrites the put and is
     // then evicted. The next read then reloads.
-    String expected = Front.withSignals().contains(front) ? "(put|reloaded)" : "put";
+    String expected = front.isDirect() ? "put" : "(put|reloaded)";
     assertThat(first.get(method, key, "reloaded")).matches(expected);
     assertThat(second.get(method, key, "reloaded")).matches(expected);
+  }
+
+  @Test
+  void loadAfterAnExternalDelete_isRepeatedByTheOtherVersionsWaiterIfThereIsAReceipt() {
+    first.get(method, key, "stored");
+    keys.awaitValue(redisKey, "stored");
+    await().atMost(TIMEOUT).until(() -> keys.leaseRecords().stream().allMatch("0"::equals));
+    keys.redis().command("DEL", redisKey);
+    first.startLoad(method, key);
+    CompletableFuture<String> waiter = waitInSecond();
+
+    first.finishLoad("unconfirmed");
+
+    // Only the direct fronts store receipts.
+    String expected = front.isDirect() ? "second" : "unconfirmed";
+    assertThat(waiter.join()).isEqualTo(expected);
+    keys.awaitValue(redisKey, expected);
+  }
+
+  @Test
+  void uncachedResult_makesTheOtherVersionsWaiterLoad() {
+    first.startLoad("unlessNull", key);
+    CompletableFuture<String> waiter = waitInSecond();
+
+    assertThat(first.finishLoad(null)).isNull();
+
+    assertThat(waiter.join()).isEqualTo("second");
   }
 
   private void remove(Removal removal) {

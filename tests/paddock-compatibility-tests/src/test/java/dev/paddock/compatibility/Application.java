@@ -84,7 +84,7 @@ final class Application implements Operations, AutoCloseable {
         .tagLag(Duration.ofMillis(50));
   }
 
-  LeaseLock lock(String uri) {
+  private LeaseLock lock(String uri) {
     return locks.computeIfAbsent(
         uri,
         store ->
@@ -211,8 +211,8 @@ final class Application implements Operations, AutoCloseable {
     return describe(send(FencedWrite.raiseFloor(key.getBytes(UTF_8), Long.parseLong(floor))));
   }
 
-  /** Claims a key for the lock that was acquired last. Only this version can run this method. */
-  String claim(String key) {
+  @Override
+  public String claim(String key) {
     return describe(send(FencedWrite.claim(key.getBytes(UTF_8), lease)));
   }
 

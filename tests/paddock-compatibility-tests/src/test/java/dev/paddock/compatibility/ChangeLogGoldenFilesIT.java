@@ -15,22 +15,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Checks that this version detects outdated values from a change log (the record of recent
- * invalidations) that an older Paddock release wrote. See {@link OutboxRecording}.
+ * Checks that this version reads the recorded change logs. Each holds an eviction of the product
+ * "evicted", and a clear of the offers.
  */
 @ParameterizedClass
-@MethodSource("releasesAndManagers")
+@EnumSource
 final class ChangeLogGoldenFilesIT {
   /** Makes a recorded time later than the start of any transaction in the test. */
   private static final Duration AHEAD = Application.HOUR.negated();
@@ -41,20 +39,13 @@ final class ChangeLogGoldenFilesIT {
 
   private final RedisSnapshot log;
 
-  ChangeLogGoldenFilesIT(Release release, OutboxManager manager) {
-    log = release.snapshot(manager.files() + "-changes.json");
+  ChangeLogGoldenFilesIT(OutboxManager manager) {
+    log = Format.CHANGE_LOG.snapshot(Format.fileName(manager) + ".json");
     redis.console().command("FLUSHALL");
   }
 
-  static Stream<Arguments> releasesAndManagers() {
-    return Release.sampledFrom(Release.THIRD)
-        .flatMap(
-            release ->
-                Stream.of(OutboxManager.values()).map(manager -> Arguments.of(release, manager)));
-  }
-
   @BeforeParameterizedClassInvocation
-  static void start(Release release, OutboxManager manager) throws SQLException {
+  static void start(OutboxManager manager) throws SQLException {
     redis = RedisServerProcess.start();
     database = OutboxDatabase.empty();
     application = manager.start(redis.uri(), database.dataSource);

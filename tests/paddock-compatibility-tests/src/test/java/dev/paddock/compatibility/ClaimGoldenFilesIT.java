@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.FenceOutcome;
+import dev.paddock.jdbc.FencedRow;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.testkit.RedisServerProcess;
 import java.nio.file.Files;
@@ -17,24 +18,17 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Checks that rows and keys that an older Paddock release claimed with a fencing token still reject
- * writes by earlier lock holders. {@link ClaimRecording} recorded them.
+ * writes by earlier lock holders. One of each existed before the claim, and one did not.
  */
-@ParameterizedClass
-@EnumSource(value = Release.class, from = "SIXTH")
 final class ClaimGoldenFilesIT {
+  private static final FencedRow TALLY = FencedRow.in("tally").key("id").values("total").build();
+  private static final String OTHER_OWNER = "a".repeat(32);
+
   private interface Writer {
     FenceOutcome write(String name, long token, String owner) throws SQLException;
-  }
-
-  private final Release release;
-
-  ClaimGoldenFilesIT(Release release) {
-    this.release = release;
   }
 
   @Test
@@ -42,10 +36,9 @@ final class ClaimGoldenFilesIT {
       throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
         Statement sql = connection.createStatement()) {
-      sql.execute(Files.readString(release.file("claimed-rows.sql")));
+      sql.execute(Files.readString(Format.CLAIMS.file("rows.sql")));
       assertClaimsHold(
-          (name, token, owner) ->
-              ClaimRecording.TALLY.write(connection, token, owner, List.of(name), List.of(1)));
+          (name, token, owner) -> TALLY.write(connection, token, owner, List.of(name), List.of(1)));
     }
   }
 
@@ -54,7 +47,7 @@ final class ClaimGoldenFilesIT {
       throws Exception {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Application application = new Application(redis.uri())) {
-      release.snapshot("claimed-keys.json").restore(redis.console());
+      Format.CLAIMS.snapshot("keys.json").restore(redis.console());
       assertClaimsHold(
           (name, token, owner) ->
               application.send(
@@ -62,14 +55,14 @@ final class ClaimGoldenFilesIT {
     }
   }
 
-  private void assertClaimsHold(Writer writer) throws Exception {
-    List<String> claimant = Files.readAllLines(release.file("claimant.txt"));
+  private static void assertClaimsHold(Writer writer) throws Exception {
+    List<String> claimant = Files.readAllLines(Format.CLAIMS.file("claimant.txt"));
     long token = Long.parseLong(claimant.get(0));
-    for (String name : ClaimRecording.NAMES) {
-      assertThat(writer.write(name, token - 1, Recorder.OWNER).accepted()).isFalse();
-      assertThat(writer.write(name, token, Recorder.OWNER).accepted()).isFalse();
+    for (String name : List.of("existing", "missing")) {
+      assertThat(writer.write(name, token - 1, OTHER_OWNER).accepted()).isFalse();
+      assertThat(writer.write(name, token, OTHER_OWNER).accepted()).isFalse();
       assertThat(writer.write(name, token, claimant.get(1)).accepted()).isTrue();
-      assertThat(writer.write(name, token + 1, Recorder.OWNER).accepted()).isTrue();
+      assertThat(writer.write(name, token + 1, OTHER_OWNER).accepted()).isTrue();
     }
   }
 }

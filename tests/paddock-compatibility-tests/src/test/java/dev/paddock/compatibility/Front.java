@@ -6,7 +6,6 @@ package dev.paddock.compatibility;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
 import java.util.List;
-import java.util.Locale;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.support.SimpleCacheManager;
@@ -73,15 +72,11 @@ enum Front {
   }
 
   /**
-   * Returns the fronts whose values Paddock never sees. For these, it stores a signal, which tells
-   * waiters that the load has finished.
+   * Whether Paddock reads and writes the values itself. For the other fronts it stores a signal,
+   * which tells waiters that the load has finished.
    */
-  static List<Front> withSignals() {
-    return List.of(CUSTOM_WRITER, COORDINATED, ROUTED_ASIDE);
-  }
-
   boolean isDirect() {
-    return !withSignals().contains(this);
+    return this == ADOPTED || this == ASIDE;
   }
 
   boolean isAside() {
@@ -95,11 +90,6 @@ enum Front {
       case CUSTOM_WRITER, COORDINATED -> List.of("blocking", "sync");
       case ASIDE, ROUTED_ASIDE -> List.of("blocking");
     };
-  }
-
-  /** The name of one of this front's golden files. */
-  String file(String kind) {
-    return kind + "-" + name().toLowerCase(Locale.ROOT).replace('_', '-') + ".json";
   }
 
   SpringApplicationBuilder on(String redisUri) {
@@ -117,7 +107,7 @@ enum Front {
     };
   }
 
-  AdoptedApplication start(String redisUri, String... properties) {
-    return new AdoptedApplication(on(redisUri).properties(properties));
+  AdoptedApplication start(String redisUri) {
+    return new AdoptedApplication(on(redisUri));
   }
 }

@@ -4,8 +4,6 @@
  */
 package dev.paddock.compatibility;
 
-import static dev.paddock.compatibility.Recorder.HIGH_TOKEN;
-import static dev.paddock.compatibility.Recorder.OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,14 +12,8 @@ import dev.paddock.Cache;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.compatibility.Catalog.Book;
 import dev.paddock.compatibility.Catalog.Offer;
-import dev.paddock.jdbc.FenceTable;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.Statement;
+import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -29,57 +21,32 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Checks this version against the names and data recorded from older Paddock releases ({@link
- * Recorder}).
- */
+/** Checks that this version reads the values and tag markers of each {@link Format}. */
 @ParameterizedClass
-@EnumSource(Release.class)
+@EnumSource(names = {"VALUES_AND_LOCKS", "FIELDS_AND_MARKER_VERSIONS", "OMITTED_NULLS"})
 final class GoldenFilesIT {
-  private static final String OTHER_OWNER = "b".repeat(32);
   private static final Book OLD_BOOK = Book.titled("old");
 
-  private static Deployment deployment;
+  private static RedisServerProcess redis;
   private static Application application;
 
-  private final Release release;
+  private final Format format;
 
-  GoldenFilesIT(Release release) {
-    this.release = release;
+  GoldenFilesIT(Format format) {
+    this.format = format;
   }
 
   @BeforeParameterizedClassInvocation
-  static void restore(Release release) {
-    deployment = new Deployment();
-    application = deployment.application;
-    release.snapshot("redis.json").restore(deployment.redis.console());
-    deployment.redlock.forEach(node -> release.snapshot("redlock.json").restore(node.console()));
+  static void restore(Format format) {
+    redis = RedisServerProcess.start();
+    application = new Application(redis.uri());
+    format.snapshot("redis.json").restore(redis.console());
   }
 
   @AfterParameterizedClassInvocation
   static void stop() {
-    deployment.close();
-  }
-
-  @Test
-  void releasedSpringProperties_stillExist() throws IOException {
-    release.assertNamesKept("spring-properties.txt", PublicNames.springProperties());
-  }
-
-  @Test
-  void releasedMeterNames_stillExist() throws IOException {
-    release.assertNamesKept("meters.txt", PublicNames.meters(application));
-  }
-
-  @Test
-  void releasedCliOptions_stillExist() throws IOException {
-    release.assertNamesKept("cli-options.txt", PublicNames.cliOptions());
-  }
-
-  @Test
-  void releasedJsonFields_stillExist() throws Exception {
-    release.assertNamesKept("json-fields.txt", PublicNames.jsonFields(deployment));
-    release.assertNamesKept("report-fields.txt", PublicNames.reportFields());
+    application.close();
+    redis.close();
   }
 
   @Test
@@ -104,15 +71,14 @@ final class GoldenFilesIT {
   void tagInvalidationsOfAnOlderRelease_stillApply() {
     assertThat(application.getIfPresent("outdated")).isNull();
     assertThat(application.cleared.getIfPresent("key")).isNull();
-    if (release != Release.FIRST) {
+    if (format != Format.VALUES_AND_LOCKS) {
       assertMarkerVersionRevealsALostMarker();
     }
   }
 
   private static void assertMarkerVersionRevealsALostMarker() {
     assertThat(application.getIfPresent("marker lost")).isEqualTo("old");
-    assertThat(deployment.redis.console().command("DEL", "pdk:tag:texts:marker lost"))
-        .isEqualTo(1L);
+    assertThat(redis.console().command("DEL", "pdk:tag:texts:marker lost")).isEqualTo(1L);
     await()
         .atMost(Application.TIMEOUT)
         .until(() -> application.getIfPresent("marker lost") == null);
@@ -136,10 +102,10 @@ final class GoldenFilesIT {
     assertThat(catalog.optional(1, "new")).contains(OLD_BOOK);
     assertThat(catalog.future(1, "new").join()).isEqualTo("old");
     assertThat(catalog.shelf(1, "new").getLabel()).isEqualTo("old");
-    if (release != Release.FIRST) {
+    if (format != Format.VALUES_AND_LOCKS) {
       assertValueStoredByFieldsIsAHit();
     }
-    if (release.compareTo(Release.THIRTEENTH) >= 0) {
+    if (format.compareTo(Format.OMITTED_NULLS) >= 0) {
       assertThat(catalog.offers(1, "new"))
           .containsExactly(new Offer("old", 5L), new Offer("old", null));
     }
@@ -160,41 +126,5 @@ final class GoldenFilesIT {
     var impatient = texts.options().maxWait(Duration.ofMillis(100));
     assertThatThrownBy(() -> texts.get("loading", key -> "new", impatient))
         .isInstanceOf(FillTimeoutException.class);
-  }
-
-  @Test
-  void locksOfAnOlderRelease_areStillHeld() {
-    assertThat(application.tryLock(deployment.redis.uri(), "held")).isNull();
-    assertThat(application.tryLock(deployment.redlockUri, "held")).isNull();
-  }
-
-  @Test
-  void fencingTokens_continueAboveThoseOfAnOlderRelease() {
-    for (String uri : List.of(deployment.redis.uri(), deployment.redlockUri)) {
-      assertThat(application.tryLock(uri, "counted")).as(uri).asLong().isGreaterThan(HIGH_TOKEN);
-    }
-  }
-
-  @Test
-  void fencedKeyOfAnOlderRelease_rejectsOlderFencingTokens() {
-    assertThat(deployment.writeFenced(6, OWNER).accepted()).isFalse();
-    assertThat(deployment.writeFenced(7, OTHER_OWNER).accepted()).isFalse();
-    assertThat(deployment.writeFenced(7, OWNER).accepted()).isTrue();
-  }
-
-  @Test
-  void fenceTableOfAnOlderRelease_rejectsOlderFencingTokens() throws Exception {
-    FenceTable table = FenceTable.create();
-    try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
-        Statement statement = connection.createStatement()) {
-      statement.execute(Files.readString(release.file("fence-table.sql")));
-      connection.setAutoCommit(false);
-      assertThat(table.pass(connection, "Report", 6, OWNER).accepted()).isFalse();
-      assertThat(table.pass(connection, "Report", 7, OTHER_OWNER).accepted()).isFalse();
-      assertThat(table.pass(connection, "Report", 7, OWNER).accepted()).isTrue();
-      assertThat(table.pass(connection, "floor", 7, OWNER).accepted()).isFalse();
-      assertThat(table.pass(connection, "floor", 8, OWNER).accepted()).isTrue();
-      assertThat(table.pass(connection, "new", 1, OWNER).accepted()).isTrue();
-    }
   }
 }

@@ -55,6 +55,9 @@ interface Operations {
    */
   String writeFenced(String key, String value);
 
+  /** Claims a key for the lock that was acquired last. Returns the same as {@link #writeFenced}. */
+  String claim(String key);
+
   /** Makes the key reject tokens up to the floor. Returns the same as {@link #writeFenced}. */
   String raiseFloor(String key, String floor);
 }

@@ -14,41 +14,24 @@ import dev.paddock.jdbc.Outbox;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that this version delivers outbox rows that an older Paddock release wrote ({@link
- * OutboxRecording}).
- */
-@ParameterizedClass
-@MethodSource("releases")
+/** Checks that this version delivers the recorded outbox rows. */
 final class OutboxGoldenFilesIT {
   @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
-  private final Release release;
-
-  OutboxGoldenFilesIT(Release release) {
-    this.release = release;
-  }
-
-  static Stream<Release> releases() {
-    return Release.sampledFrom(Release.SECOND, Release.FIFTH);
-  }
 
   private OutboxDatabase restore(String files) throws Exception {
-    release.snapshot(files + ".json").restore(redis.console());
-    return OutboxDatabase.restore(release.file(files + ".sql"));
+    Format.OUTBOX_ROWS.snapshot(files + ".json").restore(redis.console());
+    return OutboxDatabase.restore(Format.OUTBOX_ROWS.file(files + ".sql"));
   }
 
   @Test
   void rowsOfAnOlderRelease_areDelivered_andRedeliveredAfterARedisServerChange() throws Exception {
     Set<String> handled = ConcurrentHashMap.newKeySet();
-    try (OutboxDatabase database = restore("outbox");
+    try (OutboxDatabase database = restore("plain");
         Application application = new Application(redis.uri())) {
       Set<String> invalidated = Set.of("key", "tagged", "delivered");
       assertThat(invalidated).allMatch(key -> "old".equals(application.getIfPresent(key)));
@@ -77,7 +60,7 @@ final class OutboxGoldenFilesIT {
   @ParameterizedTest
   @EnumSource
   void springOutboxRowsOfAnOlderRelease_areDelivered(OutboxManager manager) throws Exception {
-    try (OutboxDatabase database = restore(manager.files());
+    try (OutboxDatabase database = restore(Format.fileName(manager));
         AdoptedApplication application = manager.start(redis.uri(), database.dataSource)) {
       await().atMost(TIMEOUT).until(database::isDelivered);
 
@@ -88,7 +71,7 @@ final class OutboxGoldenFilesIT {
       // Only an adopted cache keeps the put value, because its outbox row says which value not to
       // evict.
       assertThat(application.get("blocking", "put", "new"))
-          .isEqualTo(manager == OutboxManager.PADDOCKS_OWN ? "new" : "put");
+          .isEqualTo(manager == OutboxManager.OWN_MANAGER ? "new" : "put");
     }
   }
 }

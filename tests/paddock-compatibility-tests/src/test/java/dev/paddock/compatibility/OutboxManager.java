@@ -11,23 +11,14 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 enum OutboxManager {
   ADOPTED,
   CUSTOM_WRITER,
-  PADDOCKS_OWN;
-
-  /** Returns the file name prefix of this manager's golden files. */
-  String files() {
-    return switch (this) {
-      case ADOPTED -> "outbox-adopted";
-      case CUSTOM_WRITER -> "outbox-custom-writer";
-      case PADDOCKS_OWN -> "outbox-own-manager";
-    };
-  }
+  OWN_MANAGER;
 
   AdoptedApplication start(String redisUri, DataSource database) {
     SpringApplicationBuilder builder =
         switch (this) {
           case ADOPTED -> AdoptedApplication.on(redisUri);
           case CUSTOM_WRITER -> Front.CUSTOM_WRITER.on(redisUri);
-          case PADDOCKS_OWN -> AdoptedApplication.withoutCacheType(redisUri);
+          case OWN_MANAGER -> AdoptedApplication.withoutCacheType(redisUri);
         };
     return new AdoptedApplication(AdoptedApplication.withOutbox(builder, database));
   }

@@ -53,12 +53,6 @@ public class Products {
     return source.get().join();
   }
 
-  @Cacheable(cacheNames = "products", key = "#id", unless = "#result == null")
-  public CompletableFuture<String> futureUnlessNull(
-      String id, Supplier<CompletableFuture<String>> source) {
-    return source.get();
-  }
-
   @Cacheable(cacheNames = "hedged", key = "#id")
   public String withHedging(String id, Supplier<CompletableFuture<String>> source) {
     return source.get().join();

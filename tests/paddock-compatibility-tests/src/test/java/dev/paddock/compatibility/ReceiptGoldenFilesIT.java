@@ -12,7 +12,6 @@ import static dev.paddock.compatibility.UnseenDeletes.awaitThat;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.compatibility.ReceiptRecording.Stage;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -22,45 +21,54 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that this version detects another client's delete from the receipts of an older Paddock
- * release, and runs the confirming loads that the older release left undone. See {@link
- * ReceiptRecording}.
+ * release, and runs the confirming loads that the older release left undone.
  */
 @ParameterizedClass
-@MethodSource("releasesAndFronts")
+@EnumSource(names = {"ADOPTED", "ASIDE"})
 final class ReceiptGoldenFilesIT {
+  /** The recorded contents of the lease key. */
+  enum Stage {
+    /** The receipt of an ordinary load. The cached value is "stored". */
+    RECEIPT_0,
+    /** The active lease of a load that follows an external delete. No value is cached. */
+    RELOADING,
+    /** The record that the load after the delete leaves. The cached value is "unconfirmed". */
+    UNCONFIRMED,
+    /** The active lease of the first confirming load. The cached value is "unconfirmed". */
+    CONFIRMING,
+    /** The receipt after another delete has overtaken one confirming load. No value is cached. */
+    RECEIPT_1,
+    /** The receipt after deletes have overtaken two confirming loads in a row. */
+    RECEIPT_2,
+    /** The receipt after deletes have overtaken three confirming loads in a row, the limit. */
+    RECEIPT_3,
+    /** The receipt of the load that follows those three. The cached value is "reloaded". */
+    RECEIPT_4;
+
+    RedisSnapshot snapshot() {
+      return Format.RECEIPTS.snapshot(Format.fileName(this) + ".json");
+    }
+  }
+
   private static RedisServerProcess redis;
   private static AdoptedApplication application;
 
   private final AdoptedKeys keys = new AdoptedKeys(redis.console());
   private final UnseenDeletes deletes = new UnseenDeletes(application, keys);
-  private final Release release;
   private final Front front;
 
-  ReceiptGoldenFilesIT(Release release, Front front) {
-    this.release = release;
+  ReceiptGoldenFilesIT(Front front) {
     this.front = front;
     redis.console().command("FLUSHALL");
   }
 
-  static Stream<Arguments> releasesAndFronts() {
-    return Release.sampledFrom(Release.FIFTH)
-        .flatMap(
-            release ->
-                release
-                    .fronts()
-                    .filter(Front::isDirect)
-                    .map(front -> Arguments.of(release, front)));
-  }
-
   @BeforeParameterizedClassInvocation
-  static void start(Release release, Front front) {
+  static void start(Front front) {
     redis = RedisServerProcess.start();
     application = front.start(redis.uri());
   }
@@ -127,10 +135,7 @@ final class ReceiptGoldenFilesIT {
   @Test
   void olderReleasesReloadLeaseExpired_waiterLoadsAgainAfterTheNextLoad() {
     // Age the snapshot, so that its five-minute lease has expired.
-    release
-        .snapshot(Stage.RELOADING.file())
-        .olderBy(Duration.ofMinutes(10))
-        .restore(redis.console());
+    Stage.RELOADING.snapshot().olderBy(Duration.ofMinutes(10)).restore(redis.console());
     assertThat(deletes.deleteAndReload()).as("a confirming load").isTrue();
   }
 
@@ -168,7 +173,7 @@ final class ReceiptGoldenFilesIT {
     assertThat(call).isNotDone();
   }
 
-  private void restore(Stage stage) {
-    release.snapshot(stage.file()).restore(redis.console());
+  private static void restore(Stage stage) {
+    stage.snapshot().restore(redis.console());
   }
 }

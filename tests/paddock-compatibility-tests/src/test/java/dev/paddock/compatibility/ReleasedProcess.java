@@ -5,6 +5,8 @@
 package dev.paddock.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Paddock;
@@ -15,14 +17,16 @@ import java.io.InputStreamReader;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.reflect.Proxy;
 import java.net.URISyntaxException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import tools.jackson.databind.json.JsonMapper;
 
-/** An application in a child JVM that runs on the jars of an older Paddock release. */
+/** An application in a child JVM that runs on the jars of the last release. */
 final class ReleasedProcess<T> implements AutoCloseable {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final String REPLY = "reply ";
@@ -33,20 +37,12 @@ final class ReleasedProcess<T> implements AutoCloseable {
   private final Process process;
 
   /**
-   * Starts the child JVM. The type, {@link Operations} or {@link AdoptedOperations}, selects the
-   * application. For {@code AdoptedOperations}, the settings are the name of a {@link Front}
-   * followed by any properties.
+   * Starts the child JVM. The type selects the application. {@link AdoptedOperations} needs one
+   * setting, the name of a {@link Front}.
    */
-  ReleasedProcess(Release release, Class<T> type, String redisUri, String... settings)
-      throws Exception {
+  ReleasedProcess(Class<T> type, String redisUri, String... settings) throws Exception {
     this.type = type;
-    Process baseline =
-        new ProcessBuilder("../../.ci/baseline", release.commit)
-            .redirectError(Redirect.INHERIT)
-            .start();
-    String jars = baseline.inputReader(UTF_8).readLine();
-    assertThat(baseline.waitFor()).as("exit code of .ci/baseline").isZero();
-
+    String jars = releasedJars();
     List<String> classPath = new ArrayList<>(List.of(location(getClass()), jars + "/*"));
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       if (entry.endsWith(".jar") && !new File(entry).getName().startsWith("paddock")) {
@@ -67,6 +63,20 @@ final class ReleasedProcess<T> implements AutoCloseable {
     Collections.addAll(command, settings);
     process = new ProcessBuilder(command).redirectErrorStream(true).start();
     assertThat(Path.of(readReply())).as("the child's paddock-core").startsWith(Path.of(jars));
+  }
+
+  /**
+   * Returns the folder of the released jars. The lock keeps two test JVMs from both building them.
+   */
+  private static String releasedJars() throws IOException, InterruptedException {
+    try (FileChannel lock = FileChannel.open(Path.of("target/baseline.lock"), CREATE, WRITE)) {
+      lock.lock();
+      Process baseline =
+          new ProcessBuilder("../../.ci/baseline").redirectError(Redirect.INHERIT).start();
+      String jars = baseline.inputReader(UTF_8).readLine();
+      assertThat(baseline.waitFor()).as("exit code of .ci/baseline").isZero();
+      return jars;
+    }
   }
 
   T operations() {
@@ -107,10 +117,7 @@ final class ReleasedProcess<T> implements AutoCloseable {
   public static void main(String[] args) throws Exception {
     BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     Class<?> type = Class.forName(args[0]);
-    try (AutoCloseable application =
-        type == Operations.class
-            ? new Application(args[1])
-            : Front.valueOf(args[2]).start(args[1], Arrays.copyOfRange(args, 3, args.length))) {
+    try (AutoCloseable application = start(type, args)) {
       reply(location(Paddock.class));
       for (String line; (line = requests.readLine()) != null; ) {
         Request request = JSON.readValue(line, Request.class);
@@ -121,6 +128,15 @@ final class ReleasedProcess<T> implements AutoCloseable {
                 .invoke(application, request.arguments().toArray()));
       }
     }
+  }
+
+  private static AutoCloseable start(Class<?> type, String[] args) throws SQLException {
+    if (type == AdoptedOperations.class) {
+      return Front.valueOf(args[2]).start(args[1]);
+    }
+    return type == OutboxOperations.class
+        ? new OutboxApplication(args[1])
+        : new Application(args[1]);
   }
 
   private static void reply(Object result) {

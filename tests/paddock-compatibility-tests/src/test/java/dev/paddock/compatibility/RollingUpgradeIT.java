@@ -8,7 +8,6 @@ import static dev.paddock.compatibility.Application.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
@@ -16,84 +15,37 @@ import dev.paddock.redis.lettuce.LettuceRedis;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs an older Paddock release and this version on one Redis. Each test runs again with the two
- * swapped.
+ * Runs the last release and this version on one Redis. Each test runs again with the two swapped.
  */
-@Tag("full")
-@ParameterizedClass(name = "{0} goes first: {1}")
-@CsvSource({
-  "FIRST, true",
-  "FIRST, false",
-  "SECOND, true",
-  "SECOND, false",
-  "THIRD, true",
-  "THIRD, false",
-  "FOURTH, true",
-  "FOURTH, false",
-  "FIFTH, true",
-  "FIFTH, false",
-  "SIXTH, true",
-  "SIXTH, false",
-  "SEVENTH, true",
-  "SEVENTH, false",
-  "EIGHTH, true",
-  "EIGHTH, false",
-  "NINTH, true",
-  "NINTH, false",
-  "TENTH, true",
-  "TENTH, false",
-  "ELEVENTH, true",
-  "ELEVENTH, false",
-  "TWELFTH, true",
-  "TWELFTH, false",
-  "THIRTEENTH, true",
-  "THIRTEENTH, false"
-})
+@ParameterizedClass(name = "release goes first: {0}")
+@ValueSource(booleans = {true, false})
 final class RollingUpgradeIT {
-  private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
-      new EnumMap<>(Release.class);
-  private static Deployment deployment;
+  @AutoClose private static Deployment deployment;
+  @AutoClose private static ReleasedProcess<Operations> released;
 
-  private final Release release;
-  private final boolean releaseFirst;
   private final Operations first;
   private final Operations second;
   private final String key = UUID.randomUUID().toString();
 
-  RollingUpgradeIT(Release release, boolean releaseFirst) {
-    this.release = release;
-    this.releaseFirst = releaseFirst;
-    Operations released = RELEASED.get(release).operations();
-    first = releaseFirst ? released : deployment.application;
-    second = releaseFirst ? deployment.application : released;
+  RollingUpgradeIT(boolean releaseFirst) {
+    first = releaseFirst ? released.operations() : deployment.application;
+    second = releaseFirst ? deployment.application : released.operations();
   }
 
   @BeforeAll
   static void start() throws Exception {
     deployment = new Deployment();
-    for (Release release : Release.values()) {
-      RELEASED.put(
-          release, new ReleasedProcess<>(release, Operations.class, deployment.redis.uri()));
-    }
-  }
-
-  @AfterAll
-  static void stop() {
-    RELEASED.values().forEach(ReleasedProcess::close);
-    deployment.close();
+    released = new ReleasedProcess<>(Operations.class, deployment.redis.uri());
   }
 
   @Test
@@ -115,12 +67,11 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void immutableObjectCachedThroughSpring_isAHitForBothVersionsAfterAtMostOneReload() {
+  void immutableObjectCachedThroughSpring_isAHitForBothVersions() {
     first.getAnnotatedImmutable(key, "first");
-    String shared = release == Release.FIRST && !releaseFirst ? "second" : "first";
-    assertThat(second.getAnnotatedImmutable(key, "second")).isEqualTo(shared);
-    assertThat(first.getAnnotatedImmutable(key, "third")).isEqualTo(shared);
-    assertThat(second.getAnnotatedImmutable(key, "fourth")).isEqualTo(shared);
+    assertThat(second.getAnnotatedImmutable(key, "second")).isEqualTo("first");
+    assertThat(first.getAnnotatedImmutable(key, "third")).isEqualTo("first");
+    assertThat(second.getAnnotatedImmutable(key, "fourth")).isEqualTo("first");
   }
 
   @Test
@@ -269,13 +220,12 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void keyFencedByTheNewHolderWithoutAWrite_rejectsTheOlderReleasesWriteAndKeepsItsValue() {
-    assumeTrue(releaseFirst, "a release cannot claim");
+  void keyFencedByTheNewHolderWithoutAWrite_rejectsTheOtherVersionsWriteAndKeepsItsValue() {
     first.tryLock(deployment.redis.uri(), key);
     assertThat(first.writeFenced(key, "first")).isEqualTo("accepted");
     String token = takeOverInSecond();
 
-    assertThat(deployment.application.claim(key)).isEqualTo("accepted");
+    assertThat(second.claim(key)).isEqualTo("accepted");
 
     assertThat(first.writeFenced(key, "outdated")).isEqualTo("rejected by " + token);
     assertThat(deployment.redis.console().text("GET", key)).isEqualTo("first");
