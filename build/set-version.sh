@@ -15,9 +15,9 @@ if [ $# != 1 ] || [[ ! $1 =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z]+(\.[0-9A-Za-z]
   exit 2
 fi
 
-# The changelog, the upgrade page and the decision records speak of earlier versions.
+# The changelog and the decision records speak of earlier versions.
 # shellcheck disable=SC2016 # the variables are Perl's
-find . \( -name target -o -name node_modules -o -name .git -o -name CHANGELOG.md -o -name pre-release-builds.md -o -name decisions \) -prune -o \
+find . \( -name target -o -name node_modules -o -name .git -o -name CHANGELOG.md -o -name decisions \) -prune -o \
   \( -name pom.xml -o -name '*.md' \) -print0 |
   VERSION=$1 TODAY=$(date -u +%F) xargs -0 perl -e '
     my $snapshot = $ENV{VERSION} =~ /-SNAPSHOT$/;
