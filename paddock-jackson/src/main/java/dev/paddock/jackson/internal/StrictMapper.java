@@ -44,8 +44,8 @@ import tools.jackson.databind.type.LogicalType;
 public final class StrictMapper {
   /**
    * The mapper of Paddock's own cache manager, which stores a value as JSON if this mapper restores
-   * it, and otherwise by field. If it accepted more, the manager would store JSON that earlier
-   * releases cannot read.
+   * it, and otherwise by field. It does not read an enum's index, which would stand for another
+   * constant once the application reorders them.
    */
   public static final JsonMapper FOR_CACHE_MANAGER = strictBuilder().build();
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class OwnOutput {
   private static final JsonMapper LENIENT =
       StrictMapper.withAnnotatedForms(
-              StrictMapper.builder(new OmittedParameters(), MissingPrimitives.WITHOUT_BOXES))
+              StrictMapper.builder(new OmittedParameters(), MissingPrimitives.ACCEPTING_BOXES))
           // In the strict mapper, this would change the order of the written properties.
           .addModule(new ParameterNamesModule())
           // A set must keep its order to be written as the same JSON.
