@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -76,6 +77,14 @@ final class ShardWorkersTest {
     workers.execute(key, () -> reply.complete(Thread.currentThread().getName()), reply);
     eventually(() -> completedCommands() > before);
     return reply.join();
+  }
+
+  /** Runs a command that the client gives up on. */
+  private void timeOut(byte[] key) {
+    long before = completedCommands();
+    CompletableFuture<String> reply = new CompletableFuture<>();
+    workers.execute(key, () -> reply.completeExceptionally(new TimeoutException()), reply);
+    eventually(() -> completedCommands() > before);
   }
 
   private long completedCommands() {
@@ -189,6 +198,16 @@ final class ShardWorkersTest {
 
     assertThat(workers.silentNanos(UPPER)).isEqualTo(Duration.ofSeconds(3).toNanos());
     assertThat(workers.silentNanos(LOWER)).isZero();
+  }
+
+  @Test
+  void failedCommands_doNotEndAShardsSilence() {
+    hang(1);
+    advance(Duration.ofSeconds(3));
+    timeOut(UPPER);
+    hang(THREADS_FOR_A_SHARD);
+
+    assertThat(workers.silentNanos(UPPER)).isEqualTo(Duration.ofSeconds(3).toNanos());
   }
 
   @Test
