@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.outbox;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
+import static dev.paddock.spring.boot.internal.transaction.CacheTransaction.MAX_DEFERRED_FILLS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -85,6 +86,12 @@ final class OutboxLateValuesIT {
     @Cacheable(cacheNames = "prices", key = "#p0", sync = true)
     public String findSynchronized(String id, String loaded) {
       return loaded;
+    }
+
+    @Cacheable(cacheNames = "prices", key = "#p0", unless = "true")
+    public String preview(String id, Runnable body) {
+      body.run();
+      return "preview";
     }
 
     @Transactional
@@ -452,6 +459,29 @@ final class OutboxLateValuesIT {
         .filter(line -> line.startsWith("cmdstat_" + command + ":"))
         .mapToLong(line -> Long.parseLong(line.split("[=,]", -1)[1]))
         .sum();
+  }
+
+  @Test
+  void nestedResult_ofALoadBeyondTheTransactionsLeases_doesNotOutliveAnEviction()
+      throws SQLException {
+    Instance app = start("aware");
+    Prices prices = app.context.getBean(Prices.class);
+
+    new TransactionTemplate(manager)
+        .executeWithoutResult(
+            status -> {
+              IntStream.range(0, MAX_DEFERRED_FILLS).forEach(id -> prices.find("" + id, "filler"));
+              prices.preview(
+                  "changed",
+                  () -> {
+                    // The put of a sync method does not wait for the commit.
+                    prices.findSynchronized("changed", "old");
+                    elsewhere(() -> prices.change("changed"));
+                  });
+
+              assertThat(cached(app, "changed")).isNull();
+              status.setRollbackOnly();
+            });
   }
 
   @Test
