@@ -19,7 +19,10 @@ public enum Benchmark {
   BULK("bulk", "getAll of 1,000 keys over a 200 ms round trip"),
   /** Counts the Redis commands of calls that one thread makes. */
   COMMANDS("commands", "Redis commands per hit, cold fill and refresh"),
-  /** Times the fills of one thread, after 5,000 warm-up fills. */
+  /**
+   * Times the fills of one thread, after 5,000 warm-up fills. The row "before warm-up" covers the
+   * first 1,000 fills of a new JVM.
+   */
   COLD_FILL("cold-fill", "latency of a cold fill, against three sequential commands"),
   /**
    * Measures each caller's wait from the end of the load to its answer. The rows marked "before
@@ -33,8 +36,10 @@ public enum Benchmark {
    */
   FILLS("fills", "10,000 cold keys, 64 threads and 1 ms loads, against minimal single-flight"),
   /**
-   * Measures locks. Fails if two threads hold a lock at once or a fencing token does not grow.
-   * Redlock acquisitions are timed after 1,000 warm-up calls, without their releases. For the
+   * Measures locks. Fails if two threads hold a lock at once or a fencing token does not grow. The
+   * row "before warm-up" covers the first 1,000 acquisitions of a new JVM.
+   *
+   * <p>Redlock acquisitions are timed after 1,000 warm-up calls, without their releases. For the
    * results "with COMMIT", the servers get unequal token counters, which forces a second round.
    * Redlock's baseline sends SET NX PX and HINCRBY to all servers, and awaits the slowest reply.
    */

@@ -27,8 +27,7 @@ record HeadlineResult(Row row, String description) {
               "Spring mix: 10 connections, writes spread evenly"),
           new HeadlineResult(Rows.traffic(Mix.CPU_BOUND).rate(), "Spring mix: limited by CPU"),
           new HeadlineResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
-          new HeadlineResult(
-              Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
+          new HeadlineResult(Rows.SPRING_LOADS, "Spring: loads when 200 callers miss one key"),
           new HeadlineResult(Rows.SPRING_HIT_16, "Spring: hits, 16 threads"),
           new HeadlineResult(Rows.NEAR_HIT, "Spring with a near cache: hits, 16 threads"),
           new HeadlineResult(
@@ -52,7 +51,7 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),
           new HeadlineResult(Rows.HERD_P50, "Java API: from a load's end to a waiter's answer"),
           new HeadlineResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
-          new HeadlineResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
+          new HeadlineResult(Rows.CONTENDED_WAIT, "Lock: longest wait among 16 threads"));
 
   Optional<ResultLine> findIn(List<ResultLine> lines) {
     return lines.stream().filter(row::matches).findFirst();

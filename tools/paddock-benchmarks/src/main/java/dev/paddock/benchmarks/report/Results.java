@@ -5,7 +5,6 @@
 package dev.paddock.benchmarks.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.paddock.benchmarks.Benchmark;
 import dev.paddock.benchmarks.Scale;
@@ -39,7 +38,7 @@ record Results(
       String java,
       String redis,
       boolean quick,
-      @JsonProperty("figures") List<String> benchmarks) {
+      List<String> benchmarks) {
 
     static Update of(JsonReport run, List<String> benchmarks) {
       return new Update(

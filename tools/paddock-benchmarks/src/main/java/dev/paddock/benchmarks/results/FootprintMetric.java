@@ -29,11 +29,10 @@ public enum FootprintMetric {
 
   /** Returns the row of an application that only adds the dependency. */
   public Row row() {
-    return new Row(Benchmark.FOOTPRINT, label, label, unit, null);
+    return new Row(Benchmark.FOOTPRINT, label, unit, null);
   }
 
   public Row rowWithLockAndNearCache() {
-    String name = label + ", with a lock and a near cache";
-    return new Row(Benchmark.FOOTPRINT, name, name, unit, null);
+    return new Row(Benchmark.FOOTPRINT, label + ", with a lock and a near cache", unit, null);
   }
 }

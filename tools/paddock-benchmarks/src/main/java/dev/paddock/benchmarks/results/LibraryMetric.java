@@ -10,17 +10,17 @@ import java.util.List;
 
 /** The metrics of the library comparison. Each has one row per library. */
 public enum LibraryMetric {
-  LOADS("most loads", "max loads per herd", ""),
-  COMMANDS("commands", "commands per herd", ""),
-  P50("p50", "herd wait p50", "ms"),
-  P99("p99", "herd wait p99", "ms"),
-  COLD_FILL("cold fill", "cold fill", "us"),
-  FILLS("fills", "fills, 16 threads", "/s"),
-  HIT_1("hit, 1 thread", "hit, 1 thread", "/s"),
-  HIT_16("hit, 16 threads", "hit, 16 threads", "/s"),
-  NEAR_1("near hit, 1 thread", "near hit, 1 thread", "/s"),
-  NEAR_16("near hit, 16 threads", "near hit, 16 threads", "/s"),
-  LOST_INVALIDATIONS("late fills", "lost invalidations", "");
+  LOADS("max loads per herd", ""),
+  COMMANDS("commands per herd", ""),
+  P50("herd wait p50", "ms"),
+  P99("herd wait p99", "ms"),
+  COLD_FILL("cold fill", "us"),
+  FILLS("fills, 16 threads", "/s"),
+  HIT_1("hit, 1 thread", "/s"),
+  HIT_16("hit, 16 threads", "/s"),
+  NEAR_1("near hit, 1 thread", "/s"),
+  NEAR_16("near hit, 16 threads", "/s"),
+  LOST_INVALIDATIONS("lost invalidations", "");
 
   /** The libraries that run a loader on a miss. */
   public static final List<Contender> LOADING_LIBRARIES =
@@ -43,12 +43,10 @@ public enum LibraryMetric {
    */
   private static final Target NEAR_TARGET = Target.ratioAtLeast(1 / 1.25);
 
-  private final String id;
   private final String label;
   private final String unit;
 
-  LibraryMetric(String id, String label, String unit) {
-    this.id = id;
+  LibraryMetric(String label, String unit) {
     this.label = label;
     this.unit = unit;
   }
@@ -62,10 +60,12 @@ public enum LibraryMetric {
   }
 
   public Row row(Contender library) {
-    String suffix = ": " + libraryName(library);
     boolean hasTarget = library == Contender.CAFFEINE && (this == NEAR_1 || this == NEAR_16);
     return new Row(
-        Benchmark.LIBRARIES, id + suffix, label + suffix, unit, hasTarget ? NEAR_TARGET : null);
+        Benchmark.LIBRARIES,
+        label + ": " + libraryName(library),
+        unit,
+        hasTarget ? NEAR_TARGET : null);
   }
 
   private static String libraryName(Contender library) {

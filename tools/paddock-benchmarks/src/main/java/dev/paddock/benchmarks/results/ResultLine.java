@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The measured result for one {@link Row}.
  *
- * @param what the stable identifier of the row
  * @param unit empty for a count
  * @param paddock the median of Paddock's samples
  * @param baseline the median of the baseline's samples, or null without a baseline
@@ -20,12 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param interval the confidence interval of the median ratio or value; null for a single value
  */
 public record ResultLine(
-    @JsonProperty("figure") String benchmark,
-    String what,
+    String benchmark,
     String label,
     String unit,
     double paddock,
-    @JsonProperty("bound") @Nullable Double baseline,
+    @Nullable Double baseline,
     @Nullable Double ratio,
     @Nullable Double min,
     @Nullable Double max,

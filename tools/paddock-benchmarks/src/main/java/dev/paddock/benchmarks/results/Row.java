@@ -10,13 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of one result.
  *
- * @param id the JSON field {@code what}; scripts select rows by it, so it never changes
- * @param label the name in tables and charts
+ * @param label the name in tables, charts and JSON, which is unique within the benchmark
  * @param unit empty for a count
  * @param target null if the result is only reported
  */
-public record Row(
-    Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
+public record Row(Benchmark benchmark, String label, String unit, @Nullable Target target) {
   public ResultLine of(Pairs pairs) {
     return line(
         pairs.paddockMedian(),
@@ -50,7 +48,7 @@ public record Row(
   }
 
   public boolean matches(ResultLine line) {
-    return benchmark.title().equals(line.benchmark()) && id.equals(line.what());
+    return benchmark.title().equals(line.benchmark()) && label.equals(line.label());
   }
 
   private ResultLine line(
@@ -61,6 +59,6 @@ public record Row(
       @Nullable Double max,
       @Nullable Interval interval) {
     return new ResultLine(
-        benchmark.title(), id, label, unit, paddock, baseline, ratio, min, max, interval, target);
+        benchmark.title(), label, unit, paddock, baseline, ratio, min, max, interval, target);
   }
 }

@@ -42,14 +42,10 @@ public final class Rows {
   public static final Row JEDIS_16 =
       registerRow(Benchmark.JEDIS, "16 threads", "/s", ratioAtLeast(0.9));
   public static final Row JEDIS_VS_LETTUCE =
-      registerRow(
-          Benchmark.JEDIS,
-          "1 thread, Lettuce as the bound",
-          "1 thread, vs plain Lettuce",
-          "/s",
-          null);
-  public static final Row BURST_LOADS =
-      registerRow(Benchmark.BURST, "loads in all bursts", "loads", "", atMost(0));
+      registerRow(Benchmark.JEDIS, "1 thread, vs plain Lettuce", "/s", null);
+  public static final Row BURST_RATE =
+      registerRow(Benchmark.BURST, "throughput", "/s", ratioAtLeast(0.8));
+  public static final Row BURST_LOADS = registerRow(Benchmark.BURST, "loads", "", atMost(0));
   public static final Row BULK_WARM = registerRow(Benchmark.BULK, "warm", "ms", null);
   public static final Row BULK_COLD = registerRow(Benchmark.BULK, "cold", "ms", null);
   public static final Row HIT_COMMANDS = registerRow(Benchmark.COMMANDS, "hit", "", atMost(1));
@@ -59,77 +55,77 @@ public final class Rows {
       registerRow(Benchmark.COMMANDS, "refresh", "", atMost(3));
 
   public static final Row COLD_FILL =
-      registerRow(Benchmark.COLD_FILL, "", "latency", "us", ratioAtMost(1.15));
+      registerRow(Benchmark.COLD_FILL, "latency", "us", ratioAtMost(1.15));
   public static final Row COLD_FILL_VS_SCRIPTS =
-      registerRow(
-          Benchmark.COLD_FILL, "against its own scripts by hand", "vs scripts alone", "us", null);
-  public static final Row FILLS =
-      registerRow(Benchmark.FILLS, "", "throughput", "/s", ratioAtLeast(1));
+      registerRow(Benchmark.COLD_FILL, "vs scripts alone", "us", null);
+  public static final Row FIRST_FILLS =
+      registerRow(Benchmark.COLD_FILL, "before warm-up", "us", null);
+  public static final Row FILLS = registerRow(Benchmark.FILLS, "throughput", "/s", ratioAtLeast(1));
   public static final Row FILLS_VS_POLLING_LOCK =
       registerRow(Benchmark.FILLS, "throughput, vs polling lock", "/s", ratioAtLeast(1.15));
   public static final Row FILLS_WARM_UP =
       registerRow(Benchmark.FILLS, "during warm-up", "/s", null);
   public static final Row FILLS_POLLING_LOCK =
-      registerRow(Benchmark.FILLS, "the usual recipe, for comparison", "polling lock", "/s", null);
+      registerRow(Benchmark.FILLS, "polling lock", "/s", null);
 
-  public static final Row HERD_LOADS =
-      registerRow(Benchmark.HERD, "most loads of a herd", "max loads", "", atMost(1));
+  public static final Row HERD_LOADS = registerRow(Benchmark.HERD, "max loads", "", atMost(1));
   public static final Row HERD_P50 =
-      registerRow(Benchmark.HERD, "load to answer, p50", "wait p50", "ms", ratioAtMost(1.2));
+      registerRow(Benchmark.HERD, "wait p50", "ms", ratioAtMost(1.2));
   public static final Row HERD_P99 =
-      registerRow(Benchmark.HERD, "load to answer, p99", "wait p99", "ms", ratioAtMost(1.3));
+      registerRow(Benchmark.HERD, "wait p99", "ms", ratioAtMost(1.3));
   public static final Row FIRST_HERDS_P50 =
-      registerRow(
-          Benchmark.HERD, "young JVMs, p50", "wait p50 before warm-up", "ms", ratioAtMost(2));
+      registerRow(Benchmark.HERD, "wait p50 before warm-up", "ms", ratioAtMost(2));
   public static final Row FIRST_HERDS_P99 =
-      registerRow(Benchmark.HERD, "young JVMs, p99", "wait p99 before warm-up", "ms", null);
+      registerRow(Benchmark.HERD, "wait p99 before warm-up", "ms", null);
   public static final Row HERD_POLLING_COMMANDS =
-      registerRow(Benchmark.HERD, "the usual recipe, commands", "polling lock, commands", "", null);
+      registerRow(Benchmark.HERD, "polling lock, commands", "", null);
   public static final Row HERD_POLLING_P50 =
-      registerRow(Benchmark.HERD, "the usual recipe, p50", "polling lock, wait p50", "ms", null);
+      registerRow(Benchmark.HERD, "polling lock, wait p50", "ms", null);
   public static final Row HERD_SCALE_LOADS =
-      registerRow(Benchmark.HERD_SCALE, "most loads of a herd", "max loads", "", atMost(1));
+      registerRow(Benchmark.HERD_SCALE, "max loads", "", atMost(1));
   public static final Row JVM_CPU =
-      registerRow(Benchmark.CPU, "all JVMs, one herd", "JVMs per herd", "ms", ratioAtMost(1.5));
+      registerRow(Benchmark.CPU, "JVMs per herd", "ms", ratioAtMost(1.5));
   public static final Row REDIS_CPU =
-      registerRow(Benchmark.CPU, "Redis, one herd", "Redis per herd", "ms", ratioAtMost(1.5));
+      registerRow(Benchmark.CPU, "Redis per herd", "ms", ratioAtMost(1.5));
 
   public static final Row LOCK =
-      registerRow(
-          Benchmark.LEASE, "alone, acquire and release", "uncontended", "us", ratioAtMost(1.25));
+      registerRow(Benchmark.LEASE, "uncontended", "us", ratioAtMost(1.25));
   public static final Row LOCK_COMMANDS =
-      registerRow(Benchmark.LEASE, "alone, commands", "uncontended, commands", "", atMost(2));
+      registerRow(Benchmark.LEASE, "uncontended, commands", "", atMost(2));
+  public static final Row FIRST_LOCKS =
+      registerRow(Benchmark.LEASE, "uncontended, before warm-up", "us", null);
+  public static final Row CONTENDED_RATE =
+      registerRow(Benchmark.LEASE, "contended, throughput", "/s", ratioAtLeast(1.5));
+  public static final Row CONTENDED_HANDOVER =
+      registerRow(Benchmark.LEASE, "contended, handover p50", "ms", ratioAtMost(0.8));
+  public static final Row CONTENDED_WAIT =
+      registerRow(Benchmark.LEASE, "contended, max wait", "ms", ratioAtMost(0.25));
+  public static final Row CONTENDED_COMMANDS =
+      registerRow(Benchmark.LEASE, "contended, commands", "", atMost(6));
   public static final Row NO_PAUSE_RATE =
-      registerRow(Benchmark.LEASE, "never away, holds", "no pauses, throughput", "/s", null);
+      registerRow(Benchmark.LEASE, "no pauses, throughput", "/s", null);
   public static final Row NO_PAUSE_WAIT =
-      registerRow(Benchmark.LEASE, "never away, longest wait", "no pauses, max wait", "ms", null);
-  public static final Row REDLOCK =
-      registerRow(Benchmark.LEASE, "quorum, one round", "Redlock", "us", ratioAtMost(1.6));
+      registerRow(Benchmark.LEASE, "no pauses, max wait", "ms", null);
+  public static final Row REDLOCK = registerRow(Benchmark.LEASE, "Redlock", "us", ratioAtMost(1.6));
   public static final Row REDLOCK_COMMIT =
-      registerRow(
-          Benchmark.LEASE, "quorum, with COMMIT", "Redlock with COMMIT", "us", ratioAtMost(2.6));
+      registerRow(Benchmark.LEASE, "Redlock with COMMIT", "us", ratioAtMost(2.6));
   public static final Row REDLOCK_VS_SCRIPTS =
-      registerRow(
-          Benchmark.LEASE, "quorum, one round, by hand", "Redlock, vs scripts alone", "us", null);
+      registerRow(Benchmark.LEASE, "Redlock, vs scripts alone", "us", null);
   public static final Row REDLOCK_COMMIT_VS_SCRIPTS =
-      registerRow(
-          Benchmark.LEASE,
-          "quorum, with COMMIT, by hand",
-          "Redlock with COMMIT, vs scripts alone",
-          "us",
-          null);
+      registerRow(Benchmark.LEASE, "Redlock with COMMIT, vs scripts alone", "us", null);
   public static final Row CONTENTION_RATE =
-      registerRow(Benchmark.CONTENTION, "holds", "throughput", "/s", ratioAtLeast(1));
+      registerRow(Benchmark.CONTENTION, "throughput", "/s", ratioAtLeast(1));
   public static final Row CONTENTION_WAIT =
-      registerRow(Benchmark.CONTENTION, "longest wait", "max wait", "ms", ratioAtMost(0.5));
+      registerRow(Benchmark.CONTENTION, "max wait", "ms", ratioAtMost(0.5));
   public static final Row CONTENTION_CPU =
-      registerRow(
-          Benchmark.CONTENTION, "JVM CPU time per hold", "JVM CPU per acquisition", "us", null);
+      registerRow(Benchmark.CONTENTION, "JVM CPU per acquisition", "us", null);
 
   public static final Row SPRING_HIT_1 =
       registerRow(Benchmark.SPRING, "hit, 1 thread", "/s", ratioAtLeast(0.95));
   public static final Row SPRING_HIT_16 =
       registerRow(Benchmark.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
+  public static final Row SPRING_LOADS =
+      registerRow(Benchmark.SPRING, "max loads per herd", "", atMost(1));
   public static final Row SPRING_COMMANDS =
       registerRow(Benchmark.SPRING, "commands per hit", "", atMost(1));
 
@@ -205,13 +201,10 @@ public final class Rows {
 
   public static final Row REDIS_MEMORY =
       registerRow(Benchmark.MEMORY, "Redis per 100-byte entry", "B", null);
+  public static final Row HEAP_PER_LOAD =
+      registerRow(Benchmark.MEMORY, "heap per in-flight load", "B", null);
   public static final Row HEAP_AFTER_LOADS =
-      registerRow(
-          Benchmark.MEMORY,
-          "left when the flights have ended",
-          "heap retained after loads",
-          "KiB",
-          atMost(HEAP_NOISE_KIB));
+      registerRow(Benchmark.MEMORY, "heap retained after loads", "KiB", atMost(HEAP_NOISE_KIB));
   public static final ServerCost SERVER_COST =
       new ServerCost(
           registerRow(Benchmark.REDIS_COST, "CPU per miss", "us", null),
@@ -221,13 +214,10 @@ public final class Rows {
           registerRow(Benchmark.REDIS_COST, "AOF bytes per miss", "B", null),
           registerRow(Benchmark.REDIS_COST, "keyspace_misses per miss", "", null),
           registerRow(Benchmark.REDIS_COST, "keyspace_hits per miss", "", null));
-  public static final Row JOIN_TIME =
-      registerRow(Benchmark.JOIN, "a caller that joins a flight", "time per waiter", "us", null);
+  public static final Row JOIN_TIME = registerRow(Benchmark.JOIN, "time per waiter", "us", null);
   public static final Row JOIN_ALLOCATION =
-      registerRow(
-          Benchmark.JOIN, "allocation per caller that joins", "allocation per waiter", "B", null);
-  public static final Row HIT_TIME =
-      registerRow(Benchmark.JOIN, "a hit by one thread", "time per hit", "us", null);
+      registerRow(Benchmark.JOIN, "allocation per waiter", "B", null);
+  public static final Row HIT_TIME = registerRow(Benchmark.JOIN, "time per hit", "us", null);
   public static final Row HIT_ALLOCATION =
       registerRow(Benchmark.JOIN, "allocation per hit", "B", null);
 
@@ -272,157 +262,71 @@ public final class Rows {
           case CPU_BOUND -> ratioAtLeast(0.7);
         };
     return new Traffic(
-        newRow(Benchmark.SPRING_MIX, mix.label(), "/s", target),
-        newRow(Benchmark.SPRING_MIX, mix.label() + ", loads", "%", null));
+        new Row(Benchmark.SPRING_MIX, mix.label(), "/s", target),
+        new Row(Benchmark.SPRING_MIX, mix.label() + ", loads", "%", null));
   }
 
   public static Clears clears(ClearRate rate) {
     return new Clears(
-        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", loads", "", null),
-        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", stale reads", "", null),
-        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", mean", "ms", null),
-        newRow(Benchmark.SPRING_CLEAR, rate.label() + ", p99", "ms", null));
+        new Row(Benchmark.SPRING_CLEAR, rate.label() + ", loads", "", null),
+        new Row(Benchmark.SPRING_CLEAR, rate.label() + ", stale reads", "", null),
+        new Row(Benchmark.SPRING_CLEAR, rate.label() + ", mean", "ms", null),
+        new Row(Benchmark.SPRING_CLEAR, rate.label() + ", p99", "ms", null));
   }
 
   public static Row staleKeys(RowChange change) {
-    return newRow(Benchmark.SPRING_DELETE, "old keys, " + change.label(), "", null);
+    return new Row(Benchmark.SPRING_DELETE, "old keys, " + change.label(), "", null);
   }
 
   public static Row staleKeys(LaggingKey key, LagSetting setting) {
-    return newRow(
+    return new Row(
         Benchmark.SPRING_DELETE, "lag: " + key.label() + ", " + setting.label(), "", null);
-  }
-
-  public static Row burst(Scale scale) {
-    return new Row(
-        Benchmark.BURST,
-        scale.burstCalls() + " cached keys",
-        "throughput",
-        "/s",
-        ratioAtLeast(0.8));
-  }
-
-  public static Row firstFills(Scale scale) {
-    return new Row(
-        Benchmark.COLD_FILL,
-        "first " + scale.warmUpCalls() + " of a young JVM",
-        "before warm-up",
-        "us",
-        null);
   }
 
   public static Row herdCommands(Scale scale) {
     return new Row(
-        Benchmark.HERD,
-        "commands",
-        "commands",
-        "",
-        atMost(COMMANDS_PER_PROCESS * scale.processes()));
+        Benchmark.HERD, "commands", "", atMost(COMMANDS_PER_PROCESS * scale.processes()));
   }
 
   public static Row herdScale(Scale.HerdSize size) {
-    String id = "commands, " + size.processes() + " JVMs x " + size.callers() + " callers";
     String label = "commands, " + size.processes() + " x " + size.callers();
     return new Row(
-        Benchmark.HERD_SCALE, id, label, "", atMost(COMMANDS_PER_PROCESS * size.processes()));
-  }
-
-  public static Row firstLocks(Scale scale) {
-    return new Row(
-        Benchmark.LEASE,
-        "alone, first " + scale.warmUpCalls() + " of a young JVM",
-        "uncontended, before warm-up",
-        "us",
-        null);
-  }
-
-  public static Row lockRate(Scale scale) {
-    return contendedLockRow(scale, "holds", "throughput", "/s", ratioAtLeast(1.5));
-  }
-
-  public static Row lockHandover(Scale scale) {
-    return contendedLockRow(scale, "hand-over p50", "handover p50", "ms", ratioAtMost(0.8));
-  }
-
-  public static Row lockWait(Scale scale) {
-    return contendedLockRow(scale, "longest wait", "max wait", "ms", ratioAtMost(0.25));
-  }
-
-  public static Row lockCommands(Scale scale) {
-    return contendedLockRow(scale, "commands a hold", "commands", "", atMost(6));
-  }
-
-  private static Row contendedLockRow(
-      Scale scale, String id, String label, String unit, Target target) {
-    return new Row(
-        Benchmark.LEASE,
-        scale.processes() + " JVMs x " + Scale.LOCK_THREADS + ", " + id,
-        "contended, " + label,
-        unit,
-        target);
-  }
-
-  public static Row springLoads(Scale scale) {
-    return new Row(
-        Benchmark.SPRING,
-        "most loads, " + scale.processes() + " JVMs x " + scale.callers(),
-        "max loads per herd",
-        "",
-        atMost(1));
+        Benchmark.HERD_SCALE, label, "", atMost(COMMANDS_PER_PROCESS * size.processes()));
   }
 
   public static Row springClear(Scale scale) {
     String label = "allEntries, " + Numbers.format(scale.clearedKeys()) + " keys";
-    return new Row(Benchmark.SPRING_MISS, label, label, "ms", null);
+    return new Row(Benchmark.SPRING_MISS, label, "ms", null);
   }
 
   public static Row recoveryTime(Scale scale) {
     String label = "max time until cached again";
-    return new Row(
-        Benchmark.RECOVERY, label, label, "ms", atMost(3.0 * scale.queryTimeoutMillis()));
+    return new Row(Benchmark.RECOVERY, label, "ms", atMost(3.0 * scale.queryTimeoutMillis()));
   }
 
   public static Row heapGrowth(Scale scale) {
     String keys = Numbers.format(scale.heapTestKeys()) + " keys";
-    return new Row(
-        Benchmark.MEMORY,
-        "growth by " + keys + " at rest",
-        "heap retained after " + keys,
-        "KiB",
-        atMost(HEAP_NOISE_KIB));
-  }
-
-  public static Row heapPerLoad(Scale scale) {
-    return new Row(
-        Benchmark.MEMORY,
-        "one of " + Numbers.format(scale.inFlightLoads()) + " open flights",
-        "heap per in-flight load",
-        "B",
-        null);
+    return new Row(Benchmark.MEMORY, "heap retained after " + keys, "KiB", atMost(HEAP_NOISE_KIB));
   }
 
   public static List<Row> outage(Outage kind, long outageMillis) {
     double maxLoads = 1 + Math.floor((double) outageMillis / Outage.OUTAGE_TTL.toMillis());
     double maxMillis = Outage.LOAD_MILLIS + Outage.COMMAND_TIMEOUT.toMillis();
     return List.of(
-        outageRow(kind, "p99 of a call", "latency p99", "ms", maxMillis),
-        outageRow(kind, "loads of a key, at most", "max loads per key", "", maxLoads),
-        outageRow(kind, "calls that failed", "failed calls", "", 0),
-        outageRow(kind, "back after", "recovery time", "ms", MAX_OUTAGE_RECOVERY_MILLIS));
+        outageRow(kind, "latency p99", "ms", maxMillis),
+        outageRow(kind, "max loads per key", "", maxLoads),
+        outageRow(kind, "failed calls", "", 0),
+        outageRow(kind, "recovery time", "ms", MAX_OUTAGE_RECOVERY_MILLIS));
   }
 
-  private static Row outageRow(Outage kind, String id, String label, String unit, double limit) {
-    return new Row(
-        Benchmark.OUTAGE, kind.id() + ", " + id, label + ": " + kind.label(), unit, atMost(limit));
+  private static Row outageRow(Outage kind, String label, String unit, double limit) {
+    return new Row(Benchmark.OUTAGE, label + ": " + kind.label(), unit, atMost(limit));
   }
 
   public static List<Row> all(Scale scale) {
     List<Row> all = new ArrayList<>(SCALE_INDEPENDENT_ROWS);
-    all.addAll(List.of(burst(scale), firstFills(scale), herdCommands(scale), springLoads(scale)));
-    all.addAll(List.of(firstLocks(scale), lockRate(scale), lockHandover(scale), lockWait(scale)));
     all.addAll(
-        List.of(lockCommands(scale), heapGrowth(scale), heapPerLoad(scale), springClear(scale)));
-    all.add(recoveryTime(scale));
+        List.of(herdCommands(scale), springClear(scale), recoveryTime(scale), heapGrowth(scale)));
     for (Mix mix : Mix.values()) {
       all.addAll(List.of(traffic(mix).rate(), traffic(mix).loads()));
     }
@@ -457,18 +361,9 @@ public final class Rows {
         .anyMatch(row -> row.matches(line));
   }
 
-  private static Row newRow(Benchmark benchmark, String id, String unit, @Nullable Target target) {
-    return new Row(benchmark, id, id, unit, target);
-  }
-
   private static Row registerRow(
-      Benchmark benchmark, String id, String unit, @Nullable Target target) {
-    return registerRow(benchmark, id, id, unit, target);
-  }
-
-  private static Row registerRow(
-      Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
-    Row row = new Row(benchmark, id, label, unit, target);
+      Benchmark benchmark, String label, String unit, @Nullable Target target) {
+    Row row = new Row(benchmark, label, unit, target);
     SCALE_INDEPENDENT_ROWS.add(row);
     return row;
   }

@@ -4,7 +4,5 @@
  */
 package dev.paddock.benchmarks.results;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
-
 /** A benchmark that failed or was skipped. */
-public record Unmeasured(@JsonProperty("figure") String benchmark, String reason) {}
+public record Unmeasured(String benchmark, String reason) {}

@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /** A way in which Redis becomes unavailable, and the settings of the cache that meets it. */
 public enum Outage {
-  FROZEN("frozen", "frozen") {
+  FROZEN("frozen") {
     @Override
     public void begin(RedisServerProcess server) {
       server.pause();
@@ -20,7 +20,7 @@ public enum Outage {
       server.resume();
     }
   },
-  KILLED("killed", "killed") {
+  KILLED("killed") {
     @Override
     public void begin(RedisServerProcess server) {
       server.kill();
@@ -31,7 +31,7 @@ public enum Outage {
       server.restart();
     }
   },
-  REPLICA("a replica", "read-only") {
+  REPLICA("read-only") {
     @Override
     public void begin(RedisServerProcess server) {
       server.console().command("REPLICAOF", "127.0.0.1", "1");
@@ -42,7 +42,7 @@ public enum Outage {
       server.console().command("REPLICAOF", "NO", "ONE");
     }
   },
-  OUT_OF_MEMORY("full", "out of memory") {
+  OUT_OF_MEMORY("out of memory") {
     @Override
     public void begin(RedisServerProcess server) {
       server.console().command("CONFIG", "SET", "maxmemory", "1");
@@ -58,21 +58,15 @@ public enum Outage {
   public static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
   public static final Duration OUTAGE_TTL = Duration.ofSeconds(5);
 
-  private final String id;
   private final String label;
 
-  Outage(String id, String label) {
-    this.id = id;
+  Outage(String label) {
     this.label = label;
   }
 
   public abstract void begin(RedisServerProcess server);
 
   public abstract void end(RedisServerProcess server);
-
-  public String id() {
-    return id;
-  }
 
   public String label() {
     return label;

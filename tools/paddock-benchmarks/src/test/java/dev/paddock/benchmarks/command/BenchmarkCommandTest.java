@@ -80,11 +80,9 @@ final class BenchmarkCommandTest {
   @Test
   void exitCode_missedTarget_isOneOnlyWithTheCheckOption() {
     double[] two = {2};
-    List<ResultLine> missed =
-        List.of(new Row(Benchmark.HERD, "id", "", "", Target.atMost(1)).of(two));
-    List<ResultLine> reached =
-        List.of(new Row(Benchmark.HERD, "id", "", "", Target.atMost(2)).of(two));
-    List<ResultLine> reported = List.of(new Row(Benchmark.HERD, "id", "", "", null).of(two));
+    List<ResultLine> missed = List.of(new Row(Benchmark.HERD, "", "", Target.atMost(1)).of(two));
+    List<ResultLine> reached = List.of(new Row(Benchmark.HERD, "", "", Target.atMost(2)).of(two));
+    List<ResultLine> reported = List.of(new Row(Benchmark.HERD, "", "", null).of(two));
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), false)).isZero();
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), true)).isEqualTo(1);
     assertThat(BenchmarkCommand.exitCode(reached, List.of(), true)).isZero();

@@ -95,11 +95,11 @@ final class BenchmarkIT {
   private JsonNode measure(Scale scale, Set<Benchmark> benchmarks) {
     assertThat(run(scale, benchmarks, true)).as("%s", progress).isZero();
     assertThat(Json.read(out.toString(UTF_8), JsonReport.class).lines())
-        .extracting(line -> line.benchmark() + ": " + line.what())
+        .extracting(line -> line.benchmark() + ": " + line.label())
         .containsExactlyInAnyOrderElementsOf(
             Rows.all(scale).stream()
                 .filter(row -> benchmarks.contains(row.benchmark()))
-                .map(row -> row.benchmark().title() + ": " + row.id())
+                .map(row -> row.benchmark().title() + ": " + row.label())
                 .toList());
     return JsonMapper.shared().readTree(out.toString(UTF_8));
   }
@@ -113,7 +113,7 @@ final class BenchmarkIT {
     for (long load = LOAD_MILLIS; ; load *= 4) {
       JsonNode report = measure(tiny(processes, load, 1), benchmarks);
       assertThat(report.get("lines").values())
-          .filteredOn(line -> line.get("what").asString().startsWith("most loads"))
+          .filteredOn(line -> line.get("label").asString().startsWith("max loads"))
           .extracting(line -> line.get("paddock").asDouble())
           .containsOnly(1.0);
       if (allArrived.test(report) || load > 3_000) {
@@ -122,43 +122,49 @@ final class BenchmarkIT {
     }
   }
 
-  private static double paddock(JsonNode report, String benchmark, String what) {
-    return line(report, benchmark, what).path("paddock").asDouble();
+  private static double paddock(JsonNode report, String benchmark, String label) {
+    return line(report, benchmark, label).path("paddock").asDouble();
   }
 
-  private static double baseline(JsonNode report, String benchmark, String what) {
-    return line(report, benchmark, what).path("bound").asDouble();
+  private static double baseline(JsonNode report, String benchmark, String label) {
+    return line(report, benchmark, label).path("baseline").asDouble();
   }
 
-  private static JsonNode line(JsonNode report, String benchmark, String what) {
+  /** Returns the line with this label, or else the first whose label starts with it. */
+  private static JsonNode line(JsonNode report, String benchmark, String label) {
+    List<JsonNode> matches =
+        report
+            .get("lines")
+            .valueStream()
+            .filter(line -> line.get("benchmark").asString().equals(benchmark))
+            .filter(line -> line.get("label").asString().startsWith(label))
+            .toList();
+    assertThat(matches).as("%s: %s in %s", benchmark, label, report).isNotEmpty();
+    return matches.stream()
+        .filter(line -> line.get("label").asString().equals(label))
+        .findFirst()
+        .orElse(matches.get(0));
+  }
+
+  private static JsonNode ofLibrary(JsonNode report, String label, String library) {
     for (JsonNode line : report.get("lines")) {
-      if (line.get("figure").asString().equals(benchmark)
-          && line.get("what").asString().startsWith(what)) {
-        return line;
-      }
-    }
-    throw new AssertionError("no line " + benchmark + ": " + what + " in " + report);
-  }
-
-  private static JsonNode ofLibrary(JsonNode report, String what, String library) {
-    for (JsonNode line : report.get("lines")) {
-      String text = line.get("what").asString();
-      if (line.get("figure").asString().equals("libraries")
-          && text.startsWith(what)
+      String text = line.get("label").asString();
+      if (line.get("benchmark").asString().equals("libraries")
+          && text.startsWith(label)
           && text.endsWith(": " + library)) {
         return line;
       }
     }
-    throw new AssertionError("no line " + what + " of " + library + " in " + report);
+    throw new AssertionError("no line " + label + " of " + library + " in " + report);
   }
 
   @Test
   void burstAndContentionBenchmarks_reportPositiveRatiosAndNoLoadsForCachedKeys() {
     JsonNode report = measure(EnumSet.of(Benchmark.BURST, Benchmark.CONTENTION));
 
-    assertThat(line(report, "burst", "250 cached keys").get("ratio").asDouble()).isPositive();
+    assertThat(line(report, "burst", "throughput").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "burst", "loads").get("paddock").asDouble()).isZero();
-    assertThat(line(report, "contention", "longest wait").get("ratio").asDouble()).isPositive();
+    assertThat(line(report, "contention", "max wait").get("ratio").asDouble()).isPositive();
   }
 
   @Test
@@ -181,12 +187,12 @@ final class BenchmarkIT {
   void springBenchmark_showsOneCommandPerHitAndOneLoad() {
     JsonNode report =
         measureHerd(
-            2, EnumSet.of(Benchmark.SPRING), run -> baseline(run, "spring", "most loads") > 1);
+            2, EnumSet.of(Benchmark.SPRING), run -> baseline(run, "spring", "max loads") > 1);
 
     assertThat(line(report, "spring", "hit, 16").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "spring", "commands").get("paddock").asDouble()).isEqualTo(1);
-    assertThat(line(report, "spring", "most loads").get("paddock").asDouble()).isEqualTo(1);
-    assertThat(line(report, "spring", "most loads").get("bound").asDouble()).isGreaterThan(1);
+    assertThat(line(report, "spring", "max loads").get("paddock").asDouble()).isEqualTo(1);
+    assertThat(line(report, "spring", "max loads").get("baseline").asDouble()).isGreaterThan(1);
   }
 
   @Test
@@ -207,13 +213,14 @@ final class BenchmarkIT {
   void springMissAndCostBenchmarks_measurePaddockAndEveryBaseline() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MISS, Benchmark.SPRING_COST));
 
-    for (String what : List.of("miss", "absent row")) {
+    for (String label : List.of("miss", "absent row")) {
       // Sixteen threads can't run a 1 ms method more often than this.
-      assertThat(paddock(report, "spring-miss", what)).as(what).isStrictlyBetween(0.0, 16_000.0);
-      assertThat(baseline(report, "spring-miss", what)).as(what).isStrictlyBetween(0.0, 16_000.0);
-      JsonNode minimal = line(report, "spring-cost", what + ", vs minimal writer");
-      assertThat(minimal.get("bound").asDouble()).as(what).isStrictlyBetween(0.0, 16_000.0);
-      assertThat(minimal.get("paddock").asDouble()).isEqualTo(paddock(report, "spring-miss", what));
+      assertThat(paddock(report, "spring-miss", label)).as(label).isStrictlyBetween(0.0, 16_000.0);
+      assertThat(baseline(report, "spring-miss", label)).as(label).isStrictlyBetween(0.0, 16_000.0);
+      JsonNode minimal = line(report, "spring-cost", label + ", vs minimal writer");
+      assertThat(minimal.get("baseline").asDouble()).as(label).isStrictlyBetween(0.0, 16_000.0);
+      assertThat(minimal.get("paddock").asDouble())
+          .isEqualTo(paddock(report, "spring-miss", label));
     }
     assertThat(paddock(report, "spring-cost", "miss of a 10 ms")).isStrictlyBetween(0.0, 1_600.0);
     for (String write : List.of("eviction", "put")) {
@@ -257,7 +264,7 @@ final class BenchmarkIT {
       // Few loads prove that the cache was warm. With an empty cache, most calls would load.
       JsonNode loads = line(report, "spring-mix", mix.label() + ", loads");
       assertThat(loads.get("paddock").asDouble()).isStrictlyBetween(0.0, 30.0);
-      assertThat(loads.get("bound").asDouble()).isStrictlyBetween(0.0, 30.0);
+      assertThat(loads.get("baseline").asDouble()).isStrictlyBetween(0.0, 30.0);
     }
     double adoptedCpu = paddock(report, "spring-mix", "CPU-bound, CPU per call");
     double plainCpu = baseline(report, "spring-mix", "CPU-bound, CPU per call");
@@ -290,7 +297,7 @@ final class BenchmarkIT {
         .hasSize(15)
         .allSatisfy(
             line ->
-                assertThat(List.of(line.get("paddock").asInt(), line.get("bound").asInt()))
+                assertThat(List.of(line.get("paddock").asInt(), line.get("baseline").asInt()))
                     .isSubsetOf(0, 1));
   }
 
@@ -299,8 +306,10 @@ final class BenchmarkIT {
   void springWaitBenchmark_showsAStampedeOnAHungRedisOnlyWithoutPaddock() {
     JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Benchmark.SPRING_WAIT));
 
-    for (String what : List.of("open-in-view", "never-cached")) {
-      assertThat(line(report, "spring-wait", what).get("ratio").asDouble()).isPositive().isFinite();
+    for (String label : List.of("open-in-view", "never-cached")) {
+      assertThat(line(report, "spring-wait", label).get("ratio").asDouble())
+          .isPositive()
+          .isFinite();
     }
     assertThat(paddock(report, "spring-wait", "errors")).isZero();
     assertThat(paddock(report, "spring-wait", "hung Redis, max")).isEqualTo(1);
@@ -357,7 +366,7 @@ final class BenchmarkIT {
   }
 
   private static double loads(JsonNode report, String library) {
-    return ofLibrary(report, "most loads", library).get("bound").asDouble();
+    return ofLibrary(report, "max loads", library).get("baseline").asDouble();
   }
 
   @Test
@@ -372,17 +381,17 @@ final class BenchmarkIT {
     assertThat(line(report, "commands", "cold fill").get("paddock").asDouble()).isEqualTo(3);
     assertThat(line(report, "commands", "refresh").get("paddock").asDouble()).isEqualTo(3);
 
-    assertThat(line(report, "herd", "most loads").get("paddock").asDouble()).isEqualTo(1);
+    assertThat(line(report, "herd", "max loads").get("paddock").asDouble()).isEqualTo(1);
     JsonNode commands = line(report, "herd", "commands");
     // Expect two GETs, two attempts to take the lease, and one command to store the value.
-    assertThat(commands.get("bound").asDouble()).isEqualTo(5);
+    assertThat(commands.get("baseline").asDouble()).isEqualTo(5);
     // Expect GET and GET_OR_ACQUIRE from each process, one FILL, and at least one poll.
     assertThat(commands.get("paddock").asDouble()).isBetween(6.0, 20.0);
-    assertThat(baseline(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
-    assertThat(paddock(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
-    assertThat(line(report, "herd", "load to answer, p50").get("paddock").asDouble()).isPositive();
-    assertThat(line(report, "herd", "load to answer, p50").get("bound").asDouble()).isPositive();
-    assertThat(line(report, "cpu", "all JVMs").get("paddock").asDouble()).isPositive();
+    assertThat(baseline(report, "herd-scale", "commands, 4 x")).isGreaterThanOrEqualTo(6);
+    assertThat(paddock(report, "herd-scale", "commands, 4 x")).isGreaterThanOrEqualTo(6);
+    assertThat(line(report, "herd", "wait p50").get("paddock").asDouble()).isPositive();
+    assertThat(line(report, "herd", "wait p50").get("baseline").asDouble()).isPositive();
+    assertThat(line(report, "cpu", "JVMs").get("paddock").asDouble()).isPositive();
     assertThat(line(report, "cpu", "Redis").get("paddock").asDouble()).isPositive();
   }
 
@@ -405,8 +414,9 @@ final class BenchmarkIT {
       assertThat(line(report, benchmark, "").get("ratio").asDouble()).as(benchmark).isPositive();
     }
     assertThat(baseline(report, "fills", "throughput, vs polling lock"))
-        .isEqualTo(paddock(report, "fills", "the usual recipe"));
-    assertThat(line(report, "memory", "one of 500").get("paddock").asDouble()).isPositive();
+        .isEqualTo(paddock(report, "fills", "polling lock"));
+    assertThat(line(report, "memory", "heap per in-flight load").get("paddock").asDouble())
+        .isPositive();
     // An entry adds a 99-byte header, which the allocator rounds.
     double plain = baseline(report, "memory", "Redis");
     assertThat(plain).isBetween(100.0, 200.0);
@@ -420,25 +430,26 @@ final class BenchmarkIT {
   void lockBenchmark_uncontendedAndContended_isComparedWithAHandWrittenLock() {
     JsonNode report = measure(EnumSet.of(Benchmark.LEASE));
 
-    assertThat(line(report, "lease", "alone, acquire").get("ratio").asDouble()).isPositive();
-    assertThat(line(report, "lease", "alone, commands").get("paddock").asDouble()).isEqualTo(2);
-    for (String what : List.of("holds", "hand-over p50", "longest wait", "commands a hold")) {
-      JsonNode line = line(report, "lease", "2 JVMs x 4, " + what);
-      assertThat(line.get("paddock").asDouble()).as(what).isPositive();
-      assertThat(line.get("bound").asDouble()).as(what).isPositive();
+    assertThat(line(report, "lease", "uncontended").get("ratio").asDouble()).isPositive();
+    assertThat(line(report, "lease", "uncontended, commands").get("paddock").asDouble())
+        .isEqualTo(2);
+    for (String label : List.of("throughput", "handover p50", "max wait", "commands")) {
+      JsonNode line = line(report, "lease", "contended, " + label);
+      assertThat(line.get("paddock").asDouble()).as(label).isPositive();
+      assertThat(line.get("baseline").asDouble()).as(label).isPositive();
     }
     // A local handover releases and acquires in one command; the first acquisition is extra.
-    assertThat(paddock(report, "lease", "2 JVMs x 4, commands")).isGreaterThan(1);
-    assertThat(baseline(report, "lease", "2 JVMs x 4, commands")).isGreaterThanOrEqualTo(2);
+    assertThat(paddock(report, "lease", "contended, commands")).isGreaterThan(1);
+    assertThat(baseline(report, "lease", "contended, commands")).isGreaterThanOrEqualTo(2);
     // Check only that the Redlock results exist. The benchmark itself checks their round trips.
-    for (String what :
+    for (String label :
         List.of(
-            "quorum, one round",
-            "quorum, with COMMIT",
-            "quorum, one round, by hand",
-            "quorum, with COMMIT, by hand")) {
-      assertThat(line(report, "lease", what).get("paddock").asDouble()).as(what).isPositive();
-      assertThat(line(report, "lease", what).get("ratio").asDouble()).as(what).isPositive();
+            "Redlock",
+            "Redlock with COMMIT",
+            "Redlock, vs scripts alone",
+            "Redlock with COMMIT, vs scripts alone")) {
+      assertThat(line(report, "lease", label).get("paddock").asDouble()).as(label).isPositive();
+      assertThat(line(report, "lease", label).get("ratio").asDouble()).as(label).isPositive();
     }
   }
 
@@ -450,7 +461,7 @@ final class BenchmarkIT {
             EnumSet.of(Benchmark.LIBRARIES),
             run -> loads(run, "Spring") >= 6 && loads(run, "JetCache") >= 2);
 
-    assertThat(line(report, "libraries", "most loads").get("paddock").asDouble()).isEqualTo(1);
+    assertThat(line(report, "libraries", "max loads").get("paddock").asDouble()).isEqualTo(1);
     // These libraries load once per process.
     assertThat(loads(report, "Caffeine")).isEqualTo(2);
     assertThat(loads(report, "JetCache")).isEqualTo(2);
@@ -460,19 +471,21 @@ final class BenchmarkIT {
     // Plain Spring loads once per caller.
     assertThat(loads(report, "Spring")).isEqualTo(6);
 
-    for (String what : List.of("commands", "cold fill", "fills", "hit, 1 thread", "hit, 16")) {
+    for (String label : List.of("commands", "cold fill", "fills", "hit, 1 thread", "hit, 16")) {
       for (String library : List.of("Spring", "Spring locking", "Redisson", "JetCache")) {
-        JsonNode line = ofLibrary(report, what, library);
-        assertThat(line.get("bound").asDouble()).as("%s, %s", what, library).isPositive();
-        assertThat(line.get("paddock").asDouble()).as("%s, %s", what, library).isPositive();
+        JsonNode line = ofLibrary(report, label, library);
+        assertThat(line.get("baseline").asDouble()).as("%s, %s", label, library).isPositive();
+        assertThat(line.get("paddock").asDouble()).as("%s, %s", label, library).isPositive();
       }
     }
-    // A late fill is a value that was loaded before a delete but is still cached after it.
-    assertThat(line(report, "libraries", "late fills").get("paddock").asDouble()).isZero();
-    assertThat(ofLibrary(report, "late fills", "Caffeine").get("bound").asDouble()).isZero();
-    assertThat(ofLibrary(report, "late fills", "JetCache").get("bound").asDouble()).isEqualTo(10);
+    // An invalidation is lost if a value that was loaded before it is still cached after it.
+    assertThat(line(report, "libraries", "lost invalidations").get("paddock").asDouble()).isZero();
+    assertThat(ofLibrary(report, "lost invalidations", "Caffeine").get("baseline").asDouble())
+        .isZero();
+    assertThat(ofLibrary(report, "lost invalidations", "JetCache").get("baseline").asDouble())
+        .isEqualTo(10);
     for (String library : List.of("Caffeine", "Redisson", "JetCache")) {
-      assertThat(ofLibrary(report, "near hit, 1", library).get("bound").asDouble())
+      assertThat(ofLibrary(report, "near hit, 1", library).get("baseline").asDouble())
           .as(library)
           .isPositive();
     }
@@ -482,13 +495,13 @@ final class BenchmarkIT {
   void outageBenchmark_frozenKilledReadOnlyOrFullRedis_reportsResultsAndNoFailedCalls() {
     JsonNode report = measure(EnumSet.of(Benchmark.OUTAGE));
 
-    for (String kind : List.of("frozen", "killed", "a replica", "full")) {
-      for (String what : List.of("p99 of a call", "loads of a key", "back after")) {
-        assertThat(line(report, "outage", kind + ", " + what).get("paddock").asDouble())
-            .as("%s, %s", kind, what)
+    for (String kind : List.of("frozen", "killed", "read-only", "out of memory")) {
+      for (String label : List.of("latency p99", "max loads per key", "recovery time")) {
+        assertThat(line(report, "outage", label + ": " + kind).get("paddock").asDouble())
+            .as("%s, %s", kind, label)
             .isPositive();
       }
-      assertThat(line(report, "outage", kind + ", calls that failed").get("paddock").asDouble())
+      assertThat(line(report, "outage", "failed calls: " + kind).get("paddock").asDouble())
           .as(kind)
           .isZero();
     }

@@ -22,7 +22,7 @@ import org.xml.sax.InputSource;
 final class ChartTest {
   @Test
   void bars_startAtTheBaseline_onALogScale() throws XPathExpressionException {
-    Row faster = new Row(Benchmark.HIT, "", "a < b & c", "/s", Target.ratioAtLeast(4));
+    Row faster = new Row(Benchmark.HIT, "a < b & c", "/s", Target.ratioAtLeast(4));
     String svg =
         Chart.draw(
             List.of(faster.of(pairs(1, 4)), Rows.FILLS.of(pairs(4, 1)), Rows.HIT_COMMANDS.of(1)));

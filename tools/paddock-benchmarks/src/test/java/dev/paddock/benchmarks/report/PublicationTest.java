@@ -293,7 +293,7 @@ final class PublicationTest {
   @Test
   void incompleteRun_isRefusedWithEveryReason() throws IOException {
     lines.removeIf(line -> Rows.FILLS.matches(line) || Rows.HIT_1.matches(line));
-    lines.add(new Row(Benchmark.HIT, "1 thread", "", "/s", null).of(1));
+    lines.add(new Row(Benchmark.HIT, "1 thread", "/s", null).of(1));
     lines.add(Rows.HERD_LOADS.of(1));
     failed.add(new Unmeasured("join", "no JVM"));
 
@@ -328,9 +328,9 @@ final class PublicationTest {
     lines.replaceAll(line -> row.matches(line) ? row.of(pairs) : line);
   }
 
-  private static Row row(String benchmark, String id) {
+  private static Row row(String benchmark, String label) {
     return Rows.all(Scale.quickRun(1)).stream()
-        .filter(row -> row.benchmark().title().equals(benchmark) && row.id().equals(id))
+        .filter(row -> row.benchmark().title().equals(benchmark) && row.label().equals(label))
         .findFirst()
         .orElseThrow();
   }

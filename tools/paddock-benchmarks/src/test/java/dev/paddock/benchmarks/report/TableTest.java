@@ -25,9 +25,9 @@ final class TableTest {
     pairs.add(9_000, 10_000);
     List<ResultLine> lines =
         List.of(
-            new Row(Benchmark.HIT, "id", "1 thread", "/s", Target.ratioAtLeast(0.97)).of(pairs),
-            new Row(Benchmark.HERD, "id", "loads", "", Target.atMost(1)).of(new double[] {2}),
-            new Row(Benchmark.HERD, "id", "recipe", "ms", null).of(new double[] {1.5, 20, 30.25}));
+            new Row(Benchmark.HIT, "1 thread", "/s", Target.ratioAtLeast(0.97)).of(pairs),
+            new Row(Benchmark.HERD, "loads", "", Target.atMost(1)).of(new double[] {2}),
+            new Row(Benchmark.HERD, "recipe", "ms", null).of(new double[] {1.5, 20, 30.25}));
     String rule = "-".repeat(120);
     assertThat(Table.draw(lines).lines())
         .containsExactly(

@@ -18,7 +18,7 @@ final class ResultLineTest {
   private static ResultLine ratio(double ours, double baseline, Target target) {
     Pairs pairs = new Pairs();
     pairs.add(ours, baseline);
-    return new Row(Benchmark.HIT, "id", "1 thread", "/s", target).of(pairs);
+    return new Row(Benchmark.HIT, "1 thread", "/s", target).of(pairs);
   }
 
   @Test
@@ -32,18 +32,16 @@ final class ResultLineTest {
   @Test
   void absoluteTarget_isComparedWithPaddocksMedian() {
     double[] values = {24, 24, 30};
-    ResultLine line = new Row(Benchmark.HERD, "id", "commands", "", Target.atMost(24)).of(values);
+    ResultLine line = new Row(Benchmark.HERD, "commands", "", Target.atMost(24)).of(values);
     assertThat(line.reached()).isTrue();
     assertThat(line.min()).isEqualTo(24);
     assertThat(line.max()).isEqualTo(30);
-    assertThat(new Row(Benchmark.HERD, "id", "", "", Target.atMost(23)).of(values).reached())
-        .isFalse();
+    assertThat(new Row(Benchmark.HERD, "", "", Target.atMost(23)).of(values).reached()).isFalse();
   }
 
   @Test
   void ratioTarget_withoutABaseline_throws() {
-    ResultLine line =
-        new Row(Benchmark.HERD, "id", "", "", Target.ratioAtMost(1)).of(new double[] {1});
+    ResultLine line = new Row(Benchmark.HERD, "", "", Target.ratioAtMost(1)).of(new double[] {1});
     assertThatThrownBy(line::reached).isInstanceOf(IllegalStateException.class);
   }
 
@@ -74,12 +72,11 @@ final class ResultLineTest {
   void json_includesWhetherTheTargetIsReached() {
     JsonNode json =
         JsonMapper.shared().readTree(Json.write(ratio(96, 100, Target.ratioAtLeast(0.97))));
-    assertThat(json.get("figure").asString()).isEqualTo("hit");
+    assertThat(json.get("benchmark").asString()).isEqualTo("hit");
     assertThat(json.get("ratio").asDouble()).isEqualTo(0.96);
     assertThat(json.get("reached").asBoolean()).isFalse();
     assertThat(json.propertyNames())
-        .contains(
-            "what", "label", "unit", "paddock", "bound", "min", "max", "interval", "resolved");
+        .contains("label", "unit", "paddock", "baseline", "min", "max", "interval", "resolved");
     assertThat(json.get("target").get("limit").asDouble()).isEqualTo(0.97);
   }
 }

@@ -38,7 +38,7 @@ public final class Bursts {
         }
       }
     }
-    return List.of(Rows.burst(testbed.scale()).of(rates), Rows.BURST_LOADS.of(loads));
+    return List.of(Rows.BURST_RATE.of(rates), Rows.BURST_LOADS.of(loads));
   }
 
   private static Reply.BurstResult runInWorker(WorkerProcess worker, Request.Burst request)

@@ -57,7 +57,7 @@ public final class ColdFills {
     return List.of(
         Rows.COLD_FILL.of(steps),
         Rows.COLD_FILL_VS_SCRIPTS.of(ownScripts),
-        Rows.firstFills(scale).of(beforeWarmUp));
+        Rows.FIRST_FILLS.of(beforeWarmUp));
   }
 
   public static List<ResultLine> throughput(Testbed testbed)

@@ -28,7 +28,7 @@ public final class Memory {
       Reply.HeapUsage heap = worker.await(Reply.HeapUsage.class, TIMEOUT);
       return List.of(
           Rows.heapGrowth(scale).of(heap.growthBytes() / 1024.0),
-          Rows.heapPerLoad(scale).of(heap.bytesPerLoad()),
+          Rows.HEAP_PER_LOAD.of(heap.bytesPerLoad()),
           Rows.HEAP_AFTER_LOADS.of(heap.retainedBytes() / 1024.0),
           RedisMemory.measure(scale.countedCalls()));
     }

@@ -60,7 +60,7 @@ public final class LockBenchmarks {
         pairs.add(ours, measureUncontended(worker, Contender.POLLING_LOCK, scale.fillKeys()));
       }
     }
-    return List.of(Rows.LOCK.of(pairs), Rows.firstLocks(scale).of(beforeWarmUp));
+    return List.of(Rows.LOCK.of(pairs), Rows.FIRST_LOCKS.of(beforeWarmUp));
   }
 
   private static double measureUncontended(WorkerProcess worker, Contender contender, int count)
@@ -105,10 +105,10 @@ public final class LockBenchmarks {
       }
     }
     return List.of(
-        Rows.lockRate(scale).of(withPauses.rate),
-        Rows.lockHandover(scale).of(withPauses.handOver),
-        Rows.lockWait(scale).of(withPauses.longestWait),
-        Rows.lockCommands(scale).of(commands),
+        Rows.CONTENDED_RATE.of(withPauses.rate),
+        Rows.CONTENDED_HANDOVER.of(withPauses.handOver),
+        Rows.CONTENDED_WAIT.of(withPauses.longestWait),
+        Rows.CONTENDED_COMMANDS.of(commands),
         Rows.NO_PAUSE_RATE.of(withoutPauses.rate),
         Rows.NO_PAUSE_WAIT.of(withoutPauses.longestWait));
   }

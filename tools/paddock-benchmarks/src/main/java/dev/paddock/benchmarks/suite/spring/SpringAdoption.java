@@ -96,6 +96,6 @@ public final class SpringAdoption {
     }
     Pairs loads = new Pairs();
     loads.add(ours, theirs);
-    return Rows.springLoads(scale).of(loads);
+    return Rows.SPRING_LOADS.of(loads);
   }
 }
