@@ -49,7 +49,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # The compatibility check builds the last release from history.
+          fetch-depth: 0 # The compatibility checks take the last release from history.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Maven uses the account's home directory, which in a container job is not $HOME.
       - id: account

@@ -28,13 +28,13 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the metrics page lists exactly the existing meters, tags and tag values. */
-final class MetricsPageTest {
+public final class MetricsPageTest {
   private static final Pattern ROW =
       Pattern.compile("^\\| `([a-z.]+)` \\| (counter|timer|gauge|summary) \\|([^|]*)\\|(.+)\\|$");
   private static final Pattern COMMA = Pattern.compile(", ?");
   private static final Pattern TAG = Pattern.compile("`([a-z.]+)`(?:: ([a-z_, ]+))?");
 
-  private static Path page() {
+  private static Path root() {
     Path folder = Path.of("").toAbsolutePath();
     while (folder != null && !Files.isDirectory(folder.resolve(".mvn"))) {
       folder = folder.getParent();
@@ -42,7 +42,7 @@ final class MetricsPageTest {
     if (folder == null) {
       throw new IllegalStateException("not inside the repository: no folder .mvn above");
     }
-    return folder.resolve("docs/reference/metrics-and-events.md");
+    return folder;
   }
 
   private static String type(Meter meter) {
@@ -52,8 +52,13 @@ final class MetricsPageTest {
 
   @Test
   void docPage_listsExactlyTheRegisteredMetersWithTheirTypesAndTags() throws IOException {
+    assertThat(listed(root())).isEqualTo(registered());
+  }
+
+  /** Returns the type, tags and tag values of each meter on the page of a checkout. */
+  public static Map<String, Map<String, Set<String>>> listed(Path root) throws IOException {
     Map<String, Map<String, Set<String>>> listed = new TreeMap<>();
-    for (String line : Files.readAllLines(page())) {
+    for (String line : Files.readAllLines(root.resolve("docs/reference/metrics-and-events.md"))) {
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
         Map<String, Set<String>> tags = new TreeMap<>();
@@ -70,10 +75,11 @@ final class MetricsPageTest {
         assertThat(row.group(4).strip()).as(row.group(1)).isNotEmpty();
       }
     }
-    assertThat(listed).isEqualTo(registered());
+    return listed;
   }
 
-  private static Map<String, Map<String, Set<String>>> registered() {
+  /** Returns the existing meters, in the form that {@link #listed} returns. */
+  public static Map<String, Map<String, Set<String>>> registered() {
     Set<String> open = Set.of("cache", "name", "cache.manager", "limit", "outbox");
     Map<String, Map<String, Set<String>>> all = new TreeMap<>();
     SimpleMeterRegistry registry = new SimpleMeterRegistry();

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** Checks that the property reference and the IDE metadata match the properties classes. */
-final class PropertiesPageTest {
+public final class PropertiesPageTest {
   private static final String DEFAULTS = "paddock.defaults.";
 
   /** The parts of a description, which the page shows in separate columns. */
@@ -42,7 +43,7 @@ final class PropertiesPageTest {
 
   @Test
   void propertyReference_listsEveryPropertyWithItsDescription() throws IOException {
-    Map<String, Row> rows = rows();
+    Map<String, Row> rows = rows(root());
     assertThat(rows).hasSameSizeAs(metadata()).hasSizeGreaterThan(40);
     for (Map<String, Object> property : metadata()) {
       String name = String.valueOf(property.get("name"));
@@ -65,7 +66,7 @@ final class PropertiesPageTest {
 
   @Test
   void documentedCacheKinds_ofEachProperty_matchThoseThatReadIt() throws IOException {
-    for (Map.Entry<String, Row> row : rows().entrySet()) {
+    for (Map.Entry<String, Row> row : rows(root()).entrySet()) {
       if (row.getKey().startsWith(DEFAULTS)) {
         String name = row.getKey().substring(DEFAULTS.length());
         assertThat(row.getValue().kinds()).as(name).isEqualTo(kindsThatRead(name));
@@ -82,10 +83,20 @@ final class PropertiesPageTest {
     return kinds.size() == Kind.values().length ? "all" : String.join(", ", kinds);
   }
 
+  /** Returns the properties on the page of a checkout. */
+  public static Set<String> listed(Path root) throws IOException {
+    return rows(root).keySet();
+  }
+
+  /** Returns the existing properties. */
+  public static List<String> declared() throws IOException {
+    return metadata().stream().map(property -> String.valueOf(property.get("name"))).toList();
+  }
+
   /** Returns the rows of the page's tables, by the full name of their property. */
-  private static Map<String, Row> rows() throws IOException {
+  private static Map<String, Row> rows(Path root) throws IOException {
     Map<String, Row> rows = new HashMap<>();
-    for (String line : Files.readAllLines(root().resolve("docs/reference/properties.md"), UTF_8)) {
+    for (String line : Files.readAllLines(root.resolve("docs/reference/properties.md"), UTF_8)) {
       if (line.startsWith("| `")) {
         String[] cells = line.replace("`", "").split(" ?\\| ?", -1);
         String name = cells[1].startsWith("paddock.") ? cells[1] : DEFAULTS + cells[1];
