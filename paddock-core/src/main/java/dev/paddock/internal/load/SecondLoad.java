@@ -27,7 +27,8 @@ final class SecondLoad {
   /** How long after a clear a load counts as the first one. An eviction's mark lasts as long. */
   private static final Duration RECENT = Duration.ofSeconds(5);
 
-  private static final long MAX_CLEAR_CHECK_WAIT_NANOS = 50_000_000L;
+  /** Long enough for a busy machine, but the read may have gone to a shard that has just died. */
+  private static final long MAX_CLEAR_CHECK_WAIT_NANOS = 500_000_000L;
 
   private final LoadAttempt<?, ?> load;
   private final FlightTable<?, ?> table;
@@ -84,7 +85,7 @@ final class SecondLoad {
    */
   @Nullable CompletableFuture<?> pendingClearCheck() {
     CompletableFuture<?> check = clearCheck;
-    if (check == null || check.isDone()) {
+    if (check == null || check.isDone() || requireNonNull(table.clearMarks).hasLastReadFailed()) {
       return null;
     }
     CompletableFuture<Boolean> timeout = new CompletableFuture<>();
