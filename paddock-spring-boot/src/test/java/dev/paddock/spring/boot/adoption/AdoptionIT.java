@@ -650,8 +650,9 @@ final class AdoptionIT {
         context ->
             context.registerBean(
                 RedisConnectionFactory.class, () -> Redisson.factory(redis.port()));
-    Instance here = start(beans, ADOPTED);
-    assertProtected(here, start(beans, ADOPTED));
+    String oneLoad = "paddock.defaults.confirm-loads=auto";
+    Instance here = start(beans, ADOPTED, oneLoad);
+    assertProtected(here, start(beans, ADOPTED, oneLoad));
     assertNotifies(here);
     assertSharesLocksWithLettuce(here);
   }
