@@ -169,7 +169,8 @@ final class TrafficShape {
     }
     boolean hasWriters = hasUpdates || (hasRounds && cacheKind != OWN);
     defersPuts = !hasWriters || random.nextBoolean();
-    transactionalThirds = hasWriters ? random.nextInt(4) : 0;
+    // Most rounds have only ordinary readers, because the loads of transactions repair keys too.
+    transactionalThirds = hasWriters && (hasUpdates || random.nextBoolean()) ? random.nextInt(4) : 0;
   }
 
   static <T> T pick(SplittableRandom random, List<T> choices) {
