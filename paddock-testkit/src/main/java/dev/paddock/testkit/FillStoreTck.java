@@ -863,6 +863,23 @@ public abstract class FillStoreTck {
   }
 
   @Test
+  public final void unshared_besideAHolder_isSoonStale() {
+    acquireLease("a");
+    AcquireReply own = acquire(requestBy("b").unshared());
+    long before = readServerMillis();
+    assertThat(fillUnshared("b", own, 1)).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(readEntry().softExpiryMillis())
+        .isBetween(before + 2_000, readServerMillis() + 2_000);
+  }
+
+  @Test
+  public final void unshared_alone_staysFresh() {
+    AcquireReply own = acquire(requestBy("a").unshared());
+    assertThat(fillUnshared("a", own, 1)).isEqualTo(FillOutcome.STORED);
+    assertThat(readEntry().softExpiryMillis()).isGreaterThan(readServerMillis() + 2_000);
+  }
+
+  @Test
   public final void unshared_whileOthersWaitForTheHolder_storesNothing() {
     acquireLease("a");
     AcquireReply own = acquire(requestBy("b").unshared());
