@@ -111,7 +111,7 @@ export const CAPTIONS = {
   'paddock-failover': {
     title: 'Failover during a load',
     setup: 'The Redis primary that holds the key is killed during the load, and a replica takes over.',
-    outcome: 'Every caller should get an answer. Each process runs one load at a time during the outage, and afterwards they all share one load again.',
+    outcome: 'Every caller should get an answer. Each process runs one load at a time during the outage, and afterwards they all share their loads again.',
     success: 'Every caller got an answer',
   },
   failover: {

@@ -62,7 +62,7 @@ test('slices are of round widths', () => {
 
 test('a fill counts as accepted only if it was stored', () => {
   const fill = (d) => kindOf({ k: 'FillEnded', d });
-  assert.deepEqual(['STORED', 'STORED_LATE', 'SUPERSEDED', 'INVALIDATED', 'UNKNOWN'].map(fill), ['accepted', 'accepted', 'refused', 'refused', 'unknown']);
+  assert.deepEqual(['STORED', 'STORED_LATE', 'SUPERSEDED', 'INVALIDATED', 'DISCARDED', 'UNKNOWN'].map(fill), ['accepted', 'accepted', 'refused', 'refused', 'refused', 'unknown']);
 });
 
 test('a run that begins anew forgets what came before', () => {

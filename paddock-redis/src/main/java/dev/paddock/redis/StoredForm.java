@@ -227,6 +227,16 @@ public final class StoredForm {
         ownerOrNull(matcher.group(8)));
   }
 
+  /**
+   * Returns whether a lease key holds the mark of a recent invalidation, instead of a lease record.
+   * Callers that arrive during the next load then share a second one.
+   *
+   * @param record the bytes that are stored under {@link #fillLeaseKey}
+   */
+  public static boolean isEvictionMark(byte[] record) {
+    return record.length == 1 && (record[0] == 'E' || record[0] == 'S');
+  }
+
   private static @Nullable String ownerOrNull(String text) {
     return text.equals(NO_OWNER) ? null : text;
   }

@@ -93,6 +93,13 @@ final class StoredFormTest {
   }
 
   @Test
+  void evictionMark_isToldFromRecordsAndReceipts() {
+    assertThat(List.of("E", "S", "0", "", "ES", RECORD))
+        .filteredOn(text -> StoredForm.isEvictionMark(text.getBytes(UTF_8)))
+        .containsExactly("E", "S");
+  }
+
+  @Test
   void valueHeader_reportsWhetherItHasTagsAndWhenItsLoadStarted() {
     StoredEntry plain =
         new StoredEntry(false, false, 9, 1_795_966_624_165L, 5, 1, 1, 0, List.of(), new byte[7]);

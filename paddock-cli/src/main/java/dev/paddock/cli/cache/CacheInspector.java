@@ -114,7 +114,8 @@ final class CacheInspector implements AutoCloseable {
       foreign = true;
     }
     StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
-    foreign |= record != null && lease == null;
+    boolean marked = record != null && StoredForm.isEvictionMark(record);
+    foreign |= record != null && lease == null && !marked;
     Map<String, Long> invalidationTimes = new TreeMap<>();
     List<Long> versions = new ArrayList<>();
     versions.add(readMarker(invalidationTimes, namespace, null));
@@ -130,6 +131,7 @@ final class CacheInspector implements AutoCloseable {
         bytes,
         left,
         lease,
+        marked,
         foreign,
         invalidationTimes,
         versions,

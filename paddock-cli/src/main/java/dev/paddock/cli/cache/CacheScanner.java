@@ -323,7 +323,9 @@ final class CacheScanner {
         boolean first = loadedUntil == Long.MAX_VALUE;
         if (head == null && exists(master, keys.get(i))) {
           counts[2] += first ? 1 : 0;
-        } else if (head == null ? first : head.loadStartMillis() <= loadedUntil) {
+        } else if (head == null
+            ? first && !hasEvictionMark(master, keys.get(i))
+            : head.loadStartMillis() <= loadedUntil) {
           counts[head == null ? 1 : 0]++;
           ended.add(store.invalidate(keys.get(i), 0).toCompletableFuture());
         }
@@ -337,6 +339,18 @@ final class CacheScanner {
 
   private static boolean exists(StatefulRedisConnection<byte[], byte[]> master, StoreKey key) {
     return master.sync().exists(key.bytes()) > 0;
+  }
+
+  /** Returns whether a key has just been invalidated, and no load has begun since. */
+  private static boolean hasEvictionMark(
+      StatefulRedisConnection<byte[], byte[]> master, StoreKey key) {
+    try {
+      byte[] record = master.sync().get(StoredForm.fillLeaseKey(key));
+      return record != null && StoredForm.isEvictionMark(record);
+    } catch (RedisCommandExecutionException e) {
+      rethrowUnlessWrongType(e);
+      return false;
+    }
   }
 
   /** Returns the value key that a fill lease key belongs to, or null for any other key. */

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bytes the stored size, including the header
  * @param ttlMillis the remaining TTL, or a negative number if the key is missing or has no TTL
- * @param leaseIsForeign whether the lease's key holds something other than a lease
+ * @param justInvalidated whether the lease's key holds the mark of a recent invalidation
+ * @param leaseIsForeign whether the lease's key holds something that Paddock did not write
  * @param invalidationTimes the invalidation timestamp of each tag in server milliseconds; the empty
  *     tag stands for the whole cache
  * @param markerVersions the current versions of the keys that record invalidations: first the whole
@@ -37,6 +38,7 @@ record ValueView(
     long bytes,
     long ttlMillis,
     @Nullable FillLease lease,
+    boolean justInvalidated,
     boolean leaseIsForeign,
     Map<String, Long> invalidationTimes,
     List<Long> markerVersions,
@@ -153,7 +155,9 @@ record ValueView(
       return "something else is stored in place of the lease record; the next load replaces it";
     }
     if (lease == null) {
-      return "no load in progress";
+      return justInvalidated
+          ? "no load in progress; the key was just invalidated, so a herd may load it twice"
+          : "no load in progress";
     }
     if (lease.holdOffMillis() > nowMillis) {
       return "hold-off after an invalidation: no load may start for another "
@@ -180,7 +184,9 @@ record ValueView(
     }
     return lease.owner() == null
         ? "no load in progress; the epoch of the last lease is kept for a late fill"
-        : "no load in progress: the lease of "
+        : lease.deadlineMillis() == 0
+            ? lease.owner() + " began an unshared load, which nobody waits for"
+            : "no load in progress: the lease of "
             + lease.owner()
             + " expired "
             + formatMillis(nowMillis - lease.deadlineMillis())

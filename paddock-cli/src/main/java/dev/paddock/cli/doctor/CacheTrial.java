@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.doctor;
 
+import java.time.Duration;
 import static dev.paddock.cli.doctor.Finding.Level.FAULT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -41,7 +42,13 @@ final class CacheTrial {
     this.store = store;
     this.failures = failures;
     cache =
-        paddock.cache(Trial.NAME, Codecs.string()).keyPrefix(prefix).timeToLive(Trial.TTL).build();
+        paddock
+            .cache(Trial.NAME, Codecs.string())
+            .keyPrefix(prefix)
+            .timeToLive(Trial.TTL)
+            // A hold-off replaces the invalidation's mark, which would stay for five seconds.
+            .holdOff(Duration.ofMillis(1))
+            .build();
     namespace = (prefix + Trial.NAME + ":").getBytes(UTF_8);
     key = StoreKey.of(namespace, id.getBytes(UTF_8));
   }

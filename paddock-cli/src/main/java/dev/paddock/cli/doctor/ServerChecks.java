@@ -539,7 +539,7 @@ final class ServerChecks {
   private static String keyLabel(StoredForm.Role role, long count) {
     String s = count == 1 ? "" : "s";
     return switch (role) {
-      case FILL_LEASE -> "fill lease" + s + " or hold-off" + s;
+      case FILL_LEASE -> "fill lease" + s + " or recent invalidation" + s;
       case LEASE -> "lease" + s;
       case LEASE_COUNTER -> "fencing counter" + s;
       case FENCE -> "fence" + s;

@@ -87,6 +87,10 @@ final class CacheToolIT {
       posts.expire("42");
       assertThat(show(server, "42").out()).contains("stale for", "expired manually (no epoch)");
 
+      byte[] leaseKey = StoredForm.fillLeaseKey(StoreKey.of("shop:posts:8"));
+      server.console().command("SET", leaseKey, "E", "PX", 3_600_000);
+      assertThat(show(server, "8").out()).contains("nothing is stored", "was just invalidated");
+
       server.console().command("SET", "shop:posts:7", "not ours");
       Ran foreign = show(server, "7");
       assertThat(foreign.out()).contains("unreadable: shorter than a header", "forever");

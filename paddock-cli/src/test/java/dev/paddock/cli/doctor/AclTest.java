@@ -4,6 +4,8 @@
  */
 package dev.paddock.cli.doctor;
 
+import dev.paddock.internal.claim.KeyRange;
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.cli.tool.Ran;
@@ -36,6 +38,20 @@ final class AclTest {
               line ->
                   line.startsWith("| " + feature.option() + " |")
                       && line.endsWith("`" + feature.rules + "` |"));
+    }
+  }
+
+  @Test
+  void springRules_allowTheMarksOfClears() {
+    List<KeyRange> allowed =
+        Stream.of(Acl.rule(Feature.SPRING.rules, "a:").split(" ", -1))
+            .filter(rule -> rule.startsWith("~"))
+            .map(rule -> new KeyRange(rule.substring(1), true))
+            .toList();
+
+    for (String cleared : List.of("a:users::*", "a:custom-prefix-*")) {
+      KeyRange mark = new KeyRange(cleared, true).clearMark("users");
+      assertThat(allowed).as(mark.text()).anyMatch(pattern -> pattern.matcher().test(mark));
     }
   }
 

@@ -43,6 +43,15 @@ final class LoadCheckTest {
   }
 
   @Test
+  void check_discardedLoad_justifiesOneMoreLoad() {
+    LoadCheck.Load discarded = load("0", 0, true, "DISCARDED");
+
+    assertThat(check(discarded, stored("1", 120), stored("2", 250)))
+        .extracting(Violation::atNanos)
+        .containsExactly(ms(250));
+  }
+
+  @Test
   void check_twoConcurrentLoads_isAViolation() {
     List<Violation> found = check(stored("0", 0), stored("1", 50));
 

@@ -92,7 +92,9 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
     return switch (fault) {
       case NONE -> 1;
       case FAILOVER -> settings.processes() + 1;
-      case KILL, PAUSE, INVALIDATE, CLOCK_JUMP -> 2;
+      case KILL, PAUSE, CLOCK_JUMP -> 2;
+      // Callers that arrive during the first load after an invalidation share a second one.
+      case INVALIDATE -> 3;
     };
   }
 

@@ -34,8 +34,8 @@ final class InvalidatedInMidLoad implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "no old value after invalidate returned: fill INVALIDATED, next one STORED; the recipe"
-        + " serves old ones";
+    return "no old value after invalidate returned: fill INVALIDATED, then at most 2 loads; the"
+        + " recipe serves old ones";
   }
 
   @Override
@@ -62,7 +62,7 @@ final class InvalidatedInMidLoad implements Experiment {
     List<WorkerMessage.ReadResult> readResults = new ArrayList<>(before.await().readResults());
     Round.Result result = during.await();
     readResults.addAll(result.readResults());
-    List<String> fills = context.awaitFills(spec, 2);
+    List<String> fills = context.awaitFills(spec, context.loads(spec).size());
     Round.Result after = context.readOnce(Strategy.PADDOCK_FRESH, spec).await();
     readResults.addAll(after.readResults());
     @Nullable Long commands = context.commandCount();

@@ -38,8 +38,8 @@ final class KilledMaster implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "all callers answered; 1 load at a time per process during the outage; 1 load"
-        + " in total after recovery and an invalidation";
+    return "all callers answered; 1 load at a time per process during the outage; at most 2"
+        + " loads in total after recovery and an invalidation";
   }
 
   @Override

@@ -216,12 +216,14 @@ public final class Verdicts {
   static Verdict paddockInvalidated(
       int outdated, int readResults, int recipeOutdated, int recipeAnswers, List<String> fills) {
     boolean safe = outdated == 0 && recipeOutdated > 0;
+    // The first load after the invalidation is repeated if a caller arrives during it.
+    int expectedFills = fills.contains("DISCARDED") ? 3 : 2;
     return new Verdict(
         safe
             && Collections.frequency(fills, "INVALIDATED") == 1
             && Collections.frequency(fills, "STORED") == 1
-            && fills.size() == 2,
-        safe && fills.size() > 2,
+            && fills.size() == expectedFills,
+        safe && fills.size() > expectedFills,
         outdated
             + " old answers of "
             + readResults
@@ -293,8 +295,9 @@ public final class Verdicts {
     boolean safe =
         answered == callers && answeredAfter == callers && together == 1 && outdated == 0;
     return new Verdict(
-        loadsAfter == 1 && safe,
-        loadsAfter > 1 && safe,
+        // The second round follows an invalidation, so its late callers share a second load.
+        (loadsAfter == 1 || loadsAfter == 2) && safe,
+        loadsAfter > 2 && safe,
         answered
             + " of "
             + callers

@@ -11,6 +11,7 @@ import dev.paddock.jackson.JacksonCodec;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Reads through {@link CacheAside}, whose callers wait as with {@code @Cacheable}. */
@@ -43,10 +44,11 @@ final class PaddockAsideReader implements CacheReader {
     return cache(spec).get(key(spec), TIME_TO_LIVE, () -> database.load(spec));
   }
 
-  /** Deletes the key, because a cache-aside keeps no expired values. */
+  /** Lets a value expire. A delete would count as a write, after which a herd loads twice. */
   @Override
-  public void seedExpired(CacheSpec spec, Leaderboard value) {
-    invalidate(spec);
+  public void seedExpired(CacheSpec spec, Leaderboard value) throws InterruptedException {
+    cache(spec).put(key(spec), value, Duration.ofMillis(1));
+    TimeUnit.MILLISECONDS.sleep(2);
   }
 
   @Override

@@ -173,6 +173,10 @@ final class VerdictsTest {
   void invalidationExperiment_passesOnlyIfTheOldValueIsNeverStoredAndOnlyTheControlReadsIt() {
     List<String> fills = List.of("INVALIDATED", "STORED");
     assertThat(Verdicts.paddockInvalidated(0, 600, 200, 200, fills).met()).isTrue();
+    List<String> repeated = List.of("INVALIDATED", "DISCARDED", "STORED");
+    assertThat(Verdicts.paddockInvalidated(0, 600, 200, 200, repeated).met()).isTrue();
+    List<String> repeatedTwice = List.of("INVALIDATED", "DISCARDED", "DISCARDED", "STORED");
+    assertThat(Verdicts.paddockInvalidated(0, 600, 200, 200, repeatedTwice).met()).isFalse();
     assertThat(Verdicts.paddockInvalidated(1, 600, 200, 200, fills).met()).isFalse();
     assertThat(Verdicts.paddockInvalidated(0, 600, 0, 200, fills).met()).isFalse();
     assertThat(Verdicts.paddockInvalidated(0, 600, 200, 200, List.of("STORED", "STORED")).met())
@@ -261,7 +265,8 @@ final class VerdictsTest {
     assertThat(failoverVerdict(granted(0, 199), 200, 1, 200, 0).met()).isFalse();
     assertThat(failoverVerdict(List.of(), 200, 1, 200, 0).met()).isFalse();
     assertThat(failoverVerdict(granted(0), 199, 1, 200, 0).met()).isFalse();
-    assertThat(failoverVerdict(granted(0), 200, 2, 200, 0).met()).isFalse();
+    assertThat(failoverVerdict(granted(0), 200, 2, 200, 0).met()).isTrue();
+    assertThat(failoverVerdict(granted(0), 200, 3, 200, 0).met()).isFalse();
     assertThat(failoverVerdict(granted(0), 200, 0, 200, 0).met()).isFalse();
     assertThat(failoverVerdict(granted(0), 200, 1, 199, 0).met()).isFalse();
     assertThat(failoverVerdict(granted(0), 200, 1, 200, 1).met()).isFalse();
@@ -292,7 +297,7 @@ final class VerdictsTest {
                 Verdicts.paddockPausedHolder(5, "STORED", "STORED_LATE", true, 0),
                 Verdicts.paddockInvalidated(0, 600, 200, 200, fills),
                 Verdicts.paddockSlotMigration(400, 2, answers(400), true, true),
-                failoverVerdict(granted(0), 200, 2, 200, 0),
+                failoverVerdict(granted(0), 200, 3, 200, 0),
                 failingVerdict(clear, 6, 6, 400, failing(0, 199))))
         .allSatisfy(
             verdict -> {
