@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo.worker;
 
+import java.util.concurrent.Executor;
 import dev.paddock.CacheEvent;
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
@@ -226,7 +227,8 @@ public final class WorkerCommand implements Callable<Integer> {
       } else if (instruction instanceof Instruction.Put put) {
         inBackground(() -> put(put));
       } else if (instruction instanceof Instruction.Invalidate invalidate) {
-        inBackground(() -> invalidate(invalidate));
+        // Keep clear of the callers' threads, because a thread loads for itself what it has evicted.
+        runOn(task -> new Thread(task, "invalidation").start(), () -> invalidate(invalidate));
       } else if (instruction instanceof Instruction.Peek peek) {
         inBackground(() -> reportStoredVersion(peek));
       }
@@ -307,7 +309,11 @@ public final class WorkerCommand implements Callable<Integer> {
     }
 
     private void inBackground(Task task) {
-      threads.execute(
+      runOn(threads, task);
+    }
+
+    private void runOn(Executor executor, Task task) {
+      executor.execute(
           () -> {
             try {
               task.run();
