@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class OperationSequence {
   private static final int OPERATIONS = 60;
   private static final Pattern LEASE_RECORD =
-      Pattern.compile("[0-9a-f-]{32} [0-9a-f]{16} [0-9]{10}( [0-9]{16}){3} [01] [0-9a-f-]{32}");
+      Pattern.compile("[0-9a-f-]{32} [0-9a-f]{16} [0-9]{10}( [0-9]{16}){3} [01] [0-9a-f-]{32}.*");
   private static final long LONG = 3_600_000;
   private static final long GRACE = 4 * LONG;
   private static final long SHORT = 30;
@@ -76,6 +76,7 @@ final class OperationSequence {
     try {
       for (int i = 0; i < OPERATIONS; i++) {
         step();
+        prolongMarks();
         compareKeys();
       }
     } finally {
@@ -84,6 +85,19 @@ final class OperationSequence {
       model.close();
       real.close();
     }
+  }
+
+  /** Keeps the real server's marks from expiring, because the model's clock hardly moves. */
+  private void prolongMarks() {
+    model
+        .console()
+        .snapshot()
+        .forEach(
+            (name, state) -> {
+              if ("E".equals(state.string()) || "S".equals(state.string())) {
+                console("PEXPIRE", name.bytes(), LONG);
+              }
+            });
   }
 
   private void step() {

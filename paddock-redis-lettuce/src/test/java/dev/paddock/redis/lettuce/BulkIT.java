@@ -206,7 +206,8 @@ final class BulkIT {
       assertAll(get(first), keys(count));
       assertAll(get(second), reversed);
       assertLoadedOnce(count);
-      one.invalidateAll(reversed);
+      // Unlike an invalidation, this leaves no marks, so the next round starts on cold keys.
+      server.console().command("FLUSHALL");
     }
   }
 

@@ -199,7 +199,8 @@ final class ClusterBulkIT {
       assertAll(first.get(120, TimeUnit.SECONDS), keys);
       assertAll(second.get(120, TimeUnit.SECONDS), reversed);
       assertLoadedOnce(count);
-      one.invalidateAll(reversed);
+      // Unlike an invalidation, this leaves no marks, so the next round starts on cold keys.
+      cluster.masters().forEach(master -> master.console().command("FLUSHALL"));
     }
   }
 

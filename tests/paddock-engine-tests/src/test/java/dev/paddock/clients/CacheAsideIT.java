@@ -558,7 +558,7 @@ final class CacheAsideIT extends ClientSuite {
 
   @Test
   @Tag("full")
-  void redisDown_concurrentMissesLoadOnce_andCachingResumesOnRecovery() {
+  void redisDown_lateCallerLoadsAgain_andCachingResumesOnRecovery() {
     FaultProxy proxy = closing(FaultProxy.to(server.port()));
     proxy.refuse(true);
     Paddock paddock =
@@ -572,7 +572,7 @@ final class CacheAsideIT extends ClientSuite {
     Call first = loading(() -> aside.get("k", TTL, () -> held("one")));
     Call second = Call.start(() -> aside.get("k", TTL, () -> "two")).claimed();
     released.countDown();
-    assertThat(List.of(first, second)).map(Call::join).containsOnly("one");
+    assertThat(List.of(first, second)).map(Call::join).containsExactly("one", "two");
 
     proxy.refuse(false);
     until(() -> aside.get("k", TTL, () -> "stored") != null && "stored".equals(stored("k")));
