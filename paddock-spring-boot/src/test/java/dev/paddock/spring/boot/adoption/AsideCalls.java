@@ -41,8 +41,11 @@ record AsideCalls(
     /** A rollback may evict these keys. */
     final Set<String> loaded = new HashSet<>();
 
-    /** A commit may delete these keys again, because Paddock does not see a template's SET. */
-    final Set<String> setAfterDelete = new HashSet<>();
+    /**
+     * A commit may leave these keys empty. Paddock does not see a template's SET that follows a
+     * delete, and deleting a pattern drops the loaded values that wait for the commit.
+     */
+    final Set<String> lostAtCommit = new HashSet<>();
 
     private final Set<String> deleted = new HashSet<>();
   }
@@ -70,7 +73,7 @@ record AsideCalls(
       case 2 -> {
         redis.opsForValue().set(key, value);
         if (touched.deleted.contains(key)) {
-          touched.setAfterDelete.add(key);
+          touched.lostAtCommit.add(key);
         }
       }
       case 3 -> {
@@ -82,7 +85,10 @@ record AsideCalls(
         deleteAll(keys, trace);
         touched.deleted.addAll(keys);
       }
-      case 5 -> deleteMatching(oneOf(random, PATTERNS), trace);
+      case 5 -> {
+        deleteMatching(oneOf(random, PATTERNS), trace);
+        touched.lostAtCommit.addAll(touched.loaded);
+      }
       case 6 -> trace.add("got " + get(key, query));
       case 7 -> trace.add("got " + getAnyList(key, query));
       case 8, 9 -> trace.add("got " + getNonEmptyList(key, query));

@@ -173,7 +173,7 @@ final class DifferentialIT {
           trace);
       if (!trace.get(start).equals(ALONE)) {
         instance.awaitIdle();
-        (trace.get(start).equals(ROLLS_BACK) ? touched.loaded : touched.setAfterDelete)
+        (trace.get(start).equals(ROLLS_BACK) ? touched.loaded : touched.lostAtCommit)
             .forEach(DifferentialIT::delete);
       }
       trace.add(dump());

@@ -262,10 +262,10 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
 
       endAll(key, List.of(undone, committed), lastEndsFirst);
 
-      // A rollback that evicts its stored row also stops the other load.
-      boolean storedItsRow =
-          !lastEndsFirst && front != Front.TRANSACTION_AWARE && front != Front.TRANSACTIONAL_ASIDE;
-      assertThat(key.cached()).isEqualTo(storedItsRow ? "missed" : "committed");
+      // A rollback that evicts its row also stops the other load. And a transaction that finds
+      // another value in place of its own evicts that, because it may have made the delete.
+      boolean defersPuts = front == Front.TRANSACTION_AWARE || front == Front.TRANSACTIONAL_ASIDE;
+      assertThat(key.cached()).isEqualTo(defersPuts ? "committed" : "missed");
     }
   }
 

@@ -136,7 +136,7 @@ final class WaitingIT {
   }
 
   @Test
-  void hungLoad_aWaiterInATransactionIsChosenToRunTheSecondLoad() {
+  void hungLoad_aWaiterInAReadOnlyTransactionIsChosenToRunTheSecondLoad() {
     Instance instance = instance(Instance.ADOPTED);
     HeldQuery needsConnection = new HeldQuery(() -> "starved");
     List<CompletableFuture<String>> calls = new ArrayList<>();
@@ -146,7 +146,9 @@ final class WaitingIT {
     eventually(() -> needsConnection.runs() > 0);
 
     var connected =
-        later(() -> Instance.TRANSACTION.execute(status -> instance.library.find(id, () -> "own")));
+        later(
+            () ->
+                FleetScenarios.inReadOnlyTransaction(() -> instance.library.find(id, () -> "own")));
     eventually(connected::isDone);
 
     assertThat(connected.join()).isEqualTo("own");

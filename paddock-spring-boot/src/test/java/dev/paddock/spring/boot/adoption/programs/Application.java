@@ -63,13 +63,12 @@ final class Application implements AutoCloseable {
   private final List<String> events = new ArrayList<>();
   private final boolean paddock;
 
-  /** The results of the current step's outermost loads. */
+  /** The results of the current step's loads. */
   private final Set<String> loadedValues = new HashSet<>();
 
   private final Notes notes;
   private final Cache cache;
   private final StringRedisTemplate redis;
-  private int depth;
 
   @EnableCaching
   static class Caching {}
@@ -243,16 +242,9 @@ final class Application implements AutoCloseable {
   }
 
   private @Nullable StringBuilder load(Call call) {
-    depth++;
-    try {
-      StringBuilder result = runMethod(call);
-      if (depth == 1) {
-        loadedValues.add(call.key() + "=" + result);
-      }
-      return result;
-    } finally {
-      depth--;
-    }
+    StringBuilder result = runMethod(call);
+    loadedValues.add(call.key() + "=" + result);
+    return result;
   }
 
   private @Nullable StringBuilder runMethod(Call call) {
