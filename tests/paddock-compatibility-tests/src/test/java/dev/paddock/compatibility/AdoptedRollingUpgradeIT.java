@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -53,9 +54,11 @@ final class AdoptedRollingUpgradeIT {
     second = fleet.process(!releaseFirst);
   }
 
+  /** Leaves all fronts but the usual one to the full tier, because each starts another JVM. */
   static Stream<Arguments> arguments() {
+    boolean ci = "ci".equals(System.getProperty("paddock.tier"));
     Stream.Builder<Arguments> all = Stream.builder();
-    for (Front front : Front.values()) {
+    for (Front front : ci ? List.of(Front.ADOPTED) : List.of(Front.values())) {
       for (String method : front.methods()) {
         all.add(Arguments.of(front, method, true));
         all.add(Arguments.of(front, method, false));
@@ -154,6 +157,17 @@ final class AdoptedRollingUpgradeIT {
     String expected = front.isDirect() ? "second" : "unconfirmed";
     assertThat(waiter.join()).isEqualTo(expected);
     keys.awaitValue(redisKey, expected);
+  }
+
+  @Test
+  void nullResult_isSharedWithTheOtherVersionsWaiterIfItIsCached() {
+    first.startLoad(method, key);
+    CompletableFuture<String> waiter = waitInSecond();
+
+    assertThat(first.finishLoad(null)).isNull();
+
+    // A cache-aside stores no null.
+    assertThat(waiter.join()).isEqualTo(front.isAside() ? "second" : null);
   }
 
   @Test

@@ -133,6 +133,23 @@ final class ReceiptGoldenFilesIT {
   }
 
   @Test
+  void eviction_duringTheSecondLoadAfterAnExternalDelete_discardsThatLoad() {
+    restore(Stage.RECEIPT_0);
+    deletes.delete();
+    application.startLoad(METHOD, KEY);
+    UnseenDeletes.Waiter waiter = deletes.startWaiter();
+    application.finishLoad("unconfirmed");
+    assertThat(waiter.started()).as("the confirming load").succeedsWithin(TIMEOUT);
+
+    application.evict(KEY);
+    awaitThat("the eviction", () -> keys.value(REDIS_KEY) == null);
+    waiter.finish("outdated");
+
+    assertThat(application.get(METHOD, KEY, "reloaded")).isEqualTo("reloaded");
+    keys.awaitValue(REDIS_KEY, "reloaded");
+  }
+
+  @Test
   void olderReleasesReloadLeaseExpired_waiterLoadsAgainAfterTheNextLoad() {
     // Age the snapshot, so that its five-minute lease has expired.
     Stage.RELOADING.snapshot().olderBy(Duration.ofMinutes(10)).restore(redis.console());
