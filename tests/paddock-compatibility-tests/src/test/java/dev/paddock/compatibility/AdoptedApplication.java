@@ -18,7 +18,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
-import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.Cache;
@@ -76,7 +75,6 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
   /** Configures the application with leases so long that none expires during a test. */
   static SpringApplicationBuilder withoutCacheType(String redisUri) {
     return new SpringApplicationBuilder(Beans.class)
-        .web(WebApplicationType.NONE)
         .properties(
             "spring.data.redis.url=" + redisUri,
             "spring.cache.redis.time-to-live=1h",
