@@ -625,7 +625,7 @@ final class CacheAsideIT extends ClientSuite {
     paddock(endpoint.uri()).cacheAside("users", Codecs.string()).build().deleteMatching("user:*");
 
     assertThat(redis.command("KEYS", "user:*")).isEqualTo(List.of());
-    assertThat(redis.command("DBSIZE")).isEqualTo(2_450L);
+    assertThat(keysBesidesMarks()).isEqualTo(2_450L);
   }
 
   @Test

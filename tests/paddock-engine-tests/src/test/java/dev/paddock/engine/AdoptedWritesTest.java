@@ -672,17 +672,25 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void fill_whileTheReadOfTheClearMarkHangs_waitsOnlyBriefly() {
+  void fill_whileTheReadOfTheClearMarkHangs_waitsHalfASecond_andLaterFillsNotAtAll() {
     Grant first = a.grant(K);
     fleet.redis.setInterceptor(
         request -> request.name().equals("GET") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     Claim late = a.claim(K);
 
     CompletableFuture<Fill> fill = first.fill(bytes("first"), null).toCompletableFuture();
-    fleet.advance(Duration.ofMillis(50));
-
+    fleet.advance(Duration.ofMillis(499));
+    assertThat(fill).isNotDone();
+    fleet.advance(Duration.ofMillis(1));
     assertThat(fill).isCompletedWithValue(Fill.STORED);
     assertThat(a.value(late)).isEqualTo("first");
+
+    fleet.advance(Fleet.COMMAND_TIMEOUT);
+    Grant next = a.grant("c::next");
+    a.claim("c::next");
+    fill = next.fill(bytes("next"), null).toCompletableFuture();
+    fleet.env.run();
+    assertThat(fill).isCompletedWithValue(Fill.STORED);
     fleet.assertAtRest();
   }
 
