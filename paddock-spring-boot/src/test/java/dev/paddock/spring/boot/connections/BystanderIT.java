@@ -40,7 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.redis.connection.ClusterSlotHashUtil;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.RedisOperations;
 import org.springframework.data.redis.core.SessionCallback;
@@ -133,6 +135,25 @@ final class BystanderIT {
       assertThat(template.delete("books::1")).isFalse();
       template.opsForList().rightPush("jobs", "job");
       assertThat(popped.join()).isEqualTo("job");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"JEDIS", "LETTUCE"})
+  void watchedCommands_thatAClusterRedirects_getTheirOwnReplies(PooledClient client) {
+    List<RedisServerProcess> primaries = resetPrimaries(true);
+    try (Instance app = client.start(primaries.get(0).port(), true, LONG_TIMEOUT)) {
+      StringRedisTemplate template = Templates.plain(app);
+      int slot = ClusterSlotHashUtil.calculateSlot("books::1");
+      template.opsForValue().set("books::1", "Tides");
+      var migration = cluster.migrate(slot, cluster.otherMaster(slot));
+
+      migration.begin();
+      migration.moveAll();
+      assertThat(template.hasKey("books::1")).as("after ASK").isTrue();
+      migration.finish();
+      assertThat(template.delete("books::1")).as("after MOVED").isTrue();
+      assertThat(template.hasKey("books::1")).isFalse();
     }
   }
 

@@ -48,6 +48,9 @@ import org.springframework.util.ClassUtils;
 final class WatchedClientsIT {
   private static final String UNWATCHED = "so confirm-loads defaults to always";
 
+  /** A hedged load would repair the key, even if Paddock had missed the command. */
+  private static final String NO_HEDGES = "paddock.defaults.adaptive-waiting=false";
+
   /** Before Spring Data Redis 4.1, Jedis may have no pool, and Sentinel needs no special client. */
   private static final boolean HAS_CLASSIC_JEDIS =
       !ClassUtils.hasMethod(JedisConnectionFactory.class, "isUseUnifiedJedis");
@@ -140,7 +143,10 @@ final class WatchedClientsIT {
     redis.rotateLogin(() -> {});
     return recipe.constructor == null
         ? new Instance(
-            redis.port(), context -> recipe.configureBoot(redis, context), Instance.ADOPTED)
+            redis.port(),
+            context -> recipe.configureBoot(redis, context),
+            Instance.ADOPTED,
+            NO_HEDGES)
         : start(redis.port(), () -> recipe.constructor.apply(redis));
   }
 
@@ -152,7 +158,8 @@ final class WatchedClientsIT {
           TestPropertyValues.of(properties).applyTo(context);
           context.registerBean(RedisConnectionFactory.class, factory);
         },
-        Instance.ADOPTED);
+        Instance.ADOPTED,
+        NO_HEDGES);
   }
 
   private static void assertDeleteStopsLoad(
