@@ -9,6 +9,7 @@ import io.lettuce.core.output.VoidOutput;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
+import io.lettuce.core.protocol.DecoratedCommand;
 import io.lettuce.core.protocol.RedisCommand;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
@@ -59,9 +60,14 @@ final class LostReplies implements NettyCustomizer {
   }
 
   private boolean loses(RedisCommand<?, ?, ?> command) {
-    return losing
-        && command.getType() != CommandType.GET
-        && command.getClass().getName().startsWith("io.lettuce.core.RedisPublisher");
+    return losing && command.getType() != CommandType.GET && isReactive(command);
+  }
+
+  /** Looks through wrappers, because Lettuce adds one if a client has a command listener. */
+  private static boolean isReactive(RedisCommand<?, ?, ?> command) {
+    return command.getClass().getName().startsWith("io.lettuce.core.RedisPublisher")
+        || (command instanceof DecoratedCommand<?, ?, ?> wrapper
+            && isReactive(wrapper.getDelegate()));
   }
 
   @SuppressWarnings("unchecked") // The arguments are only encoded.

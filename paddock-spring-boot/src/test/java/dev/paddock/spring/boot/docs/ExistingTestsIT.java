@@ -83,8 +83,9 @@ final class ExistingTestsIT {
       app.awaitIdle();
 
       StringRedisTemplate template = app.context.getBean(StringRedisTemplate.class);
-      assertThat(template.keys("books::*")).hasSize(1);
+      // Count all keys first, because listing a cache leaves a mark.
       assertThat(template.keys("*")).hasSize(setting.isEmpty() ? 2 : 1);
+      assertThat(template.keys("books::*")).hasSize(1);
     }
   }
 }

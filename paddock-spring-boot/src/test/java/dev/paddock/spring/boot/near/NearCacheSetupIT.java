@@ -118,7 +118,8 @@ final class NearCacheSetupIT {
         cache.put("1", "old");
         app.awaitIdle();
         assertThat(app.library.find("1", () -> "new")).isEqualTo("old");
-        assertThat(Templates.plain(app).delete("books::1")).isTrue();
+        // Expire the key, because Paddock would see a delete and drop the copy.
+        assertThat(Templates.plain(app).expire("books::1", Duration.ZERO)).isTrue();
         assertThat(app.library.find("1", () -> "new")).as("the copy").isEqualTo("old");
 
         write.run();

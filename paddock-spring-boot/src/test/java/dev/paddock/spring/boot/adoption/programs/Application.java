@@ -62,6 +62,7 @@ final class Application implements AutoCloseable {
       new AnnotationConfigApplicationContext();
   private final List<String> events = new ArrayList<>();
   private final boolean paddock;
+  private final boolean transactionAware;
 
   /** The results of the current step's loads. */
   private final Set<String> loadedValues = new HashSet<>();
@@ -132,6 +133,7 @@ final class Application implements AutoCloseable {
 
   Application(int redisPort, CacheSetup setup, boolean paddock) {
     this.paddock = paddock;
+    this.transactionAware = setup == CacheSetup.TRANSACTION_AWARE;
     RedisStandaloneConfiguration server = new RedisStandaloneConfiguration("127.0.0.1", redisPort);
     server.setDatabase(paddock ? 1 : 0);
     // The timeouts are long, so that a slow machine does not look like an outage.
@@ -252,6 +254,10 @@ final class Application implements AutoCloseable {
     StringBuilder draft = new StringBuilder(call.text());
     for (Call nested : call.nested()) {
       StringBuilder result = makeAndRecord(nested);
+      if (transactionAware && call.action() != Program.Action.FIND_SYNC) {
+        // As in plain Spring, a rollback may leave a value nested in a load whose put is deferred.
+        loadedValues.remove(nested.key() + "=" + result);
+      }
       draft = result == null ? draft : result;
     }
     return switch (call.result()) {
