@@ -200,14 +200,14 @@ final class BulkIT {
     Cache<String, String> one = cache();
     Cache<String, String> other = cache();
     for (int round = 0; round < 5; round++) {
+      // Start on cold keys, because a herd may load twice after an invalidation.
+      server.console().command("FLUSHALL");
       loads.clear();
       Future<Map<String, String>> first = call(() -> one.getAll(keys(count), loader()));
       Future<Map<String, String>> second = call(() -> other.getAll(reversed, loader()));
       assertAll(get(first), keys(count));
       assertAll(get(second), reversed);
       assertLoadedOnce(count);
-      // Unlike an invalidation, this leaves no marks, so the next round starts on cold keys.
-      server.console().command("FLUSHALL");
     }
   }
 

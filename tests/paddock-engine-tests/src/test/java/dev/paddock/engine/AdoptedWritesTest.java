@@ -697,6 +697,7 @@ final class AdoptedWritesTest {
   @Test
   void clearMark_isReadOnlyIfSomebodyWaits_andOnceForCallersThatArriveTogether() {
     List<String> reads = new ArrayList<>();
+    Grant other = a.grant("c::other");
     Grant first = a.grant(K);
     fleet.redis.setInterceptor(
         request -> {
@@ -708,8 +709,9 @@ final class AdoptedWritesTest {
     a.fill(a.grant("c::alone"), "v");
     assertThat(reads).isEmpty();
 
-    IntStream.range(0, 10).forEach(i -> a.claim(K));
+    IntStream.range(0, 10).forEach(i -> a.claim(i % 2 == 0 ? K : "c::other"));
     a.fill(first, "v");
+    a.fill(other, "v");
 
     assertThat(reads).hasSize(1);
   }
