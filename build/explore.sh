@@ -42,6 +42,7 @@ run_batch() { # NAME SEED
   echo "== $1, seed $seed"
   case $1 in
     simulation) ./paddock simulate --minutes 1 --first "$seed" ;;
+    staleness) ./paddock simulate --world staleness --seeds 600 --first "$seed" ;;
     schedules)
       run_tests "move the file named above to paddock-spring-boot/src/test/schedules/full" \
         paddock-spring-boot 'SchedulesIT#*drawn*' \
@@ -91,7 +92,7 @@ esac
 trap 'exit 130' INT TERM
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
 mkdir -p target
-batches=(simulation schedules differential stores threads patterns near endings bystander values parsers)
+batches=(simulation staleness schedules differential stores threads patterns near endings bystander values parsers)
 for ((count = 0; count < ${#batches[@]} || SECONDS < 10#$minutes * 60; count++)); do
   run_batch "${batches[count % ${#batches[@]}]}" $((RANDOM << 30 | RANDOM << 15 | RANDOM))
 done

@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  * keys are cold, so that the write meets a running load. One more call, long afterwards, shows
  * whether an old row has stayed.
  *
- * <p>Times scale with the median load time. One to six calls arrive during a load, and a source that
- * lags shows the change up to one and a half load times late. One writing transaction in four rolls
- * back.
+ * <p>Times scale with the median load time. One to six calls arrive during a load, and a source
+ * that lags shows the change up to a third of a load time late, or sometimes one and a half. One
+ * writing transaction in four rolls back.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The round's last call shows the result.
 final class WriteRounds {
@@ -151,7 +151,8 @@ final class WriteRounds {
     }
 
     private void withLag(Runnable removal) {
-      world.scheduler.after(random.nextLong(3 * loadNanos / 2), () -> world.writer.commit(key));
+      long longest = random.nextInt(4) == 0 ? 3 * loadNanos / 2 : loadNanos / 3;
+      world.scheduler.after(random.nextLong(longest), () -> world.writer.commit(key));
       removal.run();
     }
 
