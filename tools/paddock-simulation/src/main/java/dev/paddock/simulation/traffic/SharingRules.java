@@ -160,7 +160,7 @@ final class SharingRules {
 
   /**
    * Returns the latest consecutive timeouts in a call's process. Another outcome or a long pause
-   * ends the streak.
+   * ends the streak. A read-write transaction's unshared load does not count.
    *
    * @param strict whether events that the process may not have noticed also end the streak
    */
@@ -171,6 +171,7 @@ final class SharingRules {
       TrafficCall load = key.loads().get(i);
       if (load.releasedAt > time
           || load.loadStatus == LoadStatus.CANCELLED
+          || load.mayWrite()
           || !(strict || load.sharesProcess(call))) {
         continue;
       }

@@ -83,26 +83,39 @@ public final class Staleness {
     }
   }
 
-  final Map<Row, Totals> totals =
-      new TreeMap<>(Comparator.comparing(Row::cache).thenComparing(Row::write));
+  private static final Comparator<Row> ORDER =
+      Comparator.comparing(Row::cache).thenComparing(Row::write);
+
+  final Map<Row, Totals> totals = new TreeMap<>(ORDER);
+
+  /** Judged separately, or Paddock's lead on cold keys, whose loads it revokes, would hide a loss. */
+  private final Map<Row, Totals> totalsOfCachedKeys = new TreeMap<>(ORDER);
 
   void add(Map<Integer, Outcome> paddock, Map<Integer, Outcome> control) {
     paddock.forEach(
-        (round, with) -> {
-          Outcome without = requireNonNull(control.get(round));
-          totals.merge(
-              new Row(with.cache(), with.write()),
+        (number, with) -> {
+          Outcome without = requireNonNull(control.get(number));
+          Row row = new Row(with.cache(), with.write());
+          Totals round =
               new Totals(
                   1,
                   Count.of(with.oldRow(), without.oldRow()),
-                  Count.of(with.lostUpdate(), without.lostUpdate())),
-              Totals::plus);
+                  Count.of(with.lostUpdate(), without.lostUpdate()));
+          totals.merge(row, round, Totals::plus);
+          if (with.wasCached()) {
+            totalsOfCachedKeys.merge(row, round, Totals::plus);
+          }
         });
   }
 
   /** Returns a violation if Paddock is staler in the totals so far, which include the given run. */
   public @Nullable Violation check(TrafficWorld run) {
-    for (Map.Entry<Row, Totals> each : totals.entrySet()) {
+    Violation overall = check(totals, "", run);
+    return overall != null ? overall : check(totalsOfCachedKeys, ", cached keys", run);
+  }
+
+  private static @Nullable Violation check(Map<Row, Totals> rows, String keys, TrafficWorld run) {
+    for (Map.Entry<Row, Totals> each : rows.entrySet()) {
       Row row = each.getKey();
       Totals sum = each.getValue();
       if (!row.isAcceptedDifference()
@@ -110,7 +123,7 @@ public final class Staleness {
         String counts = sum.format("%d rounds left %d old rows against %d, and %d lost updates against %d");
         return new Violation(
             Invariant.I50,
-            counts + " (" + label(row.cache) + " cache; " + row.write.text + ")",
+            counts + " (" + label(row.cache) + " cache" + keys + "; " + row.write.text + ")",
             run.scheduler.now());
       }
     }

@@ -42,10 +42,12 @@ final class WriteRounds {
   /**
    * What a round has left behind.
    *
+   * @param wasCached whether the key was loaded before the round's stream of calls
    * @param oldRow whether the last call got an old or rolled-back row
    * @param lostUpdate whether the writing transaction read the row without its own change
    */
-  record Outcome(CacheKind cache, WriteKind write, boolean oldRow, boolean lostUpdate) {}
+  record Outcome(
+      CacheKind cache, WriteKind write, boolean wasCached, boolean oldRow, boolean lostUpdate) {}
 
   /** The outcomes by the number of their round. */
   final Map<Integer, Outcome> outcomes = new TreeMap<>();
@@ -74,6 +76,7 @@ final class WriteRounds {
     private final String key;
     private final SplittableRandom random;
     private final WriteKind write;
+    private final boolean cached;
     private final long loadNanos = world.shape.medianLoadMillis * 1_000_000L;
     private final List<Arrival> readsOfWriter = new ArrayList<>();
     private int calls;
@@ -88,10 +91,11 @@ final class WriteRounds {
               Stream.of(WriteKind.values())
                   .filter(kind -> kind.appliesTo(world.shape.cacheKind))
                   .toList());
+      this.cached = write.needsCachedKey() || (!write.deletesMissingKey() && random.nextBoolean());
     }
 
     void begin() {
-      if (write.needsCachedKey() || (!write.deletesMissingKey() && random.nextBoolean())) {
+      if (cached) {
         world.scheduleCall(0, plainCall());
       }
       if (write == WriteKind.UNSEEN_DELETE_AFTER_DELETE) {
@@ -172,7 +176,7 @@ final class WriteRounds {
       TrafficCall from = world.history.loadOf(callOf(last).answer);
       boolean oldRow = requireNonNull(from).rowVersion != world.writer.version(key);
       boolean lostUpdate = readsOfWriter.stream().anyMatch(this::lacksOwnChange);
-      outcomes.put(number, new Outcome(world.shape.cacheKind, write, oldRow, lostUpdate));
+      outcomes.put(number, new Outcome(world.shape.cacheKind, write, cached, oldRow, lostUpdate));
       world.trace.add("world", () -> "round " + number + " ends: " + outcomes.get(number));
     }
 

@@ -134,6 +134,7 @@ final class SimulationTest {
     "DELETES, 1019729841585, f8db48a7, a waiter gives up just as a transaction loads alone",
     "UPDATES, 180, 80cc5ae0, a put lands between an evicting transaction's miss and its claim",
     "UPDATES, 8102806, 087b68b4, a commit's revocation removes the mark of an unconfirmed value",
+    "UPDATES, 859765545596, 020e1c14, an unshared load times out under overload",
     "PERMITS, 1005461, 51615af3, a caller that left during its read is in a full queue",
     "PERMITS, 1609131356315, d044d3ad, a load stays queued while an invalidated one runs",
     "PERMITS, 249711844823, 0788d7db, calls queue twice under a limit that twelve caches share",

@@ -79,8 +79,8 @@ final class StalenessTest {
 
   private static Violation check(WriteKind write, int onlyPaddock, int onlyControl) {
     Staleness staleness = new Staleness();
-    Map<Integer, Outcome> old = Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, false));
-    Map<Integer, Outcome> fresh = Map.of(0, new Outcome(CacheKind.ADOPTED, write, false, false));
+    Map<Integer, Outcome> old = Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, true, false));
+    Map<Integer, Outcome> fresh = Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, false, false));
     for (int i = 0; i < onlyPaddock + onlyControl; i++) {
       staleness.add(i < onlyPaddock ? old : fresh, i < onlyPaddock ? fresh : old);
     }
