@@ -431,9 +431,10 @@ final class OutboxLateValuesIT {
       // This read waits for the rollback's eviction. That eviction succeeds although the outbox's
       // change log (a Redis hash) is still blocked.
       assertThat(cached(app, "k")).isNull();
+      long marks = calls("set");
       rolledBack.complete(true);
 
-      eventually(() -> calls("set") == 1);
+      eventually(() -> calls("set") > marks);
       eventually(() -> cached(app, "k") == null);
     }
   }

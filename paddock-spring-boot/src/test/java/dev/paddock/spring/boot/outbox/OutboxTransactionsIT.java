@@ -360,7 +360,12 @@ final class OutboxTransactionsIT {
         };
     inTransaction(work.andThen(TransactionStatus::setRollbackOnly));
     eventually(() -> uncommitted.stream().allMatch(id -> cached(id) == null));
-    assertCached("earlier", "committed");
+    if (mode.equals("adopted")) {
+      // A protected cache removes every value that the transaction has loaded.
+      eventually(() -> cached("earlier") == null);
+    } else {
+      assertCached("earlier", "committed");
+    }
 
     failingCommits = true;
     assertThatThrownBy(() -> inTransaction(work)).hasMessage("invalid");
