@@ -231,6 +231,7 @@ final class TrafficApp {
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     private final String redisKey;
     private boolean readFailed;
+    private boolean followsUnseenDelete;
 
     Invocation(Arrival arrival, @Nullable Transaction transaction) {
       this.arrival = arrival;
@@ -355,7 +356,18 @@ final class TrafficApp {
           got -> new Found<>(text(got)),
           null,
           call.transaction,
-          () -> evictInBackground(new KeyRange(redisKey, false)));
+          this::evictAgain);
+    }
+
+    /** Without a sign of its own change, a transaction may evict only at a rollback (I43). */
+    private void evictAgain() {
+      if (call.mayWrite()
+          && requireNonNull(call.transaction).behavior.commits()
+          && !call.hasEvicted()
+          && !followsUnseenDelete) {
+        world.reportViolation(Invariant.I43, call + " evicted another load's value");
+      }
+      evictInBackground(new KeyRange(redisKey, false));
     }
 
     /** Reads the value directly, in place of the Spring module's blocking read. */
@@ -386,6 +398,7 @@ final class TrafficApp {
       call.askedForLease =
           lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.TOLERANCE_NANOS;
       call.lastReadSucceeded = lastReadSucceeded;
+      followsUnseenDelete = load != null && load.isGranted() && load.grant().followsUnseenDelete();
       pod.trace(() -> arrival.name() + " LOADS " + redisKey);
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
       boolean goesOn = arrival.fate() == PlannedOutcome.LEAVES && load != null && load.isGranted();
