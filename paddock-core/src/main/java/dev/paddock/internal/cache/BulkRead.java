@@ -115,7 +115,7 @@ final class BulkRead<K, V> {
         .forEach(keysOfEnclosingLoads::add);
     if (blocking) {
       distinctKeys.stream()
-          .filter(key -> readPath.flights.ownEvictions.cover(key.bytes()))
+          .filter(key -> readPath.flights.ownEvictions.cover(key.bytes(), options.tags()))
           .forEach(evictedByCaller::add);
     }
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());

@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.claim;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.List;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -54,6 +56,16 @@ public final class OwnEvictions {
 
   public void add(KeyRange range) {
     add(range, DURATION_NANOS, NO_TRANSACTION);
+  }
+
+  /** Adds a tag's invalidation. It covers the calls that name the tag, as its keys are unknown. */
+  public void addTag(String tag) {
+    add(KeyRange.key(nameOfTag(tag)));
+  }
+
+  /** Starts with a character that no cache's name has. */
+  private static byte[] nameOfTag(String tag) {
+    return ("\0" + tag).getBytes(UTF_8);
   }
 
   /** Adds an eviction that counts until {@link #onTransactionEnd}. The ID must not be 0. */
@@ -113,6 +125,14 @@ public final class OwnEvictions {
     if (known != null) {
       known.values().removeIf(each -> each[TRANSACTION] == transaction);
     }
+  }
+
+  /** Works like {@link #cover(byte[])}, for a call with tags. */
+  public boolean cover(byte[] engineKey, List<String> tags) {
+    return cover(engineKey)
+        || (!tags.isEmpty()
+            && keys.get() != null
+            && tags.stream().anyMatch(tag -> cover(nameOfTag(tag))));
   }
 
   /** Returns whether this thread has just evicted a key, or cleared a range that contains it. */

@@ -4,6 +4,8 @@
  */
 package dev.paddock.engine;
 
+import dev.paddock.internal.claim.Protector;
+import org.junit.jupiter.api.Test;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -93,7 +95,23 @@ final class ReadAfterEvictionTest {
     }
     return kind.startsWith("aside")
         ? aside.get("k", load::call)
-        : cache.get("k", key -> load.call());
+        : cache.get("k", (key, context) -> load.call(), cache.options().tags("t"));
+  }
+
+  @Test
+  void threadThatInvalidatedAnotherTag_sharesALoad() throws Exception {
+    result(writer.submit(() -> invalidation = cache.invalidateTagAsync("other")));
+    memory.environment().await(invalidation, Duration.ofSeconds(1));
+    Load first = new Load();
+    Future<String> other = reader.submit(() -> get("tag", first));
+    until(() -> first.started);
+
+    Future<String> own = writer.submit(() -> get("tag", () -> "own"));
+    until(() -> own.isDone() || Protector.of(cache).waitCounter().activeWaits() == 1);
+    first.row.complete("shared");
+
+    assertThat(result(own)).isEqualTo("shared");
+    result(other);
   }
 
   @ParameterizedTest
