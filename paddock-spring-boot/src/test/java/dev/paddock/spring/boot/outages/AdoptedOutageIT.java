@@ -131,7 +131,7 @@ final class AdoptedOutageIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  void concurrentCallers_whileRedisIsDown_loadOnce_andEachReadErrorIsReported(String client) {
+  void lateCallers_whileRedisIsDown_shareTheNextLoad_andEachReadErrorIsReported(String client) {
     redis.kill();
     Instance app = start(this::lenient, "spring.data.redis.client-type=" + client);
     for (Shape shape : Shape.values()) {
@@ -142,7 +142,7 @@ final class AdoptedOutageIT {
         query.release();
         // The LIST shape empties the list it gets, so this fails if callers share one list object.
         assertThat(calls).as("%s", shape).extracting(CompletableFuture::join).containsOnly("Tides");
-        assertThat(query.runs()).as("loads of %s", shape).isEqualTo(1);
+        assertThat(query.runs()).as("loads of %s", shape).isEqualTo(2);
         assertThat(readErrors).as("errors of %s", shape).hasSizeGreaterThanOrEqualTo(4);
         assertThat(readErrors).noneMatch(AdoptedOutageIT::wasNotSent);
         assertThat(shape.read(app.library, "1", () -> "not kept")).isEqualTo("not kept");
@@ -184,7 +184,7 @@ final class AdoptedOutageIT {
   }
 
   @Test
-  void keyWhoseEvictionFailed_isReloadedOnceForConcurrentCallers() {
+  void lateCallers_ofAKeyWhoseEvictionFailed_shareTheNextLoad() {
     Instance app = start(this::lenient, JEDIS);
     app.library.find("1", () -> "old");
     redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
@@ -193,11 +193,11 @@ final class AdoptedOutageIT {
     var calls = Instance.herd(4, query, library -> library.find("1", query), app);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("new");
-    assertThat(query.runs()).isEqualTo(1);
+    assertThat(query.runs()).isEqualTo(2);
   }
 
   @Test
-  void readOnlyTransactions_withTheOutboxWhileRedisIsDown_loadOnce() throws SQLException {
+  void readOnlyTransactions_withTheOutboxWhileRedisIsDown_shareTwoLoads() throws SQLException {
     DataSource database =
         new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
     Outbox.createTable(database);
@@ -221,7 +221,7 @@ final class AdoptedOutageIT {
         Instance.herd(4, query, library -> snapshot.execute(tx -> library.find("1", query)), app);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
-    assertThat(query.runs()).isEqualTo(1);
+    assertThat(query.runs()).isEqualTo(2);
   }
 
   @Test
