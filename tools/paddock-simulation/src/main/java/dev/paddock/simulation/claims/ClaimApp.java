@@ -134,6 +134,8 @@ final class ClaimApp {
     long waited = random.nextInt(8) == 0 ? world.choices.zeroOrMillis(1, 6_000).toNanos() : 0;
     Claimant claimant =
         (random.nextInt(40) == 0 ? caller.withoutWaiting() : caller).withWaitedNanos(waited);
+    // A call that has already waited began that much earlier.
+    long began = waited == 0 ? start : Math.min(start, history.tickBefore(waited));
     CompletableFuture<Boolean> cancelled =
         random.nextInt(12) == 0 ? pauseUpTo(3) : new CompletableFuture<>();
     SimulatedKey missed =
@@ -142,7 +144,7 @@ final class ClaimApp {
             key,
             reach,
             random.nextBoolean(),
-            found -> checkFound(key, start, found),
+            found -> checkFound(key, began, found),
             null,
             null,
             () -> {});

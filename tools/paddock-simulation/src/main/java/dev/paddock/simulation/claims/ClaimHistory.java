@@ -122,14 +122,20 @@ final class ClaimHistory {
   private final Map<String, Long> lastPutStored = new HashMap<>();
   private final Map<String, Long> lastDeleted = new HashMap<>();
   private final List<Write> writes = new ArrayList<>();
-  private long ticks;
+  private final List<Long> tickNanos = new ArrayList<>();
 
   ClaimHistory(ClaimWorld world) {
     this.world = world;
   }
 
   long tick() {
-    return ++ticks;
+    tickNanos.add(world.scheduler.now());
+    return tickNanos.size();
+  }
+
+  /** Returns the last tick that is more than this long ago, or 0. */
+  long tickBefore(long nanos) {
+    return tickNanos.stream().filter(at -> at < world.scheduler.now() - nanos).count();
   }
 
   private int version(String key) {
