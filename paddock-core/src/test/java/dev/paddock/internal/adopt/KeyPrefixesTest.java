@@ -55,6 +55,30 @@ final class KeyPrefixesTest {
     assertThat(prefixes.clearMarksOf(range(range))).containsExactly(markOf(missed));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "shop:user:42, shop:user:7",
+    "shop:user:42:profile, shop:user:7:profile",
+    "shop:user:ann, shop:user:bob",
+    "user_42, user_7"
+  })
+  void keyWithoutTheCachesName_claimsNoOtherKeysOfTheApplication(String missed, String sibling) {
+    prefixes.learn(range(missed));
+
+    assertThat(prefixes.clearMarksOf(range(sibling))).containsExactly(markOf(missed));
+    assertThat(prefixes.clearMarksOf(range("shop:session:42"))).isEmpty();
+  }
+
+  @Test
+  void manyPrefixesInOneNamespace_makeOnlyThatNamespaceCount() {
+    for (int i = 0; i < 100; i++) {
+      prefixes.learn(range("shop:u" + i + ":profile"));
+    }
+
+    assertThat(prefixes.clearMarksOf(range("shop:new:profile"))).isNotEmpty();
+    assertThat(prefixes.clearMarksOf(range("session:1"))).isEmpty();
+  }
+
   @Test
   void tenants_haveTheirOwnMarks() {
     prefixes.learn(range("a:users::1"));
@@ -69,7 +93,7 @@ final class KeyPrefixesTest {
   void tooManyPrefixes_makeEveryKeyCount() {
     for (int i = 0; i < 64; i++) {
       assertThat(prefixes.clearMarksOf(range("unknown:1"))).isEmpty();
-      prefixes.learn(range(i + ":key"));
+      prefixes.learn(range("tenant" + i + ":key"));
     }
 
     assertThat(prefixes.clearMarksOf(range("unknown:1"))).containsExactly(markOf("unknown:1"));

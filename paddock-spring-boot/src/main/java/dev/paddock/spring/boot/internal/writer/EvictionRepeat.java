@@ -16,7 +16,11 @@ import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
  */
 record EvictionRepeat(AdoptedWrites writes, KeyRange range) implements Runnable {
   void schedule() {
-    if (!writes.canRepeatEviction(range)) {
+    if (!writes.writer().allowsDirectAccess()
+        || (range.isPattern()
+            && SpringInternals.hasCustomBatchStrategy(writes.writer().target()))) {
+      // On another thread, a custom writer or factory could reach another tenant's key. And
+      // Paddock's own scan would delete the keys that a custom strategy spares.
       writes.writer().warnOfUnrepeatedEviction(writes.cache().name());
     } else if (CacheTransaction.isReadWrite()) {
       // Repeat after a rollback too, because the change may have been made outside the transaction.
