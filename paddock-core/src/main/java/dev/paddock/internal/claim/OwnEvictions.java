@@ -27,7 +27,7 @@ public final class OwnEvictions {
   /** Bounds an eviction whose transaction never reports its end. */
   private static final long MAX_TRANSACTION_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private static final int MAX_RANGES = 256;
+  private static final int MAX_RANGES = 4_096;
 
   // The fields of an eviction. An array of them pins no class loader on an idle thread.
   private static final int DEADLINE = 0;
@@ -78,10 +78,7 @@ public final class OwnEvictions {
     long request = currentRequest.getAsLong();
     long[] eviction = {now + nanos, request, transaction};
     Map<String, long[]> known = getOrCreate(range.isPattern() ? patterns : keys);
-    Iterator<long[]> oldestFirst = known.values().iterator();
-    while (oldestFirst.hasNext() && !counts(oldestFirst.next(), now, request)) {
-      oldestFirst.remove();
-    }
+    dropExpired(known, now, request);
     if (known.size() >= MAX_RANGES) {
       // Expired evictions may be left behind one of a transaction, which counts for longer.
       known.values().removeIf(each -> !counts(each, now, request));
@@ -96,6 +93,13 @@ public final class OwnEvictions {
       put(getOrCreate(patterns), KeyRange.ALL, longest, now);
     }
     put(known, valueKeyOf(range), eviction, now);
+  }
+
+  private static void dropExpired(Map<String, long[]> known, long now, long request) {
+    Iterator<long[]> oldestFirst = known.values().iterator();
+    while (oldestFirst.hasNext() && !counts(oldestFirst.next(), now, request)) {
+      oldestFirst.remove();
+    }
   }
 
   /** Moves a range to the end. A transaction's eviction outlasts those that follow it. */
@@ -142,15 +146,18 @@ public final class OwnEvictions {
     if (knownKeys == null && knownPatterns == null) {
       return false;
     }
-    KeyRange key = valueKeyOf(KeyRange.key(engineKey));
-    long[] ofKey = knownKeys == null ? null : knownKeys.get(key.text());
-    if (ofKey == null && knownPatterns == null) {
-      return false;
-    }
     long now = nanoTime.getAsLong();
     long request = currentRequest.getAsLong();
-    if (ofKey != null && counts(ofKey, now, request)) {
-      return true;
+    KeyRange key = valueKeyOf(KeyRange.key(engineKey));
+    if (knownKeys != null) {
+      dropExpired(knownKeys, now, request);
+      long[] ofKey = knownKeys.get(key.text());
+      if (ofKey != null && counts(ofKey, now, request)) {
+        return true;
+      }
+      if (knownKeys.isEmpty()) {
+        keys.remove();
+      }
     }
     if (knownPatterns == null) {
       return false;

@@ -97,7 +97,7 @@ final class OwnEvictionsTest {
 
   @Test
   void tooManyKeys_coverAllKeysForFiveSeconds() {
-    addKeys(256);
+    addKeys(4_096);
     assertThat(covers("other")).isFalse();
 
     evictions.add(range("one more"));
@@ -111,7 +111,7 @@ final class OwnEvictionsTest {
   @Test
   void expiredKeys_doNotCountTowardsTheLimit() {
     evictions.addInTransaction(range("oldest"), 1);
-    addKeys(255);
+    addKeys(4_095);
     nanos += Duration.ofSeconds(5).toNanos();
 
     evictions.add(range("one more"));
@@ -122,7 +122,7 @@ final class OwnEvictionsTest {
   @Test
   void tooManyKeys_doNotShortenAnEvictionInATransaction() {
     evictions.addInTransaction(range("k"), 1);
-    addKeys(256);
+    addKeys(4_096);
     nanos += Duration.ofSeconds(5).toNanos();
 
     assertThat(covers("k")).isTrue();
