@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reports that another client deletes a cache's keys without revoking their loads. Thread-safe. */
+/** Reports that a cache's keys are deleted by plain commands. Thread-safe. */
 public final class UnseenDeletes {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -44,11 +44,11 @@ public final class UnseenDeletes {
     if (!noticed.get()) {
       return null;
     }
-    return "a key was deleted before its expiry, and Paddock did not see the delete."
+    return "a key was deleted before its expiry, but not through the cache."
         + " Other code may have deleted it, or Redis may have evicted it to free memory."
         + " The next load of such a key is confirmed."
-        + " Confirming all loads would also cover deletes of keys that are not cached, but every"
-        + " herd would load twice. To do so, use "
+        + " If another process deletes keys that may not be cached, confirm all loads, at the price"
+        + " of two loads for each herd. To do so, use "
         + confirmAlwaysAdvice.get();
   }
 }
