@@ -36,10 +36,10 @@ final class KeyWrite {
   boolean failed;
 
   /**
-   * The digest of a failed put's value. The put may still have reached Redis, so its replay deletes
-   * the key only if Redis holds a different value.
+   * The digest of a value that the eviction leaves in place. A failed put's replay has one, because
+   * the put may still have reached Redis.
    */
-  @Nullable String failedPutDigest;
+  @Nullable String keptDigest;
 
   /** The result of the latest attempt. Each retry replaces this future. */
   volatile CompletableFuture<Boolean> attemptSucceeded = new CompletableFuture<>();

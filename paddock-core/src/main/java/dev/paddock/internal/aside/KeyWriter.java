@@ -29,8 +29,8 @@ public interface KeyWriter<V> {
   /** Called on the application's thread before it deletes ranges of a protected cache-aside. */
   void beforeDelete(List<KeyRange> ranges);
 
-  /** Called on the application's thread before it puts the key, or stores its loaded value. */
-  default void beforeStore() {}
+  /** Called on the application's thread before the engine stores its loaded value. */
+  default void beforeFill(byte[] value) {}
 
   /** Calls {@code writes} with a deleter that may combine several deletes into one command. */
   default CompletableFuture<?> startBatch(Function<Deleter, CompletableFuture<?>> writes) {

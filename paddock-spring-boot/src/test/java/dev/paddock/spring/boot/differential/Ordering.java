@@ -62,11 +62,10 @@ final class Ordering {
     return commit == null ? NEVER : commit.end;
   }
 
-  /** Whether Paddock repeats the call's eviction or clear at the commit, if protection is on. */
+  /** Whether Paddock repeats the call's eviction at the commit, if protection is on. */
   boolean isRepeatable(Call call) {
     return history.withPaddock
-        && (call.is(Kind.EVICT)
-            || (call.is(Kind.CLEAR) && !application.setup().has(Feature.CACHE_ASIDE)))
+        && call.is(Kind.EVICT)
         && call.inTransaction()
         && !call.isUndone()
         && !deferred(call)

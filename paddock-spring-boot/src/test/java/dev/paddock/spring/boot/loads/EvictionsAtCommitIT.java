@@ -4,6 +4,12 @@
  */
 package dev.paddock.spring.boot.loads;
 
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.TransactionDefinition;
+import static java.util.Objects.requireNonNull;
+import java.util.concurrent.atomic.AtomicReference;
 import static dev.paddock.spring.boot.fixture.Instance.TRANSACTION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -38,15 +44,20 @@ final class EvictionsAtCommitIT extends FleetScenarios {
         Stream.of(arguments(Front.ASIDE, Removal.EVICT)));
   }
 
+  static Stream<Front> fronts() {
+    return Stream.of(
+        Front.LETTUCE, Front.JEDIS, Front.CLUSTER, Front.JEDIS_CLUSTER, Front.SYNC, Front.ASIDE);
+  }
+
   @ParameterizedTest
-  @MethodSource("removals")
-  void oldRowCachedBeforeTheEnd_isEvictedByACommit_butNotByARollback(Front front, Removal removal) {
+  @MethodSource("fronts")
+  void oldRowCachedBeforeTheEnd_isEvictedByACommit_butNotByARollback(Front front) {
     for (boolean commits : List.of(true, false)) {
       FleetKey key = cachedKey(front);
 
       TRANSACTION.executeWithoutResult(
           status -> {
-            key.here().remove(removal);
+            key.here().remove(Removal.EVICT);
             cacheOldRow(key);
             if (!commits) {
               status.setRollbackOnly();
@@ -75,19 +86,113 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   }
 
   @ParameterizedTest
-  @MethodSource("removals")
-  void keyThatTheTransactionRemovesAgainAfterStoringIt_isEvicted(Front front, Removal removal) {
+  @MethodSource("fronts")
+  void keyThatTheTransactionEvictsAgainAfterStoringIt_isEvicted(Front front) {
     FleetKey key = fleets.newKey(front);
 
     TRANSACTION.executeWithoutResult(
         status -> {
-          key.here().remove(removal);
+          key.here().remove(Removal.EVICT);
           key.here().put("draft");
-          key.here().remove(removal);
+          key.here().remove(Removal.EVICT);
           cacheOldRow(key);
         });
 
     assertThat(key.cached()).isEqualTo("missed");
+  }
+
+  @ParameterizedTest
+  @MethodSource("fronts")
+  void oldRowThatReplacesTheTransactionsOwnLoad_isEvicted(Front front) {
+    FleetKey key = cachedKey(front);
+
+    TRANSACTION.executeWithoutResult(
+        status -> {
+          key.here().remove(Removal.EVICT);
+          AtomicReference<Held> later = new AtomicReference<>();
+          key.here()
+              .read(
+                  () -> {
+                    later.set(load(key.there(), "old"));
+                    return "new";
+                  });
+          assertThat(later.get().end()).isEqualTo("old");
+          key.awaitIdle();
+          assertThat(Templates.plain(key.here().app()).opsForValue().get("books::" + key.id()))
+              .contains("old");
+        });
+
+    assertThat(key.cached()).isEqualTo("missed");
+  }
+
+  @ParameterizedTest
+  @MethodSource("fronts")
+  void putInANestedTransaction_stays(Front front) {
+    FleetKey key = cachedKey(front);
+    var nested = new TransactionTemplate(requireNonNull(TRANSACTION.getTransactionManager()));
+    nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+
+    TRANSACTION.executeWithoutResult(
+        status -> {
+          key.here().remove(Removal.EVICT);
+          nested.executeWithoutResult(inner -> key.here().put("new"));
+        });
+
+    assertThat(key.cached()).isEqualTo("new");
+  }
+
+  @Test
+  void cacheThatWorkersRefillAfterAClear_staysFilled() {
+    FleetKey key = cachedKey(Front.LETTUCE);
+
+    TRANSACTION.executeWithoutResult(
+        status -> {
+          key.here().remove(Removal.CLEAR);
+          onAnotherThread(() -> key.here().put("new"));
+          key.awaitIdle();
+        });
+
+    assertThat(key.cached()).isEqualTo("new");
+  }
+
+  /** Otherwise the repeat could delete what a template writes after the commit. */
+  @Test
+  void commit_withBackgroundWrites_returnsOnlyAfterItsRepeat() {
+    for (int i = 0; i < 20; i++) {
+      FleetKey key = fleets.newKey(Front.LETTUCE);
+      var values = Templates.plain(key.here().app()).opsForValue();
+      List<String> others = List.of(key.id() + "a", key.id() + "b");
+
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            others.forEach(key.here().app().cache("books")::evict);
+            key.awaitIdle();
+          });
+      values.set("books::" + others.get(0), "new");
+      key.awaitIdle();
+
+      assertThat(values.get("books::" + others.get(0))).isEqualTo("new");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 500})
+  void templateThatDeletesManyKeys_costsTheCommitFewMarks(int keysPerCommand) {
+    Instance app = cachedKey(Front.LETTUCE).here().app();
+    List<String> names = IntStream.range(0, 500).mapToObj(i -> "books::many" + i).toList();
+
+    TRANSACTION.executeWithoutResult(
+        status -> {
+          for (int from = 0; from < names.size(); from += keysPerCommand) {
+            Templates.plain(app).delete(names.subList(from, from + keysPerCommand));
+          }
+          app.awaitIdle();
+          fleets.redis().console().command("FLUSHALL");
+        });
+    app.awaitIdle();
+
+    // A key has two leases.
+    assertThat(Templates.plain(app).keys("pdk:adopted:*many*")).hasSize(keysPerCommand == 1 ? 200 : 0);
   }
 
   @ParameterizedTest

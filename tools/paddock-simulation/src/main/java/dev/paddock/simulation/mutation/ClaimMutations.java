@@ -96,8 +96,8 @@ final class ClaimMutations {
             ORDERED_WRITES_FILE,
             "revoked = loadRevoker.revoke(change);",
             "revoked = change.value() == null ? COMPLETED_FUTURE : loadRevoker.revoke(change);",
-            "write.deleter.delete(write.key.bytes(), write.failedPutDigest)",
-            "write.deleter.delete(write.key.bytes(), write.failedPutDigest).thenCompose(deleted -> loadRevoker.revoke(new Change(write.key, null, write.deleter, own)))"),
+            "write.deleter.delete(write.key.bytes(), write.keptDigest)",
+            "write.deleter.delete(write.key.bytes(), write.keptDigest).thenCompose(deleted -> loadRevoker.revoke(new Change(write.key, null, write.deleter, own)))"),
         of(
             "own-eviction-spares-any",
             "a load's own eviction leaves the lease of another load",

@@ -7,7 +7,7 @@
  *
  * <ul>
  *   <li>{@code CacheTransaction} holds the work that waits for a commit, and {@code
- *       CommitRevocations} repeats evictions at the commit. {@code WriteTiming} knows the caches
+ *       CommitRevocations} and {@code CommitEvictions} repeat its evictions then. {@code WriteTiming} knows the caches
  *       that hold writes back until then, and {@code ThreadEvictions} what a thread has just evicted.
  *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
  *       ChangeCheck}.

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.spring.boot.internal.SpringInternals;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Deleter;
@@ -91,16 +90,6 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   public byte @Nullable [] readStoredValue(byte[] key) {
     WriterKey writerKey = new WriterKey(writer, cache, key);
     return writerKey.awaitPendingWrites() ? writerKey.readValue() : null;
-  }
-
-  /**
-   * Returns whether Paddock can send an eviction again by itself. On another thread, a custom writer
-   * or factory could reach another tenant's key. And Paddock's own scan would delete the keys that a
-   * custom strategy spares.
-   */
-  boolean canRepeatEviction(KeyRange range) {
-    return writer.allowsDirectAccess()
-        && !(range.isPattern() && SpringInternals.hasCustomBatchStrategy(writer.target()));
   }
 
   public boolean sendsWritesInBackground() {
