@@ -4,9 +4,6 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.spi.FillRequest.IfOutdated;
-import dev.paddock.spi.AcquireReply.Reason;
-import dev.paddock.redis.StoredForm;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -15,7 +12,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.StoreException;
+import dev.paddock.redis.StoredForm;
 import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.AcquireReply.Reason;
 import dev.paddock.spi.AcquireReply.Status;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.AcquireRequest.Mode;
@@ -25,6 +24,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.FillRequest.IfOutdated;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.MarkerStore;

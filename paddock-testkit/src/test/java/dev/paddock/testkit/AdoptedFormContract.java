@@ -4,7 +4,6 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.spi.FillRequest.IfOutdated;
 import static dev.paddock.spi.FillOutcome.INVALIDATED;
 import static dev.paddock.spi.FillOutcome.STORED;
 import static dev.paddock.spi.FillOutcome.STORED_LATE;
@@ -21,6 +20,7 @@ import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.AcquireRequest.Mode;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.FillRequest.IfOutdated;
 import dev.paddock.spi.FillRequest.Receipt;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.ReadReply;
@@ -127,7 +127,10 @@ abstract class AdoptedFormContract {
     assertThat(redis.text("GET", NAME)).isEqualTo(left);
     // An eviction's mark may already have expired.
     assertThat(redis.text("GET", AdoptedForm.leaseKey(bytes(NAME))))
-        .isIn(change.equals("evict") || change.equals("expire") ? List.of("E", "nil") : List.of("nil"));
+        .isIn(
+            change.equals("evict") || change.equals("expire")
+                ? List.of("E", "nil")
+                : List.of("nil"));
     assertThat(fill(neighbor, "other")).isEqualTo(STORED);
   }
 
@@ -415,7 +418,19 @@ abstract class AdoptedFormContract {
     String owner = "%032x".formatted(++owners);
     AcquireRequest request =
         new AcquireRequest(
-            KEY, owner, HOUR, 2 * HOUR, owners, Mode.NORMAL, false, null, HOUR, note, epoch, seq, false);
+            KEY,
+            owner,
+            HOUR,
+            2 * HOUR,
+            owners,
+            Mode.NORMAL,
+            false,
+            null,
+            HOUR,
+            note,
+            epoch,
+            seq,
+            false);
     return new Load(KEY, owner, harness.await(store.acquire(request)));
   }
 

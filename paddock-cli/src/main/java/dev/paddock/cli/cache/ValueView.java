@@ -187,10 +187,10 @@ record ValueView(
         : lease.deadlineMillis() == 0
             ? lease.owner() + " began an unshared load, which nobody waits for"
             : "no load in progress: the lease of "
-            + lease.owner()
-            + " expired "
-            + formatMillis(nowMillis - lease.deadlineMillis())
-            + " ago (the loader died or is slow; its value can still be stored)";
+                + lease.owner()
+                + " expired "
+                + formatMillis(nowMillis - lease.deadlineMillis())
+                + " ago (the loader died or is slow; its value can still be stored)";
   }
 
   private static String formatMillis(long millis) {

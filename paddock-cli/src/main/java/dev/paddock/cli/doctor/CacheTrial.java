@@ -4,7 +4,6 @@
  */
 package dev.paddock.cli.doctor;
 
-import java.time.Duration;
 import static dev.paddock.cli.doctor.Finding.Level.FAULT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,6 +17,7 @@ import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;

@@ -4,15 +4,15 @@
  */
 package dev.paddock.cli.doctor;
 
-import dev.paddock.internal.claim.KeyRange;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.cli.tool.Ran;
+import dev.paddock.internal.claim.KeyRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

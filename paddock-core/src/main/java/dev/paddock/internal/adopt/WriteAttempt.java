@@ -4,8 +4,6 @@
  */
 package dev.paddock.internal.adopt;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.cache;
 
-import java.util.HashSet;
 import static java.util.Collections.emptyMap;
 import static java.util.Collections.emptySet;
 import static java.util.Objects.requireNonNull;
@@ -30,6 +29,7 @@ import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -5,9 +5,10 @@
 package dev.paddock.internal.claim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.List;
+
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

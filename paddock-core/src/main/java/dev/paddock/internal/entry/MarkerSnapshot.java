@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.entry;
 
-import java.time.Duration;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.entry.MarkerCommands.Reply;
@@ -12,6 +11,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.MarkerStore.Marker;
 import dev.paddock.spi.MarkerStore.TagLog;
 import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +83,8 @@ public final class MarkerSnapshot {
   /** Returns whether the cache or a tag was invalidated at most this long before the snapshot. */
   public boolean showInvalidationWithin(Duration time) {
     for (Reply reply : initialMarkers.values()) {
-      if (reply.marker().barrierMillis() > 0 && barriers.ageMillis(reply.marker()) < time.toMillis()) {
+      if (reply.marker().barrierMillis() > 0
+          && barriers.ageMillis(reply.marker()) < time.toMillis()) {
         return true;
       }
     }

@@ -53,7 +53,8 @@ final class SecondLoad {
         && load.loadReason == Reason.USUAL
         && !followsClear
         && (clearCheck == null || clearCheck.isDone())) {
-      clearCheck = marks.wasCleared(load.flight.key()).thenAccept(cleared -> followsClear = cleared);
+      clearCheck =
+          marks.wasCleared(load.flight.key()).thenAccept(cleared -> followsClear = cleared);
     }
   }
 
@@ -80,8 +81,8 @@ final class SecondLoad {
   }
 
   /**
-   * Returns null if the fill can be sent now. Otherwise the future completes when the store has said
-   * whether there was a clear, or has taken too long.
+   * Returns null if the fill can be sent now. Otherwise the future completes when the store has
+   * said whether there was a clear, or has taken too long.
    */
   @Nullable CompletableFuture<?> pendingClearCheck() {
     CompletableFuture<?> check = clearCheck;
@@ -89,7 +90,8 @@ final class SecondLoad {
       return null;
     }
     CompletableFuture<Boolean> timeout = new CompletableFuture<>();
-    var timer = table.cache.engine().schedule(() -> timeout.complete(true), MAX_CLEAR_CHECK_WAIT_NANOS);
+    var timer =
+        table.cache.engine().schedule(() -> timeout.complete(true), MAX_CLEAR_CHECK_WAIT_NANOS);
     return CompletableFuture.anyOf(check, timeout).thenRun(timer::cancel);
   }
 

@@ -40,7 +40,9 @@ final class OwnEvictionsTest {
     assertThat(covers("c::k")).isTrue();
     assertThat(covers(KeyRange.SIGNAL_PREFIX + "c::k")).isTrue();
     assertThat(covers("d::k")).isFalse();
-    assertThat(CompletableFuture.supplyAsync(() -> covers("c::k"), task -> new Thread(task).start()).join())
+    assertThat(
+            CompletableFuture.supplyAsync(() -> covers("c::k"), task -> new Thread(task).start())
+                .join())
         .isFalse();
   }
 

@@ -4,13 +4,12 @@
  */
 package dev.paddock.engine;
 
-import dev.paddock.testkit.RequestFate;
-import dev.paddock.ConfirmLoads;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.ConfirmLoads;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
@@ -20,6 +19,7 @@ import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.RedisDeleter;
+import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,8 +4,6 @@
  */
 package dev.paddock.engine;
 
-import dev.paddock.internal.claim.Protector;
-import org.junit.jupiter.api.Test;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +11,7 @@ import dev.paddock.BulkLoader;
 import dev.paddock.Cache;
 import dev.paddock.CacheAside;
 import dev.paddock.Codecs;
+import dev.paddock.internal.claim.Protector;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

@@ -64,7 +64,9 @@ final class SecondLoadTest {
         "k", node.cache.getAsync("k", fleet.source.loader(), tagged ? options.tags("t") : options));
   }
 
-  /** Starts a load, changes the source during it, and returns the callers that arrive after that. */
+  /**
+   * Starts a load, changes the source during it, and returns the callers that arrive after that.
+   */
   private List<Answer> lateCallers() {
     get(nodes.get(0));
     fleet.advance(ofMillis(50));
@@ -120,7 +122,8 @@ final class SecondLoadTest {
   @CsvSource({"key,0", "tag,0", "clear,0", "key,1000", "tag,1000", "clear,1000"})
   void steadyTraffic_afterAWrite_loadsOnlyTwice(String kind, int lagMillis) {
     write(
-        start(3, builder -> builder.tagLag(ofMillis(lagMillis)).serveStaleFor(ofSeconds(30))), kind);
+        start(3, builder -> builder.tagLag(ofMillis(lagMillis)).serveStaleFor(ofSeconds(30))),
+        kind);
     fleet.advance(ofMillis(500));
 
     for (int i = 0; i < 600; i++) {

@@ -4,16 +4,16 @@
  */
 package dev.paddock.engine;
 
-import dev.paddock.CacheEvent.ExtraLoad;
-import dev.paddock.redis.AdoptedForm;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,6 @@
  */
 package dev.paddock.cli.demo.worker;
 
-import java.util.concurrent.Executor;
 import dev.paddock.CacheEvent;
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
@@ -27,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -227,7 +227,8 @@ public final class WorkerCommand implements Callable<Integer> {
       } else if (instruction instanceof Instruction.Put put) {
         inBackground(() -> put(put));
       } else if (instruction instanceof Instruction.Invalidate invalidate) {
-        // Keep clear of the callers' threads, because a thread loads for itself what it has evicted.
+        // Keep clear of the callers' threads, because a thread loads for itself what it has
+        // evicted.
         runOn(task -> new Thread(task, "invalidation").start(), () -> invalidate(invalidate));
       } else if (instruction instanceof Instruction.Peek peek) {
         inBackground(() -> reportStoredVersion(peek));

@@ -71,8 +71,7 @@ final class WatchedClientsIT {
       StringRedisTemplate template = Templates.plain(app);
 
       assertDeleteStopsLoad(app, "1", template::delete);
-      assertDeleteStopsLoad(
-          app, "2", key -> template.unlink(List.of("visits", key, "orders")));
+      assertDeleteStopsLoad(app, "2", key -> template.unlink(List.of("visits", key, "orders")));
       assertLateCallerLoadsAgain(app, redis, Shape.PLAIN, "books", () -> template.keys("books::*"));
       assertLateCallerLoadsAgain(
           app, redis, Shape.LIST, "lists", () -> template.hasKey("lists::3"));
@@ -113,7 +112,8 @@ final class WatchedClientsIT {
         Instance.assertHerdLoadsOnce(Shape.PLAIN, app);
         assertThat(log).doesNotContain(UNWATCHED);
       }
-      try (Instance app = start(redis.port(), factory, "paddock.caches.lists.confirm-loads=never")) {
+      try (Instance app =
+          start(redis.port(), factory, "paddock.caches.lists.confirm-loads=never")) {
         assertThat(log).contains("sends through " + client);
         HeldQuery query = new HeldQuery(() -> "Tides");
         var first = Library.later(() -> app.library.find("1", query));
@@ -162,8 +162,7 @@ final class WatchedClientsIT {
         NO_HEDGES);
   }
 
-  private static void assertDeleteStopsLoad(
-      Instance app, String id, Consumer<String> delete) {
+  private static void assertDeleteStopsLoad(Instance app, String id, Consumer<String> delete) {
     HeldQuery old = new HeldQuery(() -> "old");
     var load = Library.later(() -> app.library.find(id, old));
     old.awaitRuns(1);

@@ -58,7 +58,9 @@ final class Comparison {
 
   /** How many calls in transactions missed a key. */
   long missesInTransactions() {
-    return adopted.calls.stream().filter(call -> OwnLoadInTransaction.appliesTo(adopted, call)).count();
+    return adopted.calls.stream()
+        .filter(call -> OwnLoadInTransaction.appliesTo(adopted, call))
+        .count();
   }
 
   /**

@@ -7,7 +7,10 @@ package dev.paddock.spring.boot.differential;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.spring.boot.differential.Step.Trait;
 
-/** Paddock's guarantees after a plain {@code DEL} of a key that has a receipt (see {@link Receipts}). */
+/**
+ * Paddock's guarantees after a plain {@code DEL} of a key that has a receipt (see {@link
+ * Receipts}).
+ */
 final class Confirmations {
   private static final int MAX_IN_A_ROW = 3;
 

@@ -62,7 +62,9 @@ final class NoLostValue implements Invariant {
                     || mayRemoveAtEnd(history, other, store, read));
   }
 
-  /** Whether the end of the call's transaction may remove a value that was stored after the call. */
+  /**
+   * Whether the end of the call's transaction may remove a value that was stored after the call.
+   */
   private static boolean mayRemoveAtEnd(History history, Call call, Call store, Call read) {
     Ordering order = new Ordering(history);
     Call end = call.commit;

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
  * Checks that no read returns a value older than a finished put, eviction, clear or plain delete.
  *
  * <p>Plain Spring lets a load that overlaps a write store its old row. Paddock must prevent that if
- * Redis is healthy and writes are synchronous. Otherwise only plain Spring's guarantees apply.
- * A commit also removes the old rows that were loaded since its transaction's eviction. A plain
+ * Redis is healthy and writes are synchronous. Otherwise only plain Spring's guarantees apply. A
+ * commit also removes the old rows that were loaded since its transaction's eviction. A plain
  * delete stops a running load too, and {@link Confirmations} has its further guarantees.
  */
 final class NoStaleAnswer implements Invariant {

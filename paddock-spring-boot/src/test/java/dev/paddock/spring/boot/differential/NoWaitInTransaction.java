@@ -7,9 +7,7 @@ package dev.paddock.spring.boot.differential;
 import dev.paddock.spring.boot.differential.Application.Limit;
 import java.time.Duration;
 
-/**
- * Checks that a transaction never waits for another load, or for another transaction's commit.
- */
+/** Checks that a transaction never waits for another load, or for another transaction's commit. */
 final class NoWaitInTransaction {
   /** How long to watch a call. Added to the runner's own wait, it stays below the hedge delay. */
   private static final Duration LIMIT = Duration.ofMillis(500);

@@ -101,7 +101,6 @@ final class NothingLeft implements Invariant {
     Call read = reads.get(0);
     boolean backsOff =
         history.application.limit() == Limit.COOL_DOWN && (read.step.fails() || read.cancelled);
-    return !backsOff
-        && history.touchingInAnyTenant(read.action).noneMatch(Call::inTransaction);
+    return !backsOff && history.touchingInAnyTenant(read.action).noneMatch(Call::inTransaction);
   }
 }

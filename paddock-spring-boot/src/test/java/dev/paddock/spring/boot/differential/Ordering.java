@@ -90,9 +90,7 @@ final class Ordering {
         && history
             .touching(call.action)
             .filter(earlier -> earlier.action.instance() == call.action.instance())
-            .anyMatch(
-                earlier ->
-                    earlier.loadStart < call.start && history.modes.wasOnFor(earlier));
+            .anyMatch(earlier -> earlier.loadStart < call.start && history.modes.wasOnFor(earlier));
   }
 
   /** Whether Redis has executed the write, or will execute it. */

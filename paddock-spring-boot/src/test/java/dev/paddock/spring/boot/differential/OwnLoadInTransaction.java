@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.differential;
 
-import dev.paddock.spring.boot.differential.Action.Kind;
 import java.util.Optional;
 import java.util.stream.Stream;
 

@@ -4,13 +4,8 @@
  */
 package dev.paddock.spring.boot.loads;
 
-import java.util.stream.IntStream;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.transaction.TransactionDefinition;
-import static java.util.Objects.requireNonNull;
-import java.util.concurrent.atomic.AtomicReference;
 import static dev.paddock.spring.boot.fixture.Instance.TRANSACTION;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -21,8 +16,10 @@ import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
 import dev.paddock.spring.boot.loads.Fleets.Removal;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,8 +27,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests that a commit repeats its transaction's evictions, and removes nothing else. */
 final class EvictionsAtCommitIT extends FleetScenarios {
@@ -192,7 +192,8 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     app.awaitIdle();
 
     // A key has two leases.
-    assertThat(Templates.plain(app).keys("pdk:adopted:*many*")).hasSize(keysPerCommand == 1 ? 200 : 0);
+    assertThat(Templates.plain(app).keys("pdk:adopted:*many*"))
+        .hasSize(keysPerCommand == 1 ? 200 : 0);
   }
 
   @ParameterizedTest

@@ -220,8 +220,7 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
 
   @ParameterizedTest
   @CsvSource({"TRANSACTION_AWARE,1", "TRANSACTIONAL_ASIDE,0"})
-  void putDeferredUntilCommit_whenAReaderCachesTheOldRow_removesThatRow(
-      Front front, int instance) {
+  void putDeferredUntilCommit_whenAReaderCachesTheOldRow_removesThatRow(Front front, int instance) {
     FleetKey key = cachedKey(front);
 
     TRANSACTION.executeWithoutResult(

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks hedges, in which a waiter takes over a key's lease (I23). The waiter must name the current
- * lease, whose load must be overdue. The required delay doubles with each takeover. The delay is not
- * checked after a renewal changes the load's metadata, and runs with server clock jumps or
+ * lease, whose load must be overdue. The required delay doubles with each takeover. The delay is
+ * not checked after a renewal changes the load's metadata, and runs with server clock jumps or
  * rollbacks are skipped.
  */
 public final class HedgeRules {
   private final World world;
-  
+
   private String owner = "";
   private String epoch = "";
   private String seq = "";

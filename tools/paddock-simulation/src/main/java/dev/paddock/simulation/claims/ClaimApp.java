@@ -275,7 +275,10 @@ final class ClaimApp {
     writes.revokeLeases(List.of(key), deleteWatcher, List.of());
     pod.call(
         "delete " + key.text() + " on its own client",
-        redis.remove(key).handle((deleted, failure) -> true).thenCompose(sent -> afterWrite(begun)));
+        redis
+            .remove(key)
+            .handle((deleted, failure) -> true)
+            .thenCompose(sent -> afterWrite(begun)));
   }
 
   void transaction(KeyRange range) {

@@ -6,7 +6,6 @@ package dev.paddock.simulation.traffic;
 
 import dev.paddock.simulation.traffic.TrafficHistory.Delete;
 import dev.paddock.simulation.traffic.TrafficHistory.Removed;
-import dev.paddock.simulation.world.Scheduler;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -119,7 +118,7 @@ final class ExternalWriter {
 
   void commit(String key, int version) {
     versions.put(key, version);
-    
+
     world.trace.add("writer", () -> "COMMITS version " + version + " of " + key);
   }
 }

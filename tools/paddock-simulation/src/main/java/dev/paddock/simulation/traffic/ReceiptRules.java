@@ -45,7 +45,6 @@ final class ReceiptRules {
       boolean detectsDeletes,
       int confirmingLoads) {}
 
-  
   private final TrafficWorld world;
   private final String key;
   private final ConfirmLoads setting;
@@ -63,7 +62,6 @@ final class ReceiptRules {
     this.world = world;
     this.key = key;
     this.setting = world.shape.confirmLoads;
-    
   }
 
   void onEvicted() {
@@ -97,7 +95,7 @@ final class ReceiptRules {
     confirmingLoads = hadLeaseRecord ? confirmingLoads : 0;
     boolean missing = world.valueAt(key) == null;
     boolean capped = missing && confirmingLoads >= MAX_CONFIRMING_LOADS;
-    
+
     long now = world.scheduler.now();
     boolean followsDelete = reply.get(6).endsWith("D");
     boolean always = setting == ConfirmLoads.ALWAYS;

@@ -88,7 +88,9 @@ public final class Staleness {
 
   final Map<Row, Totals> totals = new TreeMap<>(ORDER);
 
-  /** Judged separately, or Paddock's lead on cold keys, whose loads it revokes, would hide a loss. */
+  /**
+   * Judged separately, or Paddock's lead on cold keys, whose loads it revokes, would hide a loss.
+   */
   private final Map<Row, Totals> totalsOfCachedKeys = new TreeMap<>(ORDER);
 
   void add(Map<Integer, Outcome> paddock, Map<Integer, Outcome> control) {
@@ -120,7 +122,8 @@ public final class Staleness {
       Totals sum = each.getValue();
       if (!row.isAcceptedDifference()
           && (sum.oldRows.isWorseBeyondChance() || sum.lostUpdates.isWorseBeyondChance())) {
-        String counts = sum.format("%d rounds left %d old rows against %d, and %d lost updates against %d");
+        String counts =
+            sum.format("%d rounds left %d old rows against %d, and %d lost updates against %d");
         return new Violation(
             Invariant.I50,
             counts + " (" + label(row.cache) + " cache" + keys + "; " + row.write.text + ")",

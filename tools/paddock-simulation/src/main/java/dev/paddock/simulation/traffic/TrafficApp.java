@@ -158,7 +158,9 @@ final class TrafficApp {
     if (!world.isControl) {
       redis.markClear(ALL_KEYS.clearMark(caches.get(0).name()));
     }
-    redis.get(key).thenCompose(found -> found == null ? DONE : ignoreFailure(deleteOnOwnClient(key)));
+    redis
+        .get(key)
+        .thenCompose(found -> found == null ? DONE : ignoreFailure(deleteOnOwnClient(key)));
   }
 
   private void end(Transaction transaction) {
@@ -307,7 +309,7 @@ final class TrafficApp {
         return CompletableFuture.<@Nullable String>completedFuture(text(found));
       }
       call.missedAt = now();
-      
+
       // If the transaction has evicted this key, revoke the key's leases before asking to load it.
       // The Spring module does that inside ClaimLoop, by blocking, which the simulation cannot do.
       return world.isControl

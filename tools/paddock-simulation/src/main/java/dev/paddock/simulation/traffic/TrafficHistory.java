@@ -173,7 +173,9 @@ final class TrafficHistory {
     }
   }
 
-  /** Records that Redis has discarded a first load's value, which stops the key's other loads too. */
+  /**
+   * Records that Redis has discarded a first load's value, which stops the key's other loads too.
+   */
   void recordDiscard(String key, long time) {
     discards.computeIfAbsent(key, any -> new ArrayList<>()).add(time);
   }

@@ -39,6 +39,7 @@ final class TrafficShape {
       return this == CONFIRMING ? ConfirmLoads.ALWAYS : ConfirmLoads.AUTO;
     }
   }
+
   static final List<Kind> SOURCE_FAULTS = List.of(Kind.DATABASE_STALL, Kind.DATABASE_DOWN);
   static final List<Kind> REDIS_FAULTS =
       List.of(
@@ -170,7 +171,8 @@ final class TrafficShape {
     boolean hasWriters = hasUpdates || (hasRounds && cacheKind != OWN);
     defersPuts = !hasWriters || random.nextBoolean();
     // Most rounds have only ordinary readers, because the loads of transactions repair keys too.
-    transactionalThirds = hasWriters && (hasUpdates || random.nextBoolean()) ? random.nextInt(4) : 0;
+    transactionalThirds =
+        hasWriters && (hasUpdates || random.nextBoolean()) ? random.nextInt(4) : 0;
   }
 
   static <T> T pick(SplittableRandom random, List<T> choices) {

@@ -70,7 +70,8 @@ final class TrafficWorld extends FleetWorld {
   /** How long the last release or poll may take after every call has been answered. */
   private static final Duration SETTLING_TIME = Duration.ofMillis(500);
 
-  private static final Set<String> REMOVAL_SCRIPTS = Set.of("APP_DEL", "ADOPTED_EVICT", "ADOPTED_REVOKE");
+  private static final Set<String> REMOVAL_SCRIPTS =
+      Set.of("APP_DEL", "ADOPTED_EVICT", "ADOPTED_REVOKE");
 
   final TrafficShape shape;
   final @Nullable TrafficLimit limit;
@@ -199,6 +200,7 @@ final class TrafficWorld extends FleetWorld {
   private static <K, V> CacheBuilder<K, V> withSpringDefaults(CacheBuilder<K, V> builder) {
     return builder.adaptiveWaiting(true).coolDown(Duration.ZERO).maxWait(MAX_WAIT);
   }
+
   private Cache<?, ?> buildCache(Paddock paddock, String name) {
     var builder = withSpringDefaults(paddock.cache(name, RawValues.INSTANCE));
     if (limit != null) {

@@ -32,13 +32,11 @@ final class UpdateRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
   private final TrafficHistory.KeyHistory key;
-  
 
   UpdateRules(TrafficWorld world, String key) {
     this.world = world;
     this.history = world.history;
     this.key = history.forKey(key);
-    
   }
 
   void check() {

@@ -23,7 +23,6 @@ import java.util.SplittableRandom;
 final class Updates {
   private static final long MILLI = 1_000_000L;
 
-  
   private final TrafficWorld world;
 
   Updates(TrafficWorld world) {

@@ -42,7 +42,9 @@ enum WriteKind {
     return this == UNSEEN_DELETE_OF_MISSING_KEY || this == UNSEEN_DELETE_AFTER_DELETE;
   }
 
-  /** Returns whether the key must have a value, because the delete would otherwise leave no trace. */
+  /**
+   * Returns whether the key must have a value, because the delete would otherwise leave no trace.
+   */
   boolean needsCachedKey() {
     return compareTo(UNSEEN_DELETE) >= 0 && this != UNSEEN_DELETE_OF_MISSING_KEY;
   }

@@ -143,7 +143,8 @@ final class WriteRounds {
         case UNSEEN_DELETE_IN_TRANSACTION -> transaction(process, Change.DELETES);
         case BULK_EDIT -> {
           long rest = random.nextLong(4 * loadNanos);
-          app.runTransaction(new Behavior(Change.EVICTS, true, false, 0, rest, true), key, List.of());
+          app.runTransaction(
+              new Behavior(Change.EVICTS, true, false, 0, rest, true), key, List.of());
         }
         case UNSEEN_DELETE -> world.writer.startSaves(key, Pattern.BEFORE_COMMIT, random.split());
         case UNSEEN_DELETES ->
@@ -168,7 +169,8 @@ final class WriteRounds {
       boolean defersPuts = world.shape.defersPuts && change != Change.EVICTS_UNMANAGED;
       long pause = random.nextLong(loadNanos / 2);
       long rest = random.nextLong(loadNanos / 2);
-      Behavior behavior = new Behavior(change, true, defersPuts, pause, rest, random.nextInt(4) > 0);
+      Behavior behavior =
+          new Behavior(change, true, defersPuts, pause, rest, random.nextInt(4) > 0);
       world.app(process).runTransaction(behavior, key, readsOfWriter);
     }
 

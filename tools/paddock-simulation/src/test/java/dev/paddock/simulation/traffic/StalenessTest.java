@@ -32,7 +32,8 @@ final class StalenessTest {
         .contains(bulk.format("  %8d %8d %8d %8d %8d  adopted     ") + WriteKind.BULK_EDIT.text);
     assertThat(report.json())
         .contains(
-            bulk.format("\"bulk_edit\",\"rounds\":%d,\"paddockOldRows\":%d,\"controlOldRows\":%d,"));
+            bulk.format(
+                "\"bulk_edit\",\"rounds\":%d,\"paddockOldRows\":%d,\"controlOldRows\":%d,"));
   }
 
   @Tag("full")
@@ -57,7 +58,9 @@ final class StalenessTest {
           Count lost = totals.get(row).lostUpdates();
           assertThat(old.control()).as("old rows of the control in %s", row).isPositive();
           assertThat(old.paddock()).as("old rows in %s", row).isLessThanOrEqualTo(old.control());
-          assertThat(lost.paddock()).as("lost updates in %s", row).isLessThanOrEqualTo(lost.control());
+          assertThat(lost.paddock())
+              .as("lost updates in %s", row)
+              .isLessThanOrEqualTo(lost.control());
         }
       }
     }
@@ -67,7 +70,9 @@ final class StalenessTest {
   @Test
   void search_withMoreOldRowsThanChanceExplains_violatesI50() {
     assertThat(check(WriteKind.EVICTION, 16, 0)).isNull();
-    assertThat(check(WriteKind.EVICTION, 17, 0)).asString().contains("I50", "17 old rows against 0");
+    assertThat(check(WriteKind.EVICTION, 17, 0))
+        .asString()
+        .contains("I50", "17 old rows against 0");
     assertThat(check(WriteKind.EVICTION, 70, 30)).isNull();
     assertThat(check(WriteKind.EVICTION, 71, 29)).isNotNull();
   }
@@ -80,7 +85,8 @@ final class StalenessTest {
   private static Violation check(WriteKind write, int onlyPaddock, int onlyControl) {
     Staleness staleness = new Staleness();
     Map<Integer, Outcome> old = Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, true, false));
-    Map<Integer, Outcome> fresh = Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, false, false));
+    Map<Integer, Outcome> fresh =
+        Map.of(0, new Outcome(CacheKind.ADOPTED, write, true, false, false));
     for (int i = 0; i < onlyPaddock + onlyControl; i++) {
       staleness.add(i < onlyPaddock ? old : fresh, i < onlyPaddock ? fresh : old);
     }

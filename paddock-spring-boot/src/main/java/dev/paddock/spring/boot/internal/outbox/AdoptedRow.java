@@ -141,7 +141,11 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
       deleter.checkBeforeClear(range).toCompletableFuture().join();
       clearExcept(deleter, Set::of);
     } else if (keptDigests.isEmpty() || !checkKeptValue(spareRoute, range).join()) {
-      writers.newDeleter(spareRoute, cacheName).evict(List.of(range), true).toCompletableFuture().join();
+      writers
+          .newDeleter(spareRoute, cacheName)
+          .evict(List.of(range), true)
+          .toCompletableFuture()
+          .join();
     }
   }
 

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import java.util.List;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -17,6 +16,7 @@ import dev.paddock.spi.Generation;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
+import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

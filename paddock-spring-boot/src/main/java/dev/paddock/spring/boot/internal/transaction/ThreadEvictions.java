@@ -7,7 +7,6 @@ package dev.paddock.spring.boot.internal.transaction;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.OwnEvictions;
 import java.lang.reflect.Method;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;

@@ -7,8 +7,9 @@
  *
  * <ul>
  *   <li>{@code CacheTransaction} holds the work that waits for a commit, and {@code
- *       CommitRevocations} and {@code CommitEvictions} repeat its evictions then. {@code WriteTiming} knows the caches
- *       that hold writes back until then, and {@code ThreadEvictions} what a thread has just evicted.
+ *       CommitRevocations} and {@code CommitEvictions} repeat its evictions then. {@code
+ *       WriteTiming} knows the caches that hold writes back until then, and {@code ThreadEvictions}
+ *       what a thread has just evicted.
  *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
  *       ChangeCheck}.
  *   <li>{@code WriteIntent} and {@code ScopedThreadLocal} carry a call past the application's cache
