@@ -44,7 +44,7 @@ final class ReadAfterEvictionTest {
   private volatile CompletableFuture<?> invalidation;
 
   /** A load that runs until the test completes its row. */
-  private final class Load implements Callable<String> {
+  private static final class Load implements Callable<String> {
     final CompletableFuture<String> row = new CompletableFuture<>();
     volatile boolean started;
 
@@ -100,7 +100,8 @@ final class ReadAfterEvictionTest {
 
   @Test
   void threadThatInvalidatedAnotherTag_sharesALoad() throws Exception {
-    result(writer.submit(() -> invalidation = cache.invalidateTagAsync("other")));
+    Runnable eviction = () -> invalidation = cache.invalidateTagAsync("other");
+    result(writer.submit(eviction));
     memory.environment().await(invalidation, Duration.ofSeconds(1));
     Load first = new Load();
     Future<String> other = reader.submit(() -> get("tag", first));

@@ -44,7 +44,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -172,7 +171,9 @@ final class TrafficApp {
         fenced = afterCommit(transaction, key);
       }
     } else {
-      transaction.rollbackSteps.values().forEach(Supplier::get);
+      for (var step : transaction.rollbackSteps.values()) {
+        var unused = step.get();
+      }
     }
     fenced.thenRun(
         () -> {
@@ -278,7 +279,7 @@ final class TrafficApp {
     /** Outside Spring's transactions, Paddock knows only of the thread's recent eviction. */
     private boolean mayHaveChange() {
       Transaction transaction = call.transaction;
-      return transaction != null && transaction.behavior.change() == Change.EVICTS_UNMANAGED
+      return (transaction != null && transaction.behavior.change() == Change.EVICTS_UNMANAGED)
           ? now() - transaction.changedAt < TrafficWorld.MARK_LIFETIME.toNanos()
           : call.mayWrite();
     }
