@@ -182,7 +182,7 @@ final class LauncherTest {
 
     assertThat(said)
         .containsPattern("seed (\\d+)\n(?s:.*)--first\n\\1\n")
-        .contains("in 11 batches");
+        .contains("in 12 batches");
     assertThat(run("C", "explore", "--minutes=0"))
         .doesNotContain(said.lines().findFirst().orElseThrow());
   }

@@ -53,7 +53,8 @@ final class UnseenDeleteNoteTest {
     assertThat(log.get(0))
         .hasLineCount(1)
         .contains("The next load of such a key is confirmed")
-        .contains("Redis may have evicted it", "keys that are not cached", "load twice")
+        .contains(
+            "Redis may have evicted it", "keys that may not be cached", "two loads for each herd")
         .endsWith(" .confirmLoads(ConfirmLoads.ALWAYS)")
         .doesNotContain("user:");
   }

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.spring.boot.fixture.Marks;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import dev.paddock.testkit.RedisServerProcess;
 import java.lang.reflect.Proxy;
@@ -178,7 +179,7 @@ final class AdoptedWritesIT {
         status -> {
           assertThat(books.evictIfPresent("stored")).isEqualTo(reports);
           assertThat(books.evictIfPresent("loading")).isFalse();
-          assertThat(keys("*")).isEmpty();
+          assertThat(Marks.otherKeys(redis.console())).isEmpty();
         });
     old.release();
     load.join();

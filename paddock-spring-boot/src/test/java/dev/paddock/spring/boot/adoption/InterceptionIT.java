@@ -31,6 +31,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,6 +106,12 @@ final class InterceptionIT {
   static void start() {
     redis = RedisServerProcess.start();
     plain = new Instance(redis.port(), beans -> beans.register(LazyBeans.class), Instance.ADOPTED);
+  }
+
+  /** Another test's marks would cause second loads. */
+  @BeforeEach
+  void flush() {
+    redis.console().command("FLUSHALL");
   }
 
   @AfterAll

@@ -92,7 +92,7 @@ final class LostReplyIT implements NettyCustomizer {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UNLINK", "SET"})
+  @ValueSource(strings = {"EVAL", "SET"})
   void writeWhoseReplyNeverComes_isRetriedAsAnEviction(String command) {
     run(
         (redis, app) -> {
