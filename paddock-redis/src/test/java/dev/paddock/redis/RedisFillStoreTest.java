@@ -263,7 +263,7 @@ final class RedisFillStoreTest {
     store.fill(
         new FillRequest(KEY, OWNER, LOADED, 20_000)
             .withReceipt(FillRequest.Receipt.UNCONFIRMED, 1)
-            .withIfOutdated(FillRequest.IfOutdated.DISCARD, false, true));
+            .withIfOutdated(FillRequest.IfOutdated.DISCARD, FillRequest.RecentClear.NO, true));
     assertThat(args(transport.last())).endsWith("P", "U1", "D01");
 
     store.put(KEY, PUT, 20_000, 1_500);

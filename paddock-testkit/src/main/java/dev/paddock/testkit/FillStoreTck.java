@@ -25,6 +25,7 @@ import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillRequest.IfOutdated;
+import dev.paddock.spi.FillRequest.RecentClear;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.MarkerStore;
@@ -813,7 +814,8 @@ public abstract class FillStoreTck {
     harness.console().command("DEL", key.bytes());
 
     FillRequest afterClear =
-        discardable(acquireLease("a"), true).withIfOutdated(IfOutdated.DISCARD, true, true);
+        discardable(acquireLease("a"), true)
+            .withIfOutdated(IfOutdated.DISCARD, RecentClear.YES, true);
     assertThat(await(store.fill(afterClear))).isEqualTo(FillOutcome.DISCARDED);
     assertOnlyMarksAreLeft("S");
   }
@@ -822,7 +824,7 @@ public abstract class FillStoreTck {
   public final void outdatedLoad_withoutTimeForASecond_isStoredButSoonStale() {
     FillRequest request =
         discardable(acquireAfterMark("E"), true)
-            .withIfOutdated(IfOutdated.EXPIRE_SOON, false, true);
+            .withIfOutdated(IfOutdated.EXPIRE_SOON, RecentClear.NO, true);
     long before = readServerMillis();
     assertThat(await(store.fill(request))).isEqualTo(FillOutcome.STORED);
     assertThat(await(store.fill(request))).as("sent again").isEqualTo(FillOutcome.STORED);
@@ -2001,7 +2003,7 @@ public abstract class FillStoreTck {
 
   private FillRequest discardable(AcquireReply lease, boolean hasLateCallers) {
     return new FillRequest(key, ownerId("a"), entry(lease, randomBytes(9)), LONG_MILLIS)
-        .withIfOutdated(IfOutdated.DISCARD, false, hasLateCallers);
+        .withIfOutdated(IfOutdated.DISCARD, RecentClear.NO, hasLateCallers);
   }
 
   /** Asserts that there is no value and no lease record. The marks may already have expired. */

@@ -22,6 +22,7 @@ import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillRequest.IfOutdated;
 import dev.paddock.spi.FillRequest.Receipt;
+import dev.paddock.spi.FillRequest.RecentClear;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
@@ -196,21 +197,38 @@ abstract class AdoptedFormContract {
 
   @ParameterizedTest
   @CsvSource({
-    "E, NORMAL, RECENT_EVICTION, DISCARDED, nil",
-    "-, AFTER_CLEAR, RECENT_EVICTION, DISCARDED, nil",
-    "S, NORMAL, SECOND_LOAD, STORED, row",
-    "S, AFTER_CLEAR, SECOND_LOAD, STORED, row",
-    "-, NORMAL, USUAL, STORED, row"
+    "E, NO, RECENT_EVICTION, DISCARDED, nil",
+    "-, YES, USUAL, DISCARDED, nil",
+    "S, NO, SECOND_LOAD, STORED, row",
+    "-, NO, USUAL, STORED, row"
   })
   void loadWithAWaiter_isDiscardedOnlyIfItIsTheFirstAfterAnEvictionOrClear(
-      String mark, Mode waiterMode, AcquireReply.Reason reason, FillOutcome outcome, String left) {
+      String mark,
+      RecentClear clear,
+      AcquireReply.Reason reason,
+      FillOutcome outcome,
+      String left) {
     Load load = mark.equals("-") ? acquire() : acquireAfterMark(mark);
-    AcquireReply waiter = acquire(KEY, waiterMode, null).reply;
+    AcquireReply waiter = acquire().reply;
 
     assertThat(waiter.status()).isEqualTo(Status.WAIT);
     assertThat(waiter.reason()).isEqualTo(reason);
-    assertThat(fill(load, IfOutdated.DISCARD, false)).isEqualTo(outcome);
+    assertThat(fill(load, IfOutdated.DISCARD, clear, false)).isEqualTo(outcome);
     assertThat(redis.text("GET", NAME)).isEqualTo(left);
+  }
+
+  @Test
+  void fillThatHasNotLookedForAClear_isPostponedOnlyIfAnotherClientWaits() {
+    assertThat(fill(acquire(), IfOutdated.DISCARD, RecentClear.UNKNOWN, false)).isEqualTo(STORED);
+    redis.command("DEL", NAME);
+    Load load = acquire();
+    acquire();
+
+    assertThat(fill(load, IfOutdated.DISCARD, RecentClear.UNKNOWN, false))
+        .isEqualTo(FillOutcome.AWAITED);
+
+    assertThat(acquire().reply.status()).isEqualTo(Status.WAIT);
+    assertThat(fill(load, IfOutdated.DISCARD, false)).isEqualTo(STORED);
   }
 
   @Test
@@ -473,9 +491,14 @@ abstract class AdoptedFormContract {
   }
 
   private FillOutcome fill(Load load, IfOutdated ifOutdated, boolean hasLateCallers) {
+    return fill(load, ifOutdated, RecentClear.NO, hasLateCallers);
+  }
+
+  private FillOutcome fill(
+      Load load, IfOutdated ifOutdated, RecentClear clear, boolean hasLateCallers) {
     StoredEntry entry = entry("row", null, load.reply.epoch(), load.reply.seq());
     FillRequest request = new FillRequest(load.key, load.owner, entry, 1);
-    return harness.await(store.fill(request.withIfOutdated(ifOutdated, false, hasLateCallers)));
+    return harness.await(store.fill(request.withIfOutdated(ifOutdated, clear, hasLateCallers)));
   }
 
   /** Writes the mark itself, so that it cannot expire during the test. */

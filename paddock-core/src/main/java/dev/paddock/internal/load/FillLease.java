@@ -71,6 +71,7 @@ final class FillLease {
   private volatile long validUntilNanos;
   private int renewals;
   private volatile boolean expiredLocally;
+  private volatile Runnable afterRenewal = () -> {};
   private Environment.@Nullable Timer renewTimer;
   private Environment.@Nullable Timer lossTimer;
 
@@ -202,6 +203,7 @@ final class FillLease {
       lock.unlock();
     }
     if (renewed) {
+      afterRenewal.run();
       if (events.hasListeners()) {
         events.emit(new CacheEvent.LeaseRenewed(cacheName, key.toString()));
       }
@@ -256,6 +258,11 @@ final class FillLease {
       lock.unlock();
     }
     runCallback(callback);
+  }
+
+  /** Sets what runs after each renewal. It must not block. */
+  void afterEachRenewal(Runnable task) {
+    afterRenewal = task;
   }
 
   long leftNanos() {

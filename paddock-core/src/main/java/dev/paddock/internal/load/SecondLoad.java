@@ -10,9 +10,9 @@ import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.spi.AcquireReply.Reason;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillRequest.IfOutdated;
+import dev.paddock.spi.FillRequest.RecentClear;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a second load has to replace one load's value.
@@ -28,15 +28,13 @@ final class SecondLoad {
   private static final Duration RECENT = Duration.ofSeconds(5);
 
   /** Long enough for a busy machine, but the read may have gone to a shard that has just died. */
-  private static final long MAX_CLEAR_CHECK_WAIT_NANOS = 500_000_000L;
+  private static final long MAX_LOOK_NANOS = 500_000_000L;
 
   private final LoadAttempt<?, ?> load;
   private final FlightTable<?, ?> table;
   private volatile boolean followsClear;
   private volatile boolean hasLateCallers;
-
-  /** Completes once {@link #followsClear} is known; null if that needed no read. */
-  private @Nullable CompletableFuture<?> clearCheck;
+  private boolean tookLastLook;
 
   SecondLoad(LoadAttempt<?, ?> load, FlightTable<?, ?> table) {
     this.load = load;
@@ -44,18 +42,33 @@ final class SecondLoad {
   }
 
   void onLateCaller() {
-    if (load.leaseOwner() == null) {
-      return;
+    if (load.leaseOwner() != null) {
+      hasLateCallers = true;
+      lookForClear();
     }
-    hasLateCallers = true;
-    ClearMarks marks = table.clearMarks;
-    if (marks != null
-        && load.loadReason == Reason.USUAL
-        && !followsClear
-        && (clearCheck == null || clearCheck.isDone())) {
-      clearCheck =
-          marks.wasCleared(load.flight.key()).thenAccept(cleared -> followsClear = cleared);
+  }
+
+  /** Reads the clear's mark now, because it may have expired by the end of the load. */
+  void lookForClear() {
+    if (mayFollowClear()) {
+      var unused = readClearMark();
     }
+  }
+
+  /** Returns whether only the clear's mark can tell that this is the first load after a write. */
+  private boolean mayFollowClear() {
+    return table.clearMarks != null && load.loadReason == Reason.USUAL && !followsClear;
+  }
+
+  private CompletableFuture<?> readClearMark() {
+    return requireNonNull(table.clearMarks)
+        .wasCleared(load.flight.key())
+        .thenAccept(
+            cleared -> {
+              if (cleared) {
+                followsClear = true;
+              }
+            });
   }
 
   /** Returns whether this process already knows that the store will discard the value. */
@@ -63,6 +76,11 @@ final class SecondLoad {
     return hasLateCallers
         && (followsClear || load.loadReason == Reason.RECENT_EVICTION)
         && action() == IfOutdated.DISCARD;
+  }
+
+  /** Returns whether the store may hold the value back from callers that have already missed. */
+  boolean mayNeedConfirmation() {
+    return load.loadReason == Reason.RECENT_EVICTION || table.receiptPolicy.needsConfirmation(load);
   }
 
   /** Returns whether the callers can wait for a second load without running out of time. */
@@ -80,23 +98,30 @@ final class SecondLoad {
     return isAffordable() ? IfOutdated.DISCARD : IfOutdated.EXPIRE_SOON;
   }
 
-  /**
-   * Returns null if the fill can be sent now. Otherwise the future completes when the store has
-   * said whether there was a clear, or has taken too long.
-   */
-  @Nullable CompletableFuture<?> pendingClearCheck() {
-    CompletableFuture<?> check = clearCheck;
-    if (check == null || check.isDone() || requireNonNull(table.clearMarks).hasLastReadFailed()) {
-      return null;
-    }
+  /** Returns whether a caller waits here, and the mark may have appeared since it arrived. */
+  boolean needsLastLook() {
+    return hasLateCallers && mayFollowClear();
+  }
+
+  /** Reads the clear's mark, and runs {@code then} once it is known, or has taken too long. */
+  void takeLastLook(Runnable then) {
+    tookLastLook = true;
+    long maxWait = requireNonNull(table.clearMarks).hasLastReadFailed() ? 0 : MAX_LOOK_NANOS;
     CompletableFuture<Boolean> timeout = new CompletableFuture<>();
-    var timer =
-        table.cache.engine().schedule(() -> timeout.complete(true), MAX_CLEAR_CHECK_WAIT_NANOS);
-    return CompletableFuture.anyOf(check, timeout).thenRun(timer::cancel);
+    var timer = table.cache.engine().schedule(() -> timeout.complete(true), maxWait);
+    var unused =
+        CompletableFuture.anyOf(readClearMark(), timeout).thenRun(timer::cancel).thenRun(then);
   }
 
   FillRequest addTo(FillRequest fill) {
-    return fill.withIfOutdated(action(), followsClear || markersShowClear(), hasLateCallers);
+    return fill.withIfOutdated(action(), recentClear(), hasLateCallers);
+  }
+
+  private RecentClear recentClear() {
+    if (followsClear || markersShowClear()) {
+      return RecentClear.YES;
+    }
+    return mayFollowClear() && !tookLastLook ? RecentClear.UNKNOWN : RecentClear.NO;
   }
 
   /** One of Paddock's own caches has read the markers of its clears and tags before the load. */

@@ -8,6 +8,7 @@ import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.internal.claim.Claim;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -640,6 +642,27 @@ final class AdoptedWritesTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"true, 10", "false, 10", "false, 8000"})
+  void caller_thatWaitsBeforeAListingIsMarked_stillGetsASecondLoad(
+      boolean sameProcess, int loadMillis) {
+    UnaryOperator<CacheBuilder<Object, Object>> waitsLong =
+        builder -> builder.maxWait(Duration.ofSeconds(30)).leaseTime(Duration.ofSeconds(3));
+    AdoptedNode patient = new AdoptedNode(fleet, "holder", waitsLong);
+    AdoptedNode other = sameProcess ? patient : new AdoptedNode(fleet, "b", waitsLong);
+    Grant first = patient.grant(K);
+    fleet.advance(Duration.ofMillis(10));
+    Claim late = other.claim(K);
+    fleet.advance(Duration.ofMillis(10));
+    fleet.redis.command(
+        "SET", KeyRange.key(bytes(K)).clearMark("adopted").bytes(), "E", "PX", 5_000);
+    fleet.advance(Duration.ofMillis(loadMillis));
+
+    assertThat(patient.fill(first, "first")).isEqualTo(Fill.SKIPPED);
+
+    assertThat(other.await(late.answer())).isInstanceOf(Grant.class);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {K, ALL})
   void loadAfterAnEvictionOrClear_withoutLateCallers_isStored(String evicted) {
     a.writes.evictInBackground(eviction(evicted));
@@ -695,7 +718,7 @@ final class AdoptedWritesTest {
   }
 
   @Test
-  void clearMark_isReadOnlyIfSomebodyWaits_andOnceForCallersThatArriveTogether() {
+  void clearMark_isReadOnlyIfSomebodyWaits_onceForCallersThatArriveTogether_andBeforeEachFill() {
     List<String> reads = new ArrayList<>();
     Grant other = a.grant("c::other");
     Grant first = a.grant(K);
@@ -710,10 +733,12 @@ final class AdoptedWritesTest {
     assertThat(reads).isEmpty();
 
     IntStream.range(0, 10).forEach(i -> a.claim(i % 2 == 0 ? K : "c::other"));
+    fleet.advance(Duration.ofMillis(10));
+    assertThat(reads).hasSize(1);
+
     a.fill(first, "v");
     a.fill(other, "v");
-
-    assertThat(reads).hasSize(1);
+    assertThat(reads).hasSize(3);
   }
 
   @ParameterizedTest

@@ -192,20 +192,6 @@ final class Fleets implements AutoCloseable {
     }
   }
 
-  /** Waits until a lease record says that its load follows an eviction or a clear. */
-  void awaitMarkedLease(Front front) {
-    List<RedisServerProcess> servers =
-        front.usesCluster() ? requireNonNull(cluster).masters() : List.of(redis);
-    Instance.eventually(
-        () ->
-            servers.stream()
-                .map(RedisServerProcess::console)
-                .anyMatch(
-                    console ->
-                        ((List<?>) console.command("KEYS", "pdk:adopted:{*"))
-                            .stream().anyMatch(key -> console.text("GET", key).contains(" E "))));
-  }
-
   /** Returns the number of hedged loads, and resets it to zero. */
   int takeHedges() {
     return hedges.getAndSet(0);

@@ -52,7 +52,7 @@ final class SecondLoadIT extends FleetScenarios {
       FleetKey key = removedKey(front, Removal.EVICT);
       Access late = key.on(instance);
 
-      assertShareASecondLoad(key, i -> late, () -> {});
+      assertShareASecondLoad(key, i -> late);
     }
   }
 
@@ -62,9 +62,10 @@ final class SecondLoadIT extends FleetScenarios {
     FleetKey key = fleets.newKey(front);
     onAnotherThread(() -> key.there().remove(Removal.CLEAR));
 
-    // In an adopted cache, the waiting instance reports the clear in the background.
-    assertShareASecondLoad(
-        key, key::on, front == Front.OWN_MANAGER ? () -> {} : () -> fleets.awaitMarkedLease(front));
+    assertShareASecondLoad(key, key::on);
+    FleetKey next = fleets.newKey(front);
+    onAnotherThread(() -> next.there().remove(Removal.CLEAR));
+    assertShareASecondLoad(next, i -> next.there());
   }
 
   @ParameterizedTest
@@ -76,15 +77,13 @@ final class SecondLoadIT extends FleetScenarios {
     onAnotherThread(() -> Templates.plain(key.there().app()).delete("books::" + key.id()));
     key.awaitIdle();
 
-    assertShareASecondLoad(key, key::on, () -> {});
+    assertShareASecondLoad(key, key::on);
   }
 
-  private void assertShareASecondLoad(
-      FleetKey key, IntFunction<Access> lateReaders, Runnable beforeFirstLoadEnds) {
+  private void assertShareASecondLoad(FleetKey key, IntFunction<Access> lateReaders) {
     Held first = load(key.here(), "old");
     Query query = counting("new");
     var waiters = waiters(key, 4, i -> lateReaders.apply(i).read(query));
-    beforeFirstLoadEnds.run();
 
     assertThat(first.end()).isEqualTo("old");
 
@@ -100,6 +99,20 @@ final class SecondLoadIT extends FleetScenarios {
     assertThat(key.here().read(() -> "only")).isEqualTo("only");
 
     assertThat(key.cached()).isEqualTo("only");
+  }
+
+  /** The second call races the first one's fill, so the test needs many keys. */
+  @ParameterizedTest
+  @EnumSource(names = {"LETTUCE", "ALWAYS"})
+  void callThatFollowsTheFirstLoad_getsItsValue(Front front) {
+    for (int i = 0; i < 200; i++) {
+      FleetKey key = fleets.newKey(front);
+      onAnotherThread(() -> key.there().remove(Removal.EVICT));
+
+      key.here().read(() -> "first");
+
+      assertThat(key.here().read(() -> "second")).isEqualTo("first");
+    }
   }
 
   @ParameterizedTest

@@ -51,7 +51,9 @@ public final class HedgeRules {
       checkGrant(request, RedisText.words(reply));
     } else if (name.equals("RELEASE") && RedisText.arg(request, 0).equals(owner)) {
       leaseEndNanos = 0;
-    } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 0).startsWith(owner)) {
+    } else if (name.equals("ADOPTED_FILL")
+        && RedisText.arg(request, 0).startsWith(owner)
+        && !RedisText.words(reply).get(0).equals("AWAITED")) {
       // End the lease, because the holder's fill releases it even if it stores no value.
       leaseEndNanos = 0;
     } else if (name.equals("EXTEND") && !hedgeArg(request, 4).isEmpty()) {
