@@ -69,6 +69,19 @@ final class KeyPrefixesTest {
     assertThat(prefixes.clearMarksOf(range("shop:session:42"))).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "user:ann:profile, user:bob:profile, user:mary:profile",
+    "doc:a1-22, doc:b7-31, doc:f4-58"
+  })
+  void idsThatAreNotNumbers_areRecognizedAfterTwoMisses(String first, String second, String next) {
+    prefixes.learn(range(first));
+    prefixes.learn(range(second));
+
+    assertThat(prefixes.clearMarksOf(range(next))).containsExactly(markOf(next));
+    assertThat(prefixes.clearMarksOf(range("session:1"))).isEmpty();
+  }
+
   @Test
   void manyPrefixesInOneNamespace_makeOnlyThatNamespaceCount() {
     for (int i = 0; i < 100; i++) {
