@@ -47,8 +47,8 @@ enum WatchedCommand {
   }
 
   /**
-   * Returns the keys or the pattern among these arguments. Returns none if the command reaches the
-   * leases too, because its sender then stops the running loads itself.
+   * Returns the keys or the pattern among these arguments. Returns none for a listing of all keys,
+   * or if the command names leases, because its sender then stops the running loads itself.
    */
   List<KeyRange> ranges(List<String> arguments) {
     if (arguments.stream().anyMatch(argument -> argument.startsWith("pdk:"))) {
@@ -58,7 +58,7 @@ enum WatchedCommand {
       return arguments.stream().map(key -> new KeyRange(key, false)).toList();
     }
     String pattern = pattern(arguments);
-    return pattern.startsWith("*") ? List.of() : List.of(new KeyRange(pattern, true));
+    return pattern.equals("*") ? List.of() : List.of(new KeyRange(pattern, true));
   }
 
   private String pattern(List<String> arguments) {

@@ -52,12 +52,13 @@ final class CommandParserTest {
     "SCAN 0 MATCH, ''",
     "SCAN 0, ''",
     "KEYS books*, books*",
-    "KEYS *books*, ''",
+    "KEYS *books*, *books*",
+    "KEYS *, ''",
     "KEYS, ''",
     "GETDEL books::1, books::1",
     "DEL books::1 pdk:lease, ''"
   })
-  void command_namesItsKeysOrPattern_unlessItReachesTheLeases(String sent, String expected) {
+  void command_namesItsKeysOrPattern_unlessItNamesLeasesOrAllKeys(String sent, String expected) {
     List<KeyRange> ranges = new ArrayList<>();
     byte[] bytes = encode(sent.split(" ", -1)).getBytes(ISO_8859_1);
 
