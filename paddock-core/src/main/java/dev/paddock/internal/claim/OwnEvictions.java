@@ -28,7 +28,7 @@ public final class OwnEvictions {
   /** Bounds an eviction whose transaction never reports its end. */
   private static final long MAX_TRANSACTION_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private static final int MAX_RANGES = 4_096;
+  private static final int MAX_RANGES = 1_024;
 
   // The fields of an eviction. An array of them pins no class loader on an idle thread.
   private static final int DEADLINE = 0;

@@ -99,7 +99,7 @@ final class OwnEvictionsTest {
 
   @Test
   void tooManyKeys_coverAllKeysForFiveSeconds() {
-    addKeys(4_096);
+    addKeys(1_024);
     assertThat(covers("other")).isFalse();
 
     evictions.add(range("one more"));
@@ -113,7 +113,7 @@ final class OwnEvictionsTest {
   @Test
   void expiredKeys_doNotCountTowardsTheLimit() {
     evictions.addInTransaction(range("oldest"), 1);
-    addKeys(4_095);
+    addKeys(1_023);
     nanos += Duration.ofSeconds(5).toNanos();
 
     evictions.add(range("one more"));
@@ -124,7 +124,7 @@ final class OwnEvictionsTest {
   @Test
   void tooManyKeys_doNotShortenAnEvictionInATransaction() {
     evictions.addInTransaction(range("k"), 1);
-    addKeys(4_096);
+    addKeys(1_024);
     nanos += Duration.ofSeconds(5).toNanos();
 
     assertThat(covers("k")).isTrue();
