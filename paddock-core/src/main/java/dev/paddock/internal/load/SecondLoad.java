@@ -27,18 +27,30 @@ final class SecondLoad {
   /** How long after a clear a load counts as the first one. An eviction's mark lasts as long. */
   private static final Duration RECENT = Duration.ofSeconds(5);
 
-  /** Long enough for a busy machine, but the read may have gone to a shard that has just died. */
-  private static final long MAX_LOOK_NANOS = 500_000_000L;
-
   private final LoadAttempt<?, ?> load;
   private final FlightTable<?, ?> table;
   private volatile boolean followsClear;
   private volatile boolean hasLateCallers;
   private boolean tookLastLook;
 
+  /** Whether this is a second load, and the cache had no clear's mark when it began. */
+  private volatile boolean beganUnmarked;
+
   SecondLoad(LoadAttempt<?, ?> load, FlightTable<?, ?> table) {
     this.load = load;
     this.table = table;
+  }
+
+  /**
+   * During a second load, the key is missing although it would be cached without Paddock. A listing
+   * then cannot find and delete it, so a mark that appears during this load discards its value.
+   */
+  void onStart() {
+    ClearMarks marks = table.clearMarks;
+    if (marks != null && load.loadReason == Reason.SECOND_LOAD) {
+      var unused =
+          marks.wasCleared(load.flight.key()).thenAccept(marked -> beganUnmarked = !marked);
+    }
   }
 
   void onLateCaller() {
@@ -57,7 +69,9 @@ final class SecondLoad {
 
   /** Returns whether only the clear's mark can tell that this is the first load after a write. */
   private boolean mayFollowClear() {
-    return table.clearMarks != null && load.loadReason == Reason.USUAL && !followsClear;
+    return table.clearMarks != null
+        && (load.loadReason == Reason.USUAL || beganUnmarked)
+        && !followsClear;
   }
 
   private CompletableFuture<?> readClearMark() {
@@ -98,23 +112,20 @@ final class SecondLoad {
     return isAffordable() ? IfOutdated.DISCARD : IfOutdated.EXPIRE_SOON;
   }
 
-  /** Returns whether a caller waits here, and the mark may have appeared since it arrived. */
+  /** Returns whether the value would be held back if the mark has appeared by now. */
   boolean needsLastLook() {
-    return hasLateCallers && mayFollowClear();
+    return (hasLateCallers || beganUnmarked) && mayFollowClear();
   }
 
   /** Reads the clear's mark, and runs {@code then} once it is known, or has taken too long. */
   void takeLastLook(Runnable then) {
     tookLastLook = true;
-    long maxWait = requireNonNull(table.clearMarks).hasLastReadFailed() ? 0 : MAX_LOOK_NANOS;
-    CompletableFuture<Boolean> timeout = new CompletableFuture<>();
-    var timer = table.cache.engine().schedule(() -> timeout.complete(true), maxWait);
-    var unused =
-        CompletableFuture.anyOf(readClearMark(), timeout).thenRun(timer::cancel).thenRun(then);
+    ClearMarks marks = requireNonNull(table.clearMarks);
+    var unused = marks.waitBrieflyFor(readClearMark()).thenRun(then);
   }
 
   FillRequest addTo(FillRequest fill) {
-    return fill.withIfOutdated(action(), recentClear(), hasLateCallers);
+    return fill.withIfOutdated(action(), recentClear(), hasLateCallers || beganUnmarked);
   }
 
   private RecentClear recentClear() {

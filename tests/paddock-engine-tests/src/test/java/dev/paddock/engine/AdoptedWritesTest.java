@@ -653,13 +653,35 @@ final class AdoptedWritesTest {
     fleet.advance(Duration.ofMillis(10));
     Claim late = other.claim(K);
     fleet.advance(Duration.ofMillis(10));
-    fleet.redis.command(
-        "SET", KeyRange.key(bytes(K)).clearMark("adopted").bytes(), "E", "PX", 5_000);
+    markListing();
     fleet.advance(Duration.ofMillis(loadMillis));
 
     assertThat(patient.fill(first, "first")).isEqualTo(Fill.SKIPPED);
 
     assertThat(other.await(late.answer())).isInstanceOf(Grant.class);
+  }
+
+  @Test
+  void listingDuringASecondLoad_discardsItsValue_butNotTheNextOne() {
+    a.writes.evictInBackground(eviction(K));
+    Grant first = a.grant(K);
+    Claim late = a.claim(K);
+    a.fill(first, "first");
+    Grant second = a.granted(late);
+    fleet.advance(Duration.ofMillis(10));
+    markListing();
+
+    assertThat(a.fill(second, "second")).isEqualTo(Fill.SKIPPED);
+
+    Grant next = a.grant(K);
+    a.claim(K);
+    markListing();
+    assertThat(a.fill(next, "next")).isEqualTo(Fill.STORED);
+  }
+
+  private void markListing() {
+    byte[] mark = KeyRange.key(bytes(K)).clearMark("adopted").bytes();
+    fleet.redis.command("SET", mark, "E", "PX", 5_000);
   }
 
   @ParameterizedTest
