@@ -31,6 +31,10 @@ record WriteAttempt(
     this(engine, outcome, engine.env().nanoTime(), true);
   }
 
+  static long maxWaitNanos(EngineContext engine) {
+    return engine.gateway().timeoutMillis() * 500_000L;
+  }
+
   static CompletableFuture<?> startCommand(Supplier<CompletionStage<?>> command) {
     try {
       return command.get().toCompletableFuture();
@@ -101,8 +105,7 @@ record WriteAttempt(
     if (settled.isDone()) {
       return settled;
     }
-    long left =
-        engine.gateway().timeoutMillis() * 500_000L - (engine.env().nanoTime() - startNanos);
+    long left = maxWaitNanos(engine) - (engine.env().nanoTime() - startNanos);
     Environment.Timer timer =
         engine.schedule(
             () -> settled.complete(trustValueOnTimeout), Math.max(left, MIN_WAIT_NANOS));

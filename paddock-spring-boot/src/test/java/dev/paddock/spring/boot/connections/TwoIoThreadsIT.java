@@ -131,6 +131,44 @@ final class TwoIoThreadsIT {
   }
 
   @Test
+  void commitOfAnEviction_onTheThreadOfAReactiveReply_returns() {
+    try (Instance app = start(ADOPTED, "paddock.command-timeout=10m")) {
+      afterReactiveReply(app, () -> "opened");
+      ping(app);
+      app.library.find("1", () -> "old");
+      app.awaitIdle();
+
+      afterReactiveReply(
+          app,
+          () -> {
+            Instance.TRANSACTION.executeWithoutResult(status -> app.library.evict("1"));
+            return "committed";
+          });
+
+      assertThat(app.library.find("1", () -> "new")).isEqualTo("new");
+    }
+  }
+
+  @Test
+  void loadOnTheThreadOfAReactiveReply_stillNoticesAListing() {
+    try (Instance app = start(ADOPTED);
+        Instance other = new Instance(redis.port(), ADOPTED)) {
+      afterReactiveReply(app, () -> "opened");
+      ping(app);
+      HeldQuery old = new HeldQuery(() -> "old");
+      var load = Library.later(() -> afterReactiveReply(app, () -> app.library.sync("1", old)));
+      old.awaitRuns(1);
+      var late = Library.later(() -> other.library.sync("1", () -> "new"));
+      Instance.awaitSubscribers(1, redis);
+      redis.console().command("SET", "pdk:adopted:{}:books::pdk:cleared", "E");
+      old.release();
+
+      assertThat(load.join()).isEqualTo("old");
+      assertThat(late.join()).isEqualTo("new");
+    }
+  }
+
+  @Test
   void lockAndOwnManager_neverNeedTheThreadOfAReactiveReply() {
     try (Instance app = start()) {
       assertThat(afterReactiveReply(app, () -> "opened")).isEqualTo("opened");

@@ -15,7 +15,10 @@ import dev.paddock.spring.boot.loads.Fleets.Access;
 import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
 import dev.paddock.spring.boot.loads.Fleets.Removal;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -173,6 +176,48 @@ final class EvictionsAtCommitIT extends FleetScenarios {
 
       assertThat(values.get("books::" + others.get(0))).isEqualTo("new");
     }
+  }
+
+  @Test
+  void commit_withBackgroundWrites_doesNotWaitForAStalledRedis() {
+    Instance.assumeBackgroundPuts();
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        Instance app =
+            new Instance(redis.port(), Instance.ADOPTED, "paddock.command-timeout=10m")) {
+      app.library.find("1", () -> "old");
+      app.awaitIdle();
+      redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
+      app.library.evict("1");
+      assertThat(app.library.find("1", () -> "new")).isEqualTo("new");
+      redis.pause();
+      try {
+        var commit =
+            CompletableFuture.runAsync(
+                () -> TRANSACTION.executeWithoutResult(status -> app.library.evict("2")));
+
+        assertThat(commit).succeedsWithin(Duration.ofMinutes(1));
+      } finally {
+        redis.resume();
+        redis.console().command("CONFIG", "SET", "min-replicas-to-write", "0");
+      }
+    }
+  }
+
+  @Test
+  void templateThatDeletesManyOtherKeysFirst_stillMarksTheCache() {
+    Instance app = cachedKey(Front.LETTUCE).here().app();
+    Stream<String> others = IntStream.range(0, 200).mapToObj(i -> "pages:" + i + ":en");
+
+    onAnotherThread(
+        () -> Templates.plain(app).delete(Stream.concat(others, Stream.of("books::1")).toList()));
+
+    Instance.eventually(
+        () ->
+            fleets
+                .redis()
+                .console()
+                .command("EXISTS", "pdk:adopted:{}:books::pdk:cleared")
+                .equals(1L));
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.internal.claim.KeyRange;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -46,6 +47,20 @@ final class LeaseConnectionSelector {
   private final Map<ByteBuffer, ConnectionKind> kindByLeaseOwner =
       new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean anyLeaseAssigned;
+  private volatile boolean anyIoThreadBlocked;
+
+  /** Runs a task that requests a lease for a caller that blocks one of Lettuce's I/O threads. */
+  <T> T runOnIoThread(Supplier<T> task) {
+    anyIoThreadBlocked = true;
+    return runOnConnection(ConnectionKind.BLOCKING, task);
+  }
+
+  /** A fill may wait for the read of a clear's mark, which does not name its lease. */
+  ConnectionKind selectForRead(byte[] key) {
+    return anyIoThreadBlocked && KeyRange.key(key).isClearMark()
+        ? ConnectionKind.BLOCKING
+        : ConnectionKind.DEFAULT;
+  }
 
   /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */
   <T> T runOnConnection(ConnectionKind kind, Supplier<T> task) {

@@ -10,6 +10,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.WriteSequencer;
 import dev.paddock.internal.claim.WriteSequencer.Pending;
+import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -34,6 +35,11 @@ public final class CommitEvictions {
     WriteSequencer sequencer();
 
     Deleter newDeleter();
+
+    /** Returns whether the application's own evictions return before Redis has answered. */
+    default boolean evictsInBackground() {
+      return false;
+    }
 
     /** Returns the loads that this thread is running, which may evict their own keys. */
     List<Grant> ownGrants(Collection<KeyRange> keys);
@@ -91,8 +97,7 @@ public final class CommitEvictions {
   }
 
   /**
-   * Starts the evictions, and returns what the commit must wait for. It waits even if the
-   * application's writes do not, or an eviction could delete what a template writes next.
+   * Starts the evictions, and returns what the commit must wait for.
    *
    * @param onEvicted receives each key, whose leases need no further revocation
    */
@@ -100,6 +105,8 @@ public final class CommitEvictions {
     List<Pending> started = new ArrayList<>();
     keys.forEach(
         (evictor, ofCache) -> {
+          boolean waits = isWorthWaitingFor(evictor);
+          List<Pending> commands = new ArrayList<>();
           Deleter deleter = evictor.newDeleter();
           List<Grant> own = evictor.ownGrants(ofCache.keySet());
           List<KeyRange> batch = new ArrayList<>();
@@ -109,11 +116,23 @@ public final class CommitEvictions {
                 if (digest == null) {
                   batch.add(key);
                 } else {
-                  started.add(evictor.sequencer().evictOtherValue(key, digest, deleter, own));
+                  commands.add(evictor.sequencer().evictOtherValue(key, digest, deleter, own));
                 }
               });
-          started.add(evictor.sequencer().evictInBackground(batch, deleter, own));
+          commands.add(evictor.sequencer().evictInBackground(batch, deleter, own));
+          if (waits) {
+            started.addAll(commands);
+          }
         });
     return started;
+  }
+
+  /**
+   * A commit waits even for background evictions, which could otherwise delete what a template
+   * writes next. It does not if Redis has stalled, or if the reply may need this thread.
+   */
+  private static boolean isWorthWaitingFor(Evictor evictor) {
+    return !evictor.evictsInBackground()
+        || !(ThreadUtils.isNonBlockingThread() || evictor.sequencer().isStalled());
   }
 }
