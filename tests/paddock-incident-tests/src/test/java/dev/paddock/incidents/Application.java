@@ -91,6 +91,17 @@ public final class Application implements AutoCloseable {
         });
   }
 
+  /** Starts Lettuce's I/O threads and opens their DNS sockets, which stay until the close. */
+  void startIoThreads() {
+    ClientResources resources = context.getBean(ClientResources.class);
+    for (var thread :
+        resources.eventLoopGroupProvider().allocate(Transports.eventLoopGroupClass())) {
+      thread
+          .submit(() -> resources.addressResolverGroup().getResolver(thread))
+          .syncUninterruptibly();
+    }
+  }
+
   static CompletableFuture<?> inBackground(Runnable call) {
     return CompletableFuture.runAsync(call, task -> new Thread(task).start());
   }

@@ -168,9 +168,12 @@ final class ConnectionIncidentsIT implements NettyCustomizer {
   void lockStore_whileRedisIsDownAtStartup_leavesNoSocket() throws Exception {
     redis.kill();
     Application app = application("127.0.0.1").start();
+    // The caches would otherwise start these in the background, before or after the count below.
+    app.startIoThreads();
+    int before = connectionAttempts.get();
 
     try (Aftermath retries = Aftermath.ofJvm()) {
-      eventually("the lock store keeps trying", () -> connectionAttempts.get() > 4);
+      eventually("the lock store keeps trying", () -> connectionAttempts.get() > before + 4);
       retries.check(2);
     }
     redis.restart();
