@@ -25,7 +25,8 @@ public final class LoadTimeStats {
       recentMillis[(int) (count++ % recentMillis.length)] = loadMillis;
       long[] sorted = Arrays.copyOf(recentMillis, (int) Math.min(count, recentMillis.length));
       Arrays.sort(sorted);
-      usualLoadMillis = sorted[(sorted.length - 1) * 3 / 4];
+      // Round to the nearest rank, so that the quicker of only two loads does not count as usual.
+      usualLoadMillis = sorted[((sorted.length - 1) * 3 + 1) / 4];
     } finally {
       lock.unlock();
     }
