@@ -92,7 +92,7 @@ final class SkippedCallsTest {
     @Leased(value = "job", waitTime = "1ms")
     public void withOnlyAWaitTime() {}
 
-    @Leased(value = "job", key = "#p0", atLeastFor = "1h", warnOnSkip = false)
+    @Leased(value = "job", key = "#p0", atLeastFor = "1h", whenHeld = Leased.WhenHeld.SKIP)
     public void quiet(int id) {
       fail();
     }
