@@ -1,0 +1,122 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.lease;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * One instance's claim to run a cron job for one tick, which is a time at which the job is due.
+ *
+ * <p>The instance that runs the tick leaves a record: a second lease, which it acquires under the
+ * job's lock. The record lasts until the next tick, so a late instance finds it. Holding the job's
+ * own lock that long would also keep out manual calls, other methods with that lock, and a new
+ * schedule.
+ */
+public final class TickClaim {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+
+  /** How long a record outlasts its tick, for instances whose clocks are behind. */
+  private static final Duration CLOCK_DIFFERENCE = Duration.ofMinutes(1);
+
+  private static final Duration MAX_HOLD = Duration.ofMinutes(2);
+  private static final Duration HOLD_ENDS_BEFORE_NEXT_TICK = Duration.ofSeconds(2);
+
+  private enum State {
+    UNCLAIMED,
+    RECORDED,
+    RECORD_FAILED
+  }
+
+  private final UnaryOperator<String> recordName;
+  private final Supplier<Duration> untilNextTick;
+  private volatile State state = State.UNCLAIMED;
+
+  /**
+   * Creates a claim that has not been made yet.
+   *
+   * @param recordName maps the name of the job's lock to the name of this tick's record, which must
+   *     be the same on every instance
+   * @param untilNextTick the time that is left by this instance's clock; may be negative
+   */
+  public TickClaim(UnaryOperator<String> recordName, Supplier<Duration> untilNextTick) {
+    this.recordName = recordName;
+    this.untilNextTick = untilNextTick;
+  }
+
+  /** Returns how long it is until the next tick, or zero if that has come. */
+  public Duration untilNextTick() {
+    Duration left = untilNextTick.get();
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  /**
+   * Records the tick, and returns the job's lease if the job must run. If the tick already has a
+   * record, releases that lease and returns empty. The future never fails: if the store does, the
+   * job runs, because the other instances may have skipped it.
+   *
+   * <p>A claim that has succeeded succeeds again, so that retry advice can repeat a failed job.
+   */
+  public CompletableFuture<Optional<Lease>> claim(LeaseLock lock, Lease jobLease) {
+    if (state != State.UNCLAIMED) {
+      return CompletableFuture.completedFuture(Optional.of(jobLease));
+    }
+    String name = recordName.apply(jobLease.name());
+    return acquireRecord(lock, name)
+        .handle(
+            (record, error) -> {
+              if (error != null) {
+                state = State.RECORD_FAILED;
+                LOGGER.log(
+                    System.Logger.Level.WARNING,
+                    "A late instance may repeat " + name + ": cannot record its run",
+                    error);
+              } else if (record.isPresent()) {
+                state = State.RECORDED;
+                DirectLeaseOps.releaseQuietly(record.get());
+              }
+              return error != null || record.isPresent();
+            })
+        .thenCompose(
+            claimed ->
+                claimed
+                    ? CompletableFuture.completedFuture(Optional.of(jobLease))
+                    : skip(name, jobLease));
+  }
+
+  private CompletableFuture<Optional<Lease>> acquireRecord(LeaseLock lock, String name) {
+    Duration hold = untilNextTick().plus(CLOCK_DIFFERENCE);
+    try {
+      return lock.tryAcquireAsync(
+          name, LeaseOptions.defaults().portableLeaseTime(hold).holdAtLeast(hold));
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static CompletableFuture<Optional<Lease>> skip(String name, Lease jobLease) {
+    LOGGER.log(System.Logger.Level.DEBUG, "skipped: {0} has already run", name);
+    return DirectLeaseOps.releaseUnusedAsync(jobLease)
+        .handleAsync((outcome, error) -> Optional.empty(), DirectLeaseOps.executor(jobLease));
+  }
+
+  /**
+   * Returns how long the job's own lock must keep out the instances that are still retrying. That
+   * is zero unless the record has failed, and always ends before the next tick.
+   */
+  public Duration holdInPlaceOfRecord() {
+    Duration hold = untilNextTick.get().minus(HOLD_ENDS_BEFORE_NEXT_TICK);
+    if (state != State.RECORD_FAILED || hold.isNegative()) {
+      return Duration.ZERO;
+    }
+    return hold.compareTo(MAX_HOLD) < 0 ? hold : MAX_HOLD;
+  }
+}
