@@ -5,7 +5,6 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
-import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +18,7 @@ import java.util.function.UnaryOperator;
  * <p>The instance that runs the tick leaves a record: a second lease, which it acquires under the
  * job's lock. The record lasts until the next tick, so a late instance finds it. Holding the job's
  * own lock that long would also keep out manual calls, other methods with that lock, and a new
- * schedule.
+ * schedule. Listeners do not hear of a record, so metrics count each run once.
  */
 public final class TickClaim {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -65,12 +64,13 @@ public final class TickClaim {
    *
    * <p>A claim that has succeeded succeeds again, so that retry advice can repeat a failed job.
    */
-  public CompletableFuture<Optional<Lease>> claim(LeaseLock lock, Lease jobLease) {
-    if (state != State.UNCLAIMED) {
+  public CompletableFuture<Optional<Lease>> claim(Lease jobLease) {
+    // A mocked lock has no store in which to keep a record.
+    if (state != State.UNCLAIMED || !(jobLease instanceof HeldLease held)) {
       return CompletableFuture.completedFuture(Optional.of(jobLease));
     }
     String name = recordName.apply(jobLease.name());
-    return acquireRecord(lock, name)
+    return acquireRecord(held.engine(), name)
         .handle(
             (record, error) -> {
               if (error != null) {
@@ -81,7 +81,7 @@ public final class TickClaim {
                     error);
               } else if (record.isPresent()) {
                 state = State.RECORDED;
-                DirectLeaseOps.releaseQuietly(record.get());
+                ((HeldLease) record.get()).releaseUnreported();
               }
               return error != null || record.isPresent();
             })
@@ -89,23 +89,24 @@ public final class TickClaim {
             claimed ->
                 claimed
                     ? CompletableFuture.completedFuture(Optional.of(jobLease))
-                    : skip(name, jobLease));
+                    : skip(name, held));
   }
 
-  private CompletableFuture<Optional<Lease>> acquireRecord(LeaseLock lock, String name) {
+  private CompletableFuture<Optional<Lease>> acquireRecord(LeaseEngine engine, String name) {
     Duration hold = untilNextTick().plus(CLOCK_DIFFERENCE);
     try {
-      return lock.tryAcquireAsync(
+      return engine.acquireUnreported(
           name, LeaseOptions.defaults().portableLeaseTime(hold).holdAtLeast(hold));
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private static CompletableFuture<Optional<Lease>> skip(String name, Lease jobLease) {
+  private static CompletableFuture<Optional<Lease>> skip(String name, HeldLease jobLease) {
     LOGGER.log(System.Logger.Level.DEBUG, "skipped: {0} has already run", name);
-    return DirectLeaseOps.releaseUnusedAsync(jobLease)
-        .handleAsync((outcome, error) -> Optional.empty(), DirectLeaseOps.executor(jobLease));
+    return jobLease
+        .releaseUnused()
+        .handleAsync((outcome, error) -> Optional.empty(), jobLease.completionExecutor());
   }
 
   /**
