@@ -1,0 +1,100 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.internal.Logs;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+
+/**
+ * The locks that one transaction keeps until it has completed, so that their next holder sees what
+ * {@code @Leased} methods have written in it. Later calls reuse these locks, even while the
+ * transaction is suspended. They would otherwise wait for a transaction that cannot end before they
+ * do. Thread-safe.
+ *
+ * <p>Each subclass is the synchronization for one kind of transaction, blocking or reactive.
+ */
+abstract class KeptLeases implements Ordered {
+  /** Each kept lock is renewed, so an import's locks would crowd out its own and others' work. */
+  private static final int MAX_KEPT = 2_000;
+
+  private final AtomicBoolean warnedOfLimit = new AtomicBoolean();
+
+  // Guarded by this. A name can have several leases, if the earlier ones were lost.
+  private final List<KeptLease> all = new ArrayList<>();
+  private final Map<String, KeptLease> latestByName = new HashMap<>();
+  private boolean completed;
+
+  /** Returns the lease that one of the transactions keeps, unless it was lost. */
+  static @Nullable KeptLease find(
+      List<? extends KeptLeases> transactions, LeaseLock lock, String name) {
+    for (KeptLeases transaction : transactions) {
+      KeptLease kept = transaction.latest(name);
+      if (kept != null && kept.isValidFor(lock, name)) {
+        return kept;
+      }
+    }
+    return null;
+  }
+
+  private synchronized @Nullable KeptLease latest(String name) {
+    return completed ? null : latestByName.get(name);
+  }
+
+  /** Keeps a call's lease, unless the transaction has completed or keeps too many already. */
+  final void keep(SharedLease lease, Duration minimumHold) {
+    synchronized (this) {
+      if (all.size() < MAX_KEPT) {
+        if (!completed && lease.tryAddReference()) {
+          KeptLease kept = new KeptLease(lease, minimumHold);
+          all.add(kept);
+          latestByName.put(lease.lease.name(), kept);
+        }
+        return;
+      }
+    }
+    if (!warnedOfLimit.getAndSet(true)) {
+      Logs.of(Leased.class)
+          .warn(
+              "A transaction keeps "
+                  + MAX_KEPT
+                  + " locks. Further ones are released before its commit, so their next holder may"
+                  + " not see its changes. Commit in smaller batches.");
+    }
+  }
+
+  final synchronized boolean isCompleted() {
+    return completed;
+  }
+
+  /** Releases the leases, once. The future may complete on the store's I/O thread. */
+  final CompletableFuture<?> releaseAll() {
+    List<KeptLease> leases;
+    synchronized (this) {
+      leases = completed ? List.of() : List.copyOf(all);
+      completed = true;
+    }
+    return CompletableFuture.allOf(
+        leases.stream().map(KeptLease::release).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /**
+   * Releases after the transaction's cache writes, so that the next holder reads no old value, and
+   * before its event listeners, which may hand work to a thread that needs the lock.
+   */
+  @Override
+  public final int getOrder() {
+    return Ordered.HIGHEST_PRECEDENCE + 2_000;
+  }
+}
