@@ -523,7 +523,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     RedisKeyspace.CommandContext call = newCommandContext(keys);
     try {
       return LuaInterpreter.run(
-          script.prototype(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
+          script.prototype(),
+          script.sha1(),
+          keys,
+          args,
+          runId,
+          words -> keyspace.execute(call, words));
     } finally {
       messages.addAll(call.publishedMessages);
     }

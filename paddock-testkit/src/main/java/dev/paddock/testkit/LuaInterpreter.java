@@ -62,6 +62,7 @@ final class LuaInterpreter {
   private static final LuaString KEYS_GLOBAL_NAME = LuaString.valueOf("KEYS");
   private static final LuaString ARGV_GLOBAL_NAME = LuaString.valueOf("ARGV");
   private static final LuaString REDIS_GLOBAL_NAME = LuaString.valueOf("redis");
+  private static final LuaString TOSTRING_GLOBAL_NAME = LuaString.valueOf("tostring");
 
   /** Executes {@code redis.call} for the script that is running on the current thread. */
   private static final ThreadLocal<Function<byte[][], @Nullable Object>> COMMAND_EXECUTOR =
@@ -95,7 +96,7 @@ final class LuaInterpreter {
     table.set("concat", toLuaFunction(LuaInterpreter::tableConcat));
     base.set("table", table);
     base.set("unpack", stock.get("table").get("unpack"));
-    base.set("tostring", toLuaFunction(args -> CNumbers.toLuaString(args.checkvalue(1))));
+    base.set("_VERSION", "Lua 5.1");
     base.set("tonumber", toLuaFunction(LuaInterpreter::tonumber));
     base.set("error", toLuaFunction(LuaInterpreter::raiseError));
     base.set("pcall", toLuaFunction(LuaInterpreter::pcall));
@@ -125,6 +126,7 @@ final class LuaInterpreter {
   /**
    * Runs a script, and returns its reply as one of the types that {@link RedisKeyspace} uses.
    *
+   * @param runId the server's run ID, from which the interpreter's memory address is derived
    * @param redis executes the script's commands
    * @throws RedisReplyException if the script raises or returns an error
    */
@@ -133,11 +135,13 @@ final class LuaInterpreter {
       String sha1,
       byte[][] keys,
       byte[][] args,
+      String runId,
       Function<byte[][], @Nullable Object> redis) {
     LuaTable env = new LuaTable(0, 4);
     env.rawset(KEYS_GLOBAL_NAME, toLuaStringTable(keys));
     env.rawset(ARGV_GLOBAL_NAME, toLuaStringTable(args));
     env.rawset(REDIS_GLOBAL_NAME, REDIS_TABLE);
+    env.rawset(TOSTRING_GLOBAL_NAME, toLuaFunction(call -> tostring(call.checkvalue(1), runId)));
     env.setmetatable(GLOBALS_METATABLE);
     COMMAND_EXECUTOR.set(redis);
     try {
@@ -150,6 +154,13 @@ final class LuaInterpreter {
     } finally {
       COMMAND_EXECUTOR.remove();
     }
+  }
+
+  /** Gives the math library an address that changes with each restart, as on a real server. */
+  private static LuaString tostring(LuaValue value, String runId) {
+    return value.raweq(BASE_GLOBALS.get("math"))
+        ? LuaString.valueOf("table: 0x7e" + runId.substring(0, 10))
+        : CNumbers.toLuaString(value);
   }
 
   private static LuaTable createGlobalsMetatable() {

@@ -14,6 +14,7 @@
  *       offset, and {@code DelayedRelease} the minimum hold.
  *   <li>{@code LossNotices} holds a lease's callbacks, and decides whether its loss is logged.
  *   <li>{@code RenewalAfterLoss} keeps others out while work outlasts a lease that has run out.
+ *       {@code HolderRetention} asks Redis to remember the holder for that purpose.
  *   <li>{@code CompletionExecutor} completes the public futures, and {@code DirectLeaseOps}
  *       bypasses it for blocking callers.
  *   <li>{@code LeaseScope} lets a nested call find the lease of the work around it.

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the lock scripts on one server against an independent record of holders and tokens. */
 final class LeaseRules {
+  /** For how many lease times Redis remembers a running holder after the end of its lease. */
+  static final int RETAINED_LEASE_TIMES = 10;
+
   private final World world;
   private final InMemoryRedis server;
   private final StoreKey key;
@@ -59,15 +62,29 @@ final class LeaseRules {
     holder = null;
   }
 
+  /** Returns the owner of the lease, or an empty string if it has ended. */
   String storedOwner() {
     KeyState state = server.state(key);
-    return state == null ? "" : state.fields().getOrDefault("o", "");
+    return hasEnded(state) ? "" : owner(state);
+  }
+
+  /** Returns the part of a key's TTL for which the holder is only remembered. */
+  private static long retainedMillis(KeyState state) {
+    return Long.parseLong(state.fields().getOrDefault("k", "0"));
+  }
+
+  private static long leftMillis(KeyState state) {
+    return state.ttlMillis() - retainedMillis(state);
+  }
+
+  private static boolean hasEnded(@Nullable KeyState state) {
+    return state == null || (state.ttlMillis() >= 0 && leftMillis(state) < 0);
   }
 
   /** Returns when the lease expires on this server's clock, or 0 if there is no lease. */
   long expiresAtMillis() {
     KeyState state = server.state(key);
-    return state == null ? 0 : server.clockMillis() + state.ttlMillis();
+    return state == null ? 0 : server.clockMillis() + leftMillis(state);
   }
 
   void beforeRequest() {
@@ -88,7 +105,8 @@ final class LeaseRules {
     long now = server.clockMillis();
     if (after != null
         && (after.ttlMillis() < 0
-            || (after.ttlMillis() > ttlMaxMillis.applyAsLong(owner(after)) && !clockJumped))) {
+            || retainedMillis(after) > RETAINED_LEASE_TIMES * LeaseServers.MAX_LEASE_TIME.toMillis()
+            || (leftMillis(after) > ttlMaxMillis.applyAsLong(owner(after)) && !clockJumped))) {
       world.reportViolation(
           Invariant.I7, name + " left the lease with a TTL of " + after.ttlMillis() + " ms");
     }
@@ -109,8 +127,11 @@ final class LeaseRules {
       previous = "";
       holder = null;
     }
+    // A request for the lock may replace a remembered holder, or restart that holder's countdown.
+    boolean mayChange = name.equals("LEASE_ACQUIRE") && hasEnded(stateBeforeRequest);
     if (!previous.isEmpty()
         && !previous.equals(owner)
+        && !mayChange
         && (!owner(after).equals(previous)
             || after == null
             || stateBeforeRequest == null
@@ -132,11 +153,11 @@ final class LeaseRules {
             Invariant.I5, "an extension of " + shortId(owner) + " recreated a deleted lease");
       }
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
-        deadlineMillis = now + after.ttlMillis();
+        deadlineMillis = now + leftMillis(after);
       }
     } else if (name.endsWith("_EXPIRE")) {
       if (owner.equals(holder) && status.equals("RELEASED") && after != null) {
-        deadlineMillis = now + after.ttlMillis();
+        deadlineMillis = now + leftMillis(after);
       }
     } else if (name.endsWith("_RELEASE")) {
       if (owner.equals(holder) && status.equals("RELEASED")) {
@@ -163,7 +184,7 @@ final class LeaseRules {
       }
       holder = owner;
       if (after != null) {
-        deadlineMillis = now + after.ttlMillis();
+        deadlineMillis = now + leftMillis(after);
       }
     }
   }

@@ -2,8 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal;
 
+import dev.paddock.spi.LeaseExtension;
+import dev.paddock.spi.LeaseReply;
+import dev.paddock.spi.LeaseRequest;
+import dev.paddock.spi.LeaseStore;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -17,10 +21,10 @@ public interface LeaseRetention {
    * takes the lock, a remembered holder can extend its lease even after it has run out.
    *
    * @param retainMillis how long to remember the holder after the end of its lease
-   * @param restartMillis how long the holder has to come back after an outage
+   * @param countdownMillis how long the holder has to come back after an outage
    */
   CompletionStage<LeaseExtension> extendAndRetain(
-      String name, String owner, long leaseMillis, long retainMillis, long restartMillis);
+      String name, String owner, long leaseMillis, long retainMillis, long countdownMillis);
 
   /**
    * Like {@link LeaseStore#acquire}, for a requester that could not reach the store a moment ago.
