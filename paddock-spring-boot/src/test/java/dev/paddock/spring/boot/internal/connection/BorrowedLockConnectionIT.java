@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.ExtensionOutcome;
@@ -14,13 +15,18 @@ import dev.paddock.LeaseListener;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
+import dev.paddock.StoreException;
 import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.spi.LeaseExtension;
+import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.pool2.impl.GenericObjectPool;
@@ -116,6 +122,42 @@ final class BorrowedLockConnectionIT {
     }
   }
 
+  /** A queued renewal must survive both as an EVALSHA, and as the EVAL that follows a NOSCRIPT. */
+  @Test
+  void commandsThatTimeOutInTheQueue_areNeverSent_exceptForRenewals() {
+    AtomicReference<LeaseStore> impatient = new AtomicReference<>();
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      JedisConnectionFactory factory = newPooledFactory(server.port(), false);
+      LeaseStoreFactory dropsAtOnce =
+          (env, options) -> {
+            impatient.set(
+                RedisLeaseStore.open(
+                    FactoryTransport.forLocks(factory, env, Duration.ZERO), env, options));
+            return impatient.get();
+          };
+      try (LeaseLock holder = newLock(factory, event -> {});
+          LeaseLock other =
+              LeaseLock.newBuilder().connectTimeout(LIMIT).store(dropsAtOnce).build();
+          Lease lease = holder.tryAcquire("job", HOUR).orElseThrow()) {
+        server.console().command("SCRIPT", "FLUSH");
+        server.console().command("CONFIG", "RESETSTAT");
+
+        assertThatThrownBy(() -> other.tryAcquire("free", HOUR)).isInstanceOf(StoreException.class);
+        assertThat(impatient.get().release("job", lease.uniqueId()))
+            .failsWithin(LIMIT)
+            .withThrowableThat()
+            .withMessageContaining("not sent");
+        assertThat(server.console().text("INFO", "commandstats")).doesNotContain("cmdstat_eval");
+
+        assertThat(impatient.get().extend("job", lease.uniqueId(), lease.fencingToken(), 3_600_000))
+            .succeedsWithin(LIMIT)
+            .matches(LeaseExtension::extended);
+      } finally {
+        factory.destroy();
+      }
+    }
+  }
+
   private static JedisConnectionFactory newPooledFactory(int port, boolean cluster) {
     var settings =
         JedisClientConfiguration.builder()
@@ -169,7 +211,7 @@ final class BorrowedLockConnectionIT {
         .commandTimeout(LIMIT)
         .store(
             (env, options) ->
-                RedisLeaseStore.open(FactoryTransport.forLocks(factory, env), env, options))
+                RedisLeaseStore.open(FactoryTransport.forLocks(factory, env, LIMIT), env, options))
         .listener(listener)
         .build();
   }

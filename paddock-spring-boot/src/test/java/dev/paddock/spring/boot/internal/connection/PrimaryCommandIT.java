@@ -53,7 +53,7 @@ final class PrimaryCommandIT {
                 () -> redis.scriptingCommands().eval(script, ReturnType.VALUE, 1, keys[0], args[0]))
             .hasStackTraceContaining("READONLY");
 
-        PrimaryCommand.EVAL.runScript(factory, redis, script, keys, args);
+        PrimaryCommand.EVAL.runScript(factory, redis, null, script, keys, args);
 
         assertThat(primary.console().text("GET", "k")).isEqualTo("v");
       } finally {

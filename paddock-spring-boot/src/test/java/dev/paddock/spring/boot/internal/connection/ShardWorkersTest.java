@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -42,8 +43,10 @@ final class ShardWorkersTest {
   private final CompletableFuture<Boolean> recovery = new CompletableFuture<>();
   private final ShardWorkers workers = new ShardWorkers(shared, this::primaries, now::get);
   private volatile String upperPrimary = "upper";
+  private volatile Set<String> silentIds = Set.of();
 
-  private List<RedisClusterNode> primaries() {
+  private List<RedisClusterNode> primaries(Set<String> silent) {
+    silentIds = silent;
     if (upperPrimary == null) {
       throw new IllegalStateException("no node answers");
     }
@@ -125,6 +128,32 @@ final class ShardWorkersTest {
 
     awaitTopologyReads(2);
     assertThat(workers.pools()).filteredOn(pool -> pool.getPoolSize() > 0).hasSize(1);
+  }
+
+  @Test
+  void shardWithoutAReplyForThreeSeconds_isReportedOnceASecond_untilItReplies() {
+    timeOut(UPPER);
+    advance(Duration.ofSeconds(3));
+    timeOut(UPPER);
+    assertThat(workers.pools().get(0).getTaskCount()).isOne();
+
+    advance(Duration.ofMillis(1));
+    timeOut(UPPER);
+    awaitTopologyReads(2);
+    assertThat(silentIds).containsExactly("upper");
+
+    advance(Duration.ofMillis(999));
+    timeOut(UPPER);
+    assertThat(workers.pools().get(0).getTaskCount()).isEqualTo(2);
+    advance(Duration.ofMillis(1));
+    timeOut(UPPER);
+    awaitTopologyReads(3);
+
+    run(UPPER);
+    advance(Duration.ofMinutes(1));
+    run(LOWER);
+    awaitTopologyReads(4);
+    assertThat(silentIds).isEmpty();
   }
 
   @Test
