@@ -33,18 +33,24 @@ final class SpringBasicsIT {
   private final List<String> runs = new CopyOnWriteArrayList<>();
 
   static class Jobs {
+    private final List<String> runs;
+
+    Jobs(List<String> runs) {
+      this.runs = runs;
+    }
+
     @Leased(value = "blocking", atLeastFor = "1m")
-    public void blocking(List<String> runs) {
+    public void blocking() {
       runs.add("blocking");
     }
 
     @Leased(value = "stage", atLeastFor = "1m")
-    public CompletableFuture<Boolean> stage(List<String> runs) {
+    public CompletableFuture<Boolean> stage() {
       return CompletableFuture.completedFuture(runs.add("stage"));
     }
 
     @Leased(value = "mono", atLeastFor = "1m")
-    public Mono<Boolean> mono(List<String> runs) {
+    public Mono<Boolean> mono() {
       return Mono.just(runs.add("mono"));
     }
   }
@@ -69,9 +75,9 @@ final class SpringBasicsIT {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (Jobs jobs : instances) {
       calls.add(
-          CompletableFuture.runAsync(() -> jobs.blocking(runs), task -> new Thread(task).start()));
-      calls.add(jobs.stage(runs));
-      calls.add(jobs.mono(runs).toFuture());
+          CompletableFuture.runAsync(() -> jobs.blocking(), task -> new Thread(task).start()));
+      calls.add(jobs.stage());
+      calls.add(jobs.mono().toFuture());
     }
     await().atMost(LIMIT).until(() -> failedAttempts.size() == calls.size());
     redis.resume();
@@ -86,7 +92,7 @@ final class SpringBasicsIT {
           }
         };
     return Contexts.runner(redis.port())
-        .withBean(Jobs.class)
+        .withBean(Jobs.class, () -> new Jobs(runs))
         .withBean(LeaseListener.class, () -> listener);
   }
 }

@@ -113,7 +113,7 @@ enum JobRunner {
   record Job(LeaseLock lock, AutoCloseable instance, Consumer<Consumer<Lease>> runner) {}
 
   static class LeasedJob {
-    @Leased(value = "job", key = "#p0")
+    @Leased(value = "job", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
     public void run(String id, Consumer<Lease> work) {
       work.accept(CurrentLease.get().orElseThrow());
     }

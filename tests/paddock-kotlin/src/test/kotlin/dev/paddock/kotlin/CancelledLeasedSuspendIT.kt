@@ -51,8 +51,9 @@ class CancelledLeasedSuspendIT {
     @EnableAutoConfiguration
     @EnableCaching
     open class Orders {
-        // The lease is long, so that its expiry cannot hide a stuck call.
-        @Leased("order", key = "#p0", leaseTime = "1h")
+        // The lease is long, so that its expiry cannot hide a stuck call. With SKIP, a call has
+        // no wait time, and waits only for a cancelled call.
+        @Leased("order", key = "#p0", leaseTime = "1h", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun pay(id: Int, work: suspend () -> Unit = {}): String? {
             work()
             return "paid"
@@ -61,19 +62,22 @@ class CancelledLeasedSuspendIT {
         @Leased("order", key = "#p0", leaseTime = "5s")
         open suspend fun payWithShortLease(id: Int, work: suspend () -> Unit) = work()
 
-        @Leased("order", key = "#p0", waitTime = "200ms")
+        @Leased("order", key = "#p0", waitTime = "200ms", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun payWithShortWait(id: Int): String? = "paid"
+
+        @Leased("order", key = "#p0")
+        open suspend fun payByDefault(id: Int): String? = "paid"
 
         @Leased("order", key = "#p0", waitTime = "30s")
         open suspend fun payWithLongWait(id: Int): String? = "paid"
 
-        @Leased("order", key = "#p0")
+        @Leased("order", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
         open fun payLater(id: Int): CompletableFuture<String?> = CompletableFuture.completedFuture("paid")
 
-        @Leased("order", key = "#p0")
+        @Leased("order", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
         open fun payBlocking(id: Int): String? = "paid"
 
-        @Leased("order", key = "#p0", leaseTime = "1h")
+        @Leased("order", key = "#p0", leaseTime = "1h", whenHeld = Leased.WhenHeld.SKIP)
         @Cacheable("receipts", key = "#p0")
         open suspend fun receipt(id: Int, work: suspend () -> Unit): String? = pay(id, work)
 
@@ -170,6 +174,16 @@ class CancelledLeasedSuspendIT {
         // The cache may let the function keep running after the cancellation. It then holds the
         // lock as usual, so this call must wait.
         assertEquals("paid", orders.payWithLongWait(id))
+    }
+
+    @Test
+    fun functionWithDefaultSettings_waitsForARunningCall() = runBlocking {
+        launch { orders.pay(id) { shieldedWork() } }
+        began.await()
+        val second = async(start = UNDISPATCHED) { orders.payByDefault(id) }
+        assertTrue(lockIsTaken())
+        finishWork()
+        assertEquals("paid", second.await())
     }
 
     @Test

@@ -21,7 +21,8 @@ import reactor.core.publisher.Mono;
 @Timeout(120)
 final class CancelledAcquisitionIT {
   static class Orders {
-    @Leased("order")
+    // Without a wait time, a retry that found the lock taken would fail.
+    @Leased(value = "order", whenHeld = Leased.WhenHeld.FAIL)
     public Mono<Boolean> pay(List<String> payments, String attempt) {
       return Mono.fromSupplier(() -> payments.add(attempt));
     }

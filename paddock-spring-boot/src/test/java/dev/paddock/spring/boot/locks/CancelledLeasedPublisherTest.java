@@ -100,7 +100,7 @@ final class CancelledLeasedPublisherTest {
       this.ledger = ledger;
     }
 
-    @Leased(value = "account", key = "#id", waitTime = "5s", whenHeld = Leased.WhenHeld.FAIL)
+    @Leased(value = "account", key = "#id")
     public CompletableFuture<Void> deposit(long id, long amount) {
       return ledger.deposit(id, amount).toFuture();
     }
@@ -255,12 +255,11 @@ final class CancelledLeasedPublisherTest {
   }
 
   @Test
-  void call_inItsCallersTransaction_doesNotWaitForThatCommit() {
-    TransactionalOperator.create(transactions)
-        .transactional(accounts.mono(Mono.just("saved")))
-        .subscribe();
-    assertThat(isLocked()).isFalse();
-    assertThat(commit.currentSubscriberCount()).isOne();
+  void cancel_duringTheCommitOfTheCallersTransaction_keepsTheLockUntilItEnds() {
+    startAndCancel(
+        TransactionalOperator.create(transactions)
+            .transactional(accounts.mono(Mono.just("saved"))));
+    assertLockedUntilTheCommitEnds();
   }
 
   @Test

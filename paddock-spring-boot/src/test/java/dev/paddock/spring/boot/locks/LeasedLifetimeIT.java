@@ -86,7 +86,7 @@ final class LeasedLifetimeIT {
   }
 
   static class Jobs {
-    @Leased("future")
+    @Leased(value = "future", whenHeld = Leased.WhenHeld.SKIP)
     public Future<String> future(Future<String> work) {
       return work;
     }
@@ -96,7 +96,7 @@ final class LeasedLifetimeIT {
       return CompletableFuture.completedFuture("ran");
     }
 
-    @Leased("mono")
+    @Leased(value = "mono", whenHeld = Leased.WhenHeld.SKIP)
     public Mono<String> mono(Mono<String> work) {
       return work;
     }
@@ -197,19 +197,6 @@ final class LeasedLifetimeIT {
     public void work() {}
   }
 
-  static class Skipping {
-    @Leased("taken:7")
-    public void scheduled() {}
-
-    @Leased(value = "taken:7", waitTime = "1ms")
-    public void waiting() {}
-
-    @Leased(value = "taken", key = "#id", whenHeld = Leased.WhenHeld.SKIP)
-    public Mono<Integer> keyed(int id) {
-      return Mono.just(id);
-    }
-  }
-
   static class LockOnTheFactorysClient {
     @Bean
     LeaseLock lock(LettuceConnectionFactory factory) {
@@ -294,24 +281,6 @@ final class LeasedLifetimeIT {
               .doesNotHaveDuplicates()
               .allMatch(name -> name.startsWith("key:"));
         });
-  }
-
-  @Test
-  void skippedCall_warnsIfItHasAKeyOrWaitTime_butNotIfItIsAPlainJob(CapturedOutput output) {
-    assertThat(other.tryAcquire("taken:7", LeaseOptions.defaults().renewUntilReleased()))
-        .isPresent();
-    runner()
-        .withBean(Skipping.class)
-        .run(
-            context -> {
-              Skipping jobs = context.getBean(Skipping.class);
-              jobs.scheduled();
-              jobs.waiting();
-              assertThat(jobs.keyed(7).block(LIMIT)).isNull();
-            });
-    assertThat(output)
-        .contains("waiting(): skipped", "keyed(): skipped", "whenHeld = FAIL")
-        .doesNotContain("scheduled()");
   }
 
   @Test

@@ -34,6 +34,17 @@ public class ReactiveTransactions extends AbstractReactiveTransactionManager {
   }
 
   @Override
+  protected Mono<Object> doSuspend(TransactionSynchronizationManager state, Object transaction) {
+    return Mono.just(transaction);
+  }
+
+  @Override
+  protected Mono<Void> doResume(
+      TransactionSynchronizationManager state, Object transaction, Object suspended) {
+    return Mono.empty();
+  }
+
+  @Override
   protected Mono<Void> doCommit(
       TransactionSynchronizationManager state, GenericReactiveTransaction status) {
     return commit;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.Lease;
+import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
@@ -43,6 +44,9 @@ final class RetryableLeasedTest {
 
   /** The fencing token of each attempt. */
   private final List<Long> tokens = new CopyOnWriteArrayList<>();
+
+  /** Whether the transaction of each attempt has committed. */
+  private final List<Boolean> committed = new CopyOnWriteArrayList<>();
 
   @EnableAsync
   @EnableResilientMethods
@@ -139,8 +143,8 @@ final class RetryableLeasedTest {
   @Test
   void jobWithAMinimumHold_isRetriedUnderItsLock_whichThenKeepsOthersOut() {
     jobs.held(this::failTwice);
-    jobs.held(this::failTwice);
 
+    assertThatThrownBy(() -> jobs.held(this::failTwice)).isInstanceOf(LeaseTimeoutException.class);
     assertThreeAttemptsUnderOneLock();
   }
 
@@ -171,7 +175,9 @@ final class RetryableLeasedTest {
   @Test
   void transactionThatStartsOutsideTheLock_neverCommitsAFailedAttempt() {
     try (var outside = new LeasedApplication(TransactionsFirst.class, Jobs.class)) {
-      assertThat(commitsOfAttempts(outside.getBean(Jobs.class))).containsExactly(false);
+      assertThatThrownBy(() -> runInTransactions(outside.getBean(Jobs.class)))
+          .hasMessageContaining("the last run failed");
+      assertThat(committed).containsExactly(false);
     }
   }
 
@@ -191,12 +197,13 @@ final class RetryableLeasedTest {
 
   @Test
   void transactionalJob_getsANewTransactionForEachAttempt() {
-    assertThat(commitsOfAttempts(jobs)).containsExactly(false, false, true);
+    runInTransactions(jobs);
+
+    assertThat(committed).containsExactly(false, false, true);
     assertThreeAttemptsUnderOneLock();
   }
 
-  private List<Boolean> commitsOfAttempts(Jobs bean) {
-    List<Boolean> committed = new CopyOnWriteArrayList<>();
+  private void runInTransactions(Jobs bean) {
     bean.transactional(
         () -> {
           TransactionSynchronizationManager.registerSynchronization(
@@ -208,7 +215,6 @@ final class RetryableLeasedTest {
               });
           failTwice();
         });
-    return committed;
   }
 
   @Test

@@ -6,13 +6,12 @@ package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -23,11 +22,8 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Tests that a leased method with a named manager warns only in that manager's transaction. */
-@ExtendWith(OutputCaptureExtension.class)
+/** Tests which transactions keep the lock of a leased method that names its manager. */
 final class TwoTransactionManagersTest {
-  private static final String WARNING = "it runs in its caller's transaction";
-
   private final LeasedApplication application = new LeasedApplication(Managers.class, Audit.class);
   private final Audit audit = application.getBean(Audit.class);
 
@@ -87,35 +83,44 @@ final class TwoTransactionManagersTest {
     application.close();
   }
 
-  @Test
-  void blockingMethod_warnsOnlyIfItJoins(CapturedOutput output) {
-    new TransactionTemplate(newManager()).executeWithoutResult(status -> audit.write());
-    assertThat(output).doesNotContain(WARNING);
+  private boolean isLocked() {
+    return !application.getBean(LeaseLock.class).held().isEmpty();
+  }
 
-    new TransactionTemplate(application.getBean("other", PlatformTransactionManager.class))
-        .executeWithoutResult(status -> audit.write());
-    assertThat(output).containsOnlyOnce(WARNING);
+  private Boolean isLockedAfter(Runnable call, PlatformTransactionManager manager) {
+    return new TransactionTemplate(manager)
+        .execute(
+            status -> {
+              call.run();
+              return isLocked();
+            });
+  }
+
+  private void assertOnlyTheNamedManagerKeepsTheLock(Runnable call) {
+    PlatformTransactionManager named =
+        application.getBean("other", PlatformTransactionManager.class);
+    assertThat(isLockedAfter(call, newManager())).isFalse();
+    assertThat(isLockedAfter(call, named)).isTrue();
   }
 
   @Test
-  void placeholders_areResolvedAsSpringDoes(CapturedOutput output) {
-    new TransactionTemplate(newManager()).executeWithoutResult(status -> audit.writeAsConfigured());
-    assertThat(output).doesNotContain(WARNING);
-
-    new TransactionTemplate(application.getBean("other", PlatformTransactionManager.class))
-        .executeWithoutResult(status -> audit.writeAsConfigured());
-    assertThat(output).containsOnlyOnce(WARNING);
+  void blockingMethod_leavesItsLockOnlyToATransactionThatItJoins() {
+    assertOnlyTheNamedManagerKeepsTheLock(audit::write);
   }
 
   @Test
-  void publisher_warnsOnlyIfItJoins(CapturedOutput output) {
+  void placeholders_areResolvedAsSpringDoes() {
+    assertOnlyTheNamedManagerKeepsTheLock(audit::writeAsConfigured);
+  }
+
+  @Test
+  void publisher_leavesItsLockToItsCallersTransaction_whicheverManagerItNames() {
     TransactionalOperator caller =
         TransactionalOperator.create(application.getBean("joining", ReactiveTransactions.class));
 
-    assertThat(caller.transactional(audit.writeSeparately()).block()).isEqualTo("saved");
-    assertThat(output).doesNotContain(WARNING);
-
-    assertThat(caller.transactional(audit.writeJoined()).block()).isEqualTo("saved");
-    assertThat(output).containsOnlyOnce(WARNING);
+    for (Mono<String> call : List.of(audit.writeJoined(), audit.writeSeparately())) {
+      assertThat(caller.transactional(call.map(saved -> isLocked())).block()).isTrue();
+      assertThat(isLocked()).isFalse();
+    }
   }
 }

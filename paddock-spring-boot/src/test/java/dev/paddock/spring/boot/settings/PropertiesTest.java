@@ -230,7 +230,7 @@ final class PropertiesTest {
   }
 
   static class BadLeased {
-    @Leased("count")
+    @Leased(value = "count", whenHeld = Leased.WhenHeld.SKIP)
     public int count() {
       return 1;
     }

@@ -45,7 +45,7 @@ final class MonitoredApplication implements AutoCloseable {
       return query.get();
     }
 
-    @Leased("nightly-report")
+    @Leased(value = "nightly-report", whenHeld = Leased.WhenHeld.SKIP)
     public void runJob(Runnable work) {
       work.run();
     }

@@ -5,13 +5,14 @@
 package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -22,27 +23,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.event.EventListener;
-import org.springframework.data.redis.connection.Message;
-import org.springframework.data.redis.connection.MessageListener;
-import org.springframework.messaging.handler.annotation.MessageMapping;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Tests that a skipped {@code @Leased} call logs a warning only if it probably drops work. */
+/** Tests that a call which meets the minimum hold of its own failed run fails with advice. */
 @Timeout(60)
-@ExtendWith(OutputCaptureExtension.class)
-final class SkippedCallsTest {
-  private static final String WARNING = "skipped a call";
+final class RetryAfterFailedRunTest {
   private static final String RETRY_ADVICE = "retry inside the method";
 
-  private final LeasedApplication application = new LeasedApplication(Jobs.class, Listeners.class);
+  private final LeasedApplication application = new LeasedApplication(Jobs.class);
   private final Jobs jobs = application.getBean(Jobs.class);
 
   static class Jobs {
@@ -58,7 +50,7 @@ final class SkippedCallsTest {
 
     @Leased(value = "job", atLeastFor = "1h")
     public Future<Void> future() {
-      FutureTask<Void> task = new FutureTask<>(SkippedCallsTest::fail, null);
+      FutureTask<Void> task = new FutureTask<>(RetryAfterFailedRunTest::fail, null);
       task.run();
       return task;
     }
@@ -86,41 +78,14 @@ final class SkippedCallsTest {
       fail();
     }
 
-    @Leased(value = "job", key = "'north'")
-    public void withOnlyAKey() {}
-
-    @Leased(value = "job", waitTime = "1ms")
-    public void withOnlyAWaitTime() {}
-
     @Leased(value = "job", key = "#p0", atLeastFor = "1h", whenHeld = Leased.WhenHeld.SKIP)
     public void quiet(int id) {
       fail();
     }
-
-    @EventListener
-    @Leased("job")
-    public void onEvent(Duration event) {}
-  }
-
-  static class Listeners {
-    @MessageMapping("orders")
-    @Leased("job")
-    public void annotated(String order) {}
-  }
-
-  static class ImplementedListener implements MessageListener {
-    @Override
-    @Leased("job")
-    public void onMessage(Message message, byte[] pattern) {}
   }
 
   private static void fail() {
     throw new IllegalStateException("down");
-  }
-
-  private static void takeLock(LeasedApplication application, String name) {
-    LeaseOptions options = LeaseOptions.defaults().renewUntilReleased();
-    assertThat(application.getBean(LeaseLock.class).tryAcquire(name, options)).isPresent();
   }
 
   @AfterEach
@@ -130,8 +95,8 @@ final class SkippedCallsTest {
 
   static Stream<Named<Consumer<Jobs>>> failingCalls() {
     return Stream.of(
-        Named.of("blocking", jobs -> jobs.blocking(SkippedCallsTest::fail)),
-        Named.of("keyed", jobs -> jobs.keyed(7, SkippedCallsTest::fail)),
+        Named.of("blocking", jobs -> jobs.blocking(RetryAfterFailedRunTest::fail)),
+        Named.of("keyed", jobs -> jobs.keyed(7, RetryAfterFailedRunTest::fail)),
         Named.of("stage", jobs -> jobs.stage().join()),
         Named.of("future", jobs -> ((CompletableFuture<?>) jobs.future()).join()),
         Named.of("publisher", jobs -> jobs.publisher(Mono.fromRunnable(() -> fail())).block()));
@@ -139,30 +104,24 @@ final class SkippedCallsTest {
 
   @ParameterizedTest
   @MethodSource("failingCalls")
-  void retryDuringTheFailedRunsHold_isSkippedWithAWarning(
-      Consumer<Jobs> call, CapturedOutput output) {
+  void retryDuringTheFailedRunsHold_fails(Consumer<Jobs> call) {
     assertThatThrownBy(() -> call.accept(jobs)).hasMessageContaining("down");
-    assertThat(output).doesNotContain(WARNING);
 
-    call.accept(jobs);
-
-    assertThat(output).containsOnlyOnce(WARNING).contains(RETRY_ADVICE);
+    assertThatThrownBy(() -> call.accept(jobs)).hasMessageContaining(RETRY_ADVICE);
   }
 
   @Test
-  void retryOfAPublisherThatTimedOut_isSkippedWithAWarning(CapturedOutput output) {
+  void retryOfAPublisherThatTimedOut_fails() {
     Sinks.Empty<Void> started = Sinks.empty();
     Mono<Void> work = Mono.<Void>never().doOnRequest(any -> started.tryEmitEmpty().orThrow());
     assertThatThrownBy(() -> jobs.publisher(work).timeout(started.asMono()).block())
         .hasMessageContaining("TimeoutException");
 
-    jobs.publisher(work).block();
-
-    assertThat(output).contains(RETRY_ADVICE);
+    assertThatThrownBy(jobs.publisher(work)::block).hasMessageContaining(RETRY_ADVICE);
   }
 
   @Test
-  void retryOfAFluxThatTimedOutAfterAnElement_isSkippedWithAWarning(CapturedOutput output) {
+  void retryOfAFluxThatTimedOutAfterAnElement_fails() {
     Sinks.Empty<Void> stalled = Sinks.empty();
     Flux<String> work =
         Flux.just("row")
@@ -170,9 +129,7 @@ final class SkippedCallsTest {
     Flux<String> call = jobs.rows(work).timeout(Mono.never(), row -> stalled.asMono());
     assertThatThrownBy(call::blockLast).hasMessageContaining("TimeoutException");
 
-    call.blockLast();
-
-    assertThat(output).contains(RETRY_ADVICE);
+    assertThatThrownBy(call::blockLast).hasMessageContaining(RETRY_ADVICE);
   }
 
   static Stream<Named<Function<Flux<String>, String>>> firstElements() {
@@ -184,71 +141,36 @@ final class SkippedCallsTest {
 
   @ParameterizedTest
   @MethodSource("firstElements")
-  void fluxWhoseCallerHasEnough_isNoFailedRun(
-      Function<Flux<String>, String> first, CapturedOutput output) {
+  void fluxWhoseCallerHasEnough_isNoFailedRun(Function<Flux<String>, String> first) {
     Flux<String> call = jobs.rows(Flux.just("first", "second"));
     assertThat(first.apply(call)).isEqualTo("first");
 
-    assertThat(first.apply(call)).isNull();
-
-    assertThat(output).doesNotContain(RETRY_ADVICE);
+    assertThatThrownBy(() -> first.apply(call))
+        .isInstanceOf(LeaseTimeoutException.class)
+        .hasMessageNotContaining(RETRY_ADVICE);
   }
 
   @Test
-  void skipAfterASuccess_isSilent(CapturedOutput output) {
-    jobs.succeeding();
-    jobs.failingWithoutHold();
+  void job_afterASuccess_isSkipped() {
     jobs.succeeding();
 
-    assertThat(output).doesNotContain(WARNING);
+    assertThatNoException().isThrownBy(jobs::failingWithoutHold);
+    assertThatNoException().isThrownBy(jobs::succeeding);
   }
 
   @Test
-  void skipAfterAFailureThatLeftNoHold_isSilent(CapturedOutput output) {
+  void job_afterAFailureThatLeftNoHold_isSkipped() {
     assertThatThrownBy(jobs::failingWithoutHold).hasMessage("down");
-    takeLock(application, "job");
-    jobs.failingWithoutHold();
+    LeaseLock lock = application.getBean(LeaseLock.class);
+    assertThat(lock.tryAcquire("job", LeaseOptions.defaults())).isPresent();
 
-    assertThat(output).doesNotContain(WARNING);
+    assertThatNoException().isThrownBy(jobs::failingWithoutHold);
   }
 
   @Test
-  void skipOfAnAnnotatedListener_warns(CapturedOutput output) {
-    takeLock(application, "job");
-    application.getBean(Listeners.class).annotated("order 1");
-
-    assertThat(output).contains("annotated(): " + WARNING, "whenHeld = FAIL");
-  }
-
-  @Test
-  void skipOfAListenerInterface_warns(CapturedOutput output) {
-    try (LeasedApplication other = new LeasedApplication(ImplementedListener.class)) {
-      takeLock(other, "job");
-      other.getBean(MessageListener.class).onMessage(null, null);
-    }
-
-    assertThat(output).contains("onMessage(): " + WARNING, "whenHeld = FAIL");
-  }
-
-  @Test
-  void skipOfAMethodWithParametersAKeyOrAWaitTime_warns(CapturedOutput output) {
-    takeLock(application, "job");
-    takeLock(application, "job:north");
-    application.publishEvent(Duration.ZERO);
-    jobs.withOnlyAKey();
-    jobs.withOnlyAWaitTime();
-
-    assertThat(output)
-        .contains("onEvent(): " + WARNING, "warnOnSkip = false")
-        .contains("withOnlyAKey(): " + WARNING, "withOnlyAWaitTime(): " + WARNING);
-  }
-
-  @Test
-  void intendedSkips_areSilent(CapturedOutput output) {
+  void retryOfAMethodThatChoseToSkip_isSkipped() {
     assertThatThrownBy(() -> jobs.quiet(7)).hasMessage("down");
-    jobs.quiet(7);
-    jobs.quiet(7);
 
-    assertThat(output).doesNotContain(WARNING);
+    assertThatNoException().isThrownBy(() -> jobs.quiet(7));
   }
 }

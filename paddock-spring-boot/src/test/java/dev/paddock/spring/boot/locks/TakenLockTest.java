@@ -1,0 +1,162 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.locks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseTimeoutException;
+import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.config.LeasedConfiguration;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.scheduling.support.ScheduledMethodRunnable;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+
+/** Tests that a taken lock loses no work under default settings. */
+@ExtendWith(OutputCaptureExtension.class)
+final class TakenLockTest {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+
+  private final VirtualEnvironment env = new VirtualEnvironment(1);
+  private final InMemoryRedis redis = new InMemoryRedis(env);
+  private final LeaseLock here = newLock("here");
+  private final LeaseLock there = newLock("there");
+  private final AnnotationConfigApplicationContext context =
+      new AnnotationConfigApplicationContext();
+  private Orders orders;
+
+  static class Orders {
+    @Leased(value = "order", key = "#id")
+    public CompletableFuture<String> ship(int id) {
+      return CompletableFuture.completedFuture("shipped " + id);
+    }
+
+    @Leased(value = "order", key = "#id")
+    public Mono<String> shipAsMono(int id) {
+      return Mono.just("shipped " + id);
+    }
+
+    @Leased("report")
+    public CompletableFuture<String> report(String tenant) {
+      return CompletableFuture.completedFuture(tenant);
+    }
+  }
+
+  private LeaseLock newLock(String name) {
+    StoreOptions options = new StoreOptions(LIMIT, LIMIT);
+    LeaseStore store =
+        env.await(RedisLeaseStore.openAsync(redis.connect(name, env), env, options), LIMIT);
+    return LeaseLock.newBuilder().store((environment, any) -> store).environment(env).build();
+  }
+
+  @BeforeEach
+  void start() {
+    context.registerBean(LeaseLock.class, () -> here);
+    context.register(Orders.class, PaddockProperties.class, LeasedConfiguration.class);
+    context.refresh();
+    orders = context.getBean(Orders.class);
+  }
+
+  @AfterEach
+  void stop() {
+    context.close();
+  }
+
+  private Lease take(LeaseLock lock, String name) {
+    return env.await(lock.tryAcquireAsync(name, LeaseOptions.defaults()), LIMIT).orElseThrow();
+  }
+
+  private static void onScheduler(Runnable job) {
+    new ScheduledMethodRunnable(job, ClassUtils.getMethod(Runnable.class, "run")).run();
+  }
+
+  static Stream<Named<Function<Orders, CompletableFuture<String>>>> calls() {
+    return Stream.of(
+        Named.of("future", orders -> orders.ship(7)),
+        Named.of("publisher", orders -> orders.shipAsMono(7).toFuture()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void call_whoseLockIsFreedInTime_runs(Function<Orders, CompletableFuture<String>> call) {
+    Lease holder = take(there, "order:7");
+    CompletableFuture<String> result = call.apply(orders);
+    env.advance(Duration.ofSeconds(9));
+    assertThat(result).isNotDone();
+
+    env.await(holder.releaseAsync(), LIMIT);
+
+    assertThat(env.await(result, LIMIT)).isEqualTo("shipped 7");
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void call_whoseLockStaysTaken_failsAfterTenSeconds(
+      Function<Orders, CompletableFuture<String>> call) {
+    take(there, "order:7");
+    CompletableFuture<String> result = call.apply(orders);
+
+    env.advance(Duration.ofSeconds(11));
+
+    assertThat(result).isCompletedExceptionally();
+    assertThatThrownBy(result::join)
+        .hasCauseInstanceOf(LeaseTimeoutException.class)
+        .hasMessageContainingAll("order:7", "PT10S", "whenHeld = SKIP");
+  }
+
+  @Test
+  void scheduledLoop_skipsWhatAnotherInstanceHas_andWarnsOnce(CapturedOutput output) {
+    List.of("order:2", "order:3", "report").forEach(name -> take(there, name));
+    List<String> results = new ArrayList<>();
+
+    onScheduler(
+        () -> {
+          for (int id = 1; id <= 4; id++) {
+            results.add(env.await(orders.ship(id), LIMIT));
+          }
+          results.add(env.await(orders.report("north"), LIMIT));
+        });
+
+    assertThat(results).containsExactly("shipped 1", null, null, "shipped 4", null);
+    assertThat(output).containsOnlyOnce("ship(): skipped a call from a @Scheduled method");
+  }
+
+  @Test
+  void scheduledCallWithoutAKey_whoseLockThisProcessHasForOtherWork_fails() {
+    take(here, "report");
+    List<CompletableFuture<String>> results = new ArrayList<>();
+
+    onScheduler(() -> results.add(orders.report("north")));
+    env.run();
+
+    assertThat(results.get(0)).isCompletedExceptionally();
+    assertThatThrownBy(results.get(0)::join).hasCauseInstanceOf(LeaseTimeoutException.class);
+  }
+}
