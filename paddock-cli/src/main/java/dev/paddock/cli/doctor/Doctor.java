@@ -18,7 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -60,6 +62,8 @@ final class Doctor {
   private final Terminal terminal;
   private final ServerChecks checks;
   private final List<ConnectedServer> connectedServers;
+  private final Map<String, KeyCounts> keysByServer = new HashMap<>();
+  private final Map<String, Finding> scanFailuresByServer = new HashMap<>();
 
   private Doctor(Settings settings, Terminal terminal, LettuceServers servers) {
     this.settings = settings;
@@ -79,7 +83,9 @@ final class Doctor {
       throws InterruptedException {
     try (LettuceServers servers = LettuceServers.create(settings.timeout())) {
       Doctor doctor = new Doctor(settings, terminal, servers);
-
+      if (!aclOnly || !settings.usesLeases()) {
+        doctor.scanPrimaries();
+      }
       if (!aclOnly) {
         doctor.check();
       }
@@ -91,6 +97,9 @@ final class Doctor {
 
   private Acl acl() {
     Set<Feature> features = EnumSet.copyOf(settings.acl().features());
+    if (foundLocks()) {
+      features.add(Feature.LEASES);
+    }
     RedisURI uri = settings.address().redisUris().get(0);
     if (!uri.getSentinels().isEmpty()) {
       features.add(Feature.SENTINEL);
@@ -110,7 +119,16 @@ final class Doctor {
     return new Acl(features, settings.acl().prefixes(), !redis6);
   }
 
+  /** Returns whether the scan found locks, which must keep working whatever {@code --for} says. */
+  private boolean foundLocks() {
+    return !settings.address().isRedlock()
+        && keysByServer.values().stream().anyMatch(KeyCounts::hasLocks);
+  }
+
   private void check() throws InterruptedException {
+    if (foundLocks()) {
+      checks.noteLocksFound();
+    }
     List<ConnectedServer> complete = new ArrayList<>();
     for (ConnectedServer server : connectedServers) {
       complete.add(
@@ -131,9 +149,7 @@ final class Doctor {
       checks.checkMemory(node);
       checks.checkScripts(node);
       checks.checkLatency(node);
-      if (!node.isReplica()) {
-        scan(server);
-      }
+      reportKeys(server.address());
       checks.add(
           new PermissionCheck(server.connection(), acl(), settings.readOnly())
               .run(server.address()));
@@ -166,7 +182,7 @@ final class Doctor {
             .anyMatch(
                 finding ->
                     finding.check().equals("redlock") && finding.level() != Finding.Level.OK);
-    if (settings.usesLeases() && !degradedRedlock) {
+    if ((settings.usesLeases() || foundLocks()) && !degradedRedlock) {
       var primaries =
           connectedServers.stream()
               .filter(server -> !server.serverInfo().isReplica())
@@ -261,23 +277,40 @@ final class Doctor {
         facts.cachedScripts());
   }
 
-  private void scan(ConnectedServer server) throws InterruptedException {
-    if (settings.maxKeysToScan() == 0) {
-      return;
+  /** Scans before the other checks, because their advice depends on whether there are locks. */
+  private void scanPrimaries() throws InterruptedException {
+    for (ConnectedServer server : connectedServers) {
+      if (settings.maxKeysToScan() > 0 && !server.serverInfo().isReplica()) {
+        scan(server);
+      }
     }
+  }
+
+  private void scan(ConnectedServer server) throws InterruptedException {
     try {
-      checks.checkKeys(
+      keysByServer.put(
           server.address(),
-          new KeyScan(server.address(), settings.maxKeysToScan(), settings.longestLease(), terminal)
+          new KeyScan(server.address(), settings.maxKeysToScan(), terminal)
               .run(server.connection()));
     } catch (ExecutionException | RedisException e) {
-      checks.add(
+      scanFailuresByServer.put(
+          server.address(),
           Finding.warning(
               "keys",
               server.address(),
               "scan failed: " + e.getMessage(),
               "grant the tools feature and access to all pdk: keys, or skip this with"
                   + " --scan-keys 0"));
+    }
+  }
+
+  private void reportKeys(String address) {
+    KeyCounts keys = keysByServer.get(address);
+    Finding failure = scanFailuresByServer.get(address);
+    if (keys != null) {
+      checks.checkKeys(address, keys);
+    } else if (failure != null) {
+      checks.add(failure);
     }
   }
 

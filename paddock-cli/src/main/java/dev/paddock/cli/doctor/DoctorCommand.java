@@ -71,7 +71,7 @@ public final class DoctorCommand implements Callable<Integer> {
       description =
           "what the application uses: ${COMPLETION-CANDIDATES} (default: cache,"
               + " near-cache, tags, leases, and with --print-acl also spring, outbox,"
-              + " load-limit). spring,near-cache covers client tracking. The topology is detected; naming only a topology keeps the defaults")
+              + " load-limit). spring,near-cache covers client tracking. The topology and locks in use are detected; naming only a topology keeps the defaults")
   private List<String> featureNames = new ArrayList<>();
 
   @Option(

@@ -28,4 +28,10 @@ record KeyCounts(
     List<String> excessiveTtl,
     long excessiveTtlCount,
     List<String> unexpectedTtl,
-    List<String> wrongType) {}
+    List<String> wrongType) {
+  /** Returns whether locks are in use. A fencing counter also shows a lock that is free now. */
+  boolean hasLocks() {
+    return countsByRole.containsKey(StoredForm.Role.LEASE)
+        || countsByRole.containsKey(StoredForm.Role.LEASE_COUNTER);
+  }
+}

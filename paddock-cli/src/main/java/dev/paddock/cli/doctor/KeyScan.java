@@ -26,14 +26,14 @@ final class KeyScan {
   private static final int BATCH_SIZE = 1_000;
   private static final int MAX_EXAMPLES = 3;
 
-  private static final Duration MAX_LEASE_TIME = Duration.ofDays(1);
+  /** A lease, or the record of a cron job's tick, lasts for at most a day and some minutes. */
+  private static final Duration MAX_LEASE_TTL = Duration.ofDays(1).plusMinutes(10);
 
-  /** The longest valid TTL of a load's lease key: ten times {@link #MAX_LEASE_TIME}. */
+  /** The longest valid TTL of a load's lease key: ten times the longest lease. */
   private static final Duration MAX_FILL_LEASE_TTL = Duration.ofDays(10);
 
   private final String address;
   private final long maxKeysToScan;
-  private final Duration longestLease;
   private final Terminal terminal;
 
   private final Map<Role, Long> countsByRole = new EnumMap<>(Role.class);
@@ -44,10 +44,9 @@ final class KeyScan {
   private long missingTtlCount;
   private long excessiveTtlCount;
 
-  KeyScan(String address, long maxKeysToScan, Duration longestLease, Terminal terminal) {
+  KeyScan(String address, long maxKeysToScan, Terminal terminal) {
     this.address = address;
     this.maxKeysToScan = maxKeysToScan;
-    this.longestLease = longestLease;
     this.terminal = terminal;
   }
 
@@ -118,10 +117,9 @@ final class KeyScan {
     }
   }
 
-  private long maxTtlMillis(Role role) {
+  private static long maxTtlMillis(Role role) {
     return switch (role) {
-      case LEASE -> MAX_LEASE_TIME.toMillis();
-      case REDLOCK_LEASE -> longestLease.toMillis();
+      case LEASE, REDLOCK_LEASE -> MAX_LEASE_TTL.toMillis();
       case FILL_LEASE -> MAX_FILL_LEASE_TTL.toMillis();
       default -> Long.MAX_VALUE;
     };

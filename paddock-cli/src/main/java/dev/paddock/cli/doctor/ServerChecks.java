@@ -43,16 +43,23 @@ final class ServerChecks {
   private static final int MAX_CACHED_SCRIPTS = 500;
 
   private final boolean usesCaches;
-  private final boolean usesLeases;
   private final boolean redlock;
   private final Duration commandTimeout;
   private final List<Finding> findings = new ArrayList<>();
+  private boolean usesLeases;
+  private boolean foundLocks;
 
   ServerChecks(boolean usesCaches, boolean usesLeases, boolean redlock, Duration commandTimeout) {
     this.commandTimeout = commandTimeout;
     this.usesCaches = usesCaches;
     this.usesLeases = usesLeases;
     this.redlock = redlock;
+  }
+
+  /** Makes the following checks protect locks, even if the user did not ask for that. */
+  void noteLocksFound() {
+    usesLeases = true;
+    foundLocks = true;
   }
 
   List<Finding> findings() {
@@ -89,7 +96,7 @@ final class ServerChecks {
    * Redis that holds only caches.
    */
   private String lockAdvice(String advice) {
-    return usesCaches
+    return usesCaches && !foundLocks
         ? advice
             + ". Only locks are at risk: if this Redis holds none, pass --for spring or --for cache"
         : advice;
@@ -438,9 +445,7 @@ final class ServerChecks {
               + (keys.excessiveTtlCount() == 1 ? " key lasts" : " keys last")
               + " longer than any lease: "
               + String.join(", ", keys.excessiveTtl()),
-          redlock
-              ? "check --longest-lease against the application's setting, or find out what set the TTL"
-              : "find out what set the TTL; the server's clock may have been set back");
+          "find out what set the TTL; the server's clock may have been set back");
     }
     if (!keys.wrongType().isEmpty()) {
       good = false;

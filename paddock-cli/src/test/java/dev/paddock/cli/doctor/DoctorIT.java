@@ -15,6 +15,7 @@ import dev.paddock.cli.cache.CacheCommand;
 import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Ran;
+import dev.paddock.internal.lease.TickClaim;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.redis.lettuce.LettuceRedis;
@@ -111,6 +112,53 @@ final class DoctorIT {
           .contains("FAULT    memory", "allkeys-lru may evict leases and fencing counters");
       assertThat(leases.exitCode()).isEqualTo(2);
     }
+  }
+
+  @Test
+  void forSpring_onceLocksAreInUse_givesAdviceThatKeepsThemWorking() {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        LeaseLock lock = LeaseLock.connect(server.uri())) {
+      assertThat(doctorOf(server).out()).as("the doctor's own lease").contains("OK       lease");
+      assertThat(doctorOf(server, "--for=spring").out())
+          .contains("such as allkeys-lru")
+          .doesNotContain("&pdk:lease:");
+
+      Lease lease = lock.tryAcquire("job", LeaseOptions.defaults()).orElseThrow();
+      assertThat(doctorOf(server, "--for=spring").out())
+          .contains("1 lease", "&pdk:lease:", "a restart loses leases")
+          .doesNotContain("allkeys-lru", "if this Redis holds none");
+
+      // Between two runs of a job, only its fencing counter is left.
+      lease.release();
+      server.console().command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+      Ran evicting = doctorOf(server, "--for=spring");
+      assertThat(evicting.out()).contains("FAULT    memory", "may evict leases");
+      assertThat(evicting.exitCode()).isEqualTo(2);
+      assertThat(doctorOf(server, "--for=spring", "--print-acl").out())
+          .isEqualTo(Ran.run(new DoctorCommand(), "--for=spring,leases", "--print-acl").out());
+    }
+  }
+
+  @Test
+  void recordOfADailyTick_isNoWarning() {
+    try (RedisServerProcess server = RedisServerProcess.start(WELL);
+        LeaseLock lock = LeaseLock.connect(server.uri())) {
+      runDailyTick(lock);
+
+      assertThat(doctorOf(server).out()).contains("1 lease,", "All is well.");
+    }
+  }
+
+  private static void runDailyTick(LeaseLock lock) {
+    TickClaim claim = new TickClaim(name -> name + "@tick", () -> Duration.ofDays(1));
+    Lease job = lock.tryAcquire("job", LeaseOptions.defaults().waitTime(LIMIT)).orElseThrow();
+    claim.claim(job).join().orElseThrow().release();
+    await()
+        .atMost(LIMIT)
+        .until(
+            () ->
+                lock.inspect("job@tick").join().nodes().stream()
+                    .anyMatch(node -> node.remaining().compareTo(Duration.ofDays(1)) > 0));
   }
 
   @Test
@@ -256,6 +304,12 @@ final class DoctorIT {
 
       LettuceRedis.redlock(List.of(a.uri(), b.uri(), c.uri()))
           .bootstrap(RedlockBootstrap.NEW_SERVERS);
+      try (LeaseLock lock =
+          LeaseLock.newBuilder()
+              .store(LettuceRedis.redlock(List.of(a.uri(), b.uri(), c.uri())))
+              .build()) {
+        runDailyTick(lock);
+      }
       Ran well = doctor(all);
       assertThat(well.out()).contains("3 of 3 servers vote", "OK       lease", "All is well.");
       assertThat(well.exitCode()).isZero();
