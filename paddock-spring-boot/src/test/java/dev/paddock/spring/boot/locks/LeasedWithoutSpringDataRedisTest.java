@@ -39,7 +39,9 @@ final class LeasedWithoutSpringDataRedisTest {
             assertThat(context)
                 .getFailure()
                 .hasMessageContainingAll(
-                    "Invoices.run", "spring-boot-starter-data-redis", "paddock.enabled=false"));
+                    "Invoices.run",
+                    "spring-boot-starter-data-redis",
+                    "paddock.leases.enabled=false"));
   }
 
   @Test
@@ -55,10 +57,15 @@ final class LeasedWithoutSpringDataRedisTest {
   }
 
   @Test
-  void leasedMethod_withPaddockDisabled_startsWithAWarning(CapturedOutput output) {
+  void leasedMethod_withPaddockDisabled_stillFailsTheStartup() {
+    assertStartupFails(runner.withBean(Invoices.class).withPropertyValues("paddock.enabled=false"));
+  }
+
+  @Test
+  void leasedMethod_withLocksDisabled_startsWithAWarning(CapturedOutput output) {
     runner
         .withBean(Invoices.class)
-        .withPropertyValues("paddock.enabled=false")
+        .withPropertyValues("paddock.leases.enabled=false")
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(output).contains("@Leased takes no lock");
   }

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.settings.BuildTimeSettings;
@@ -34,6 +35,7 @@ final class BuildTimeSettingsTest {
 
   private void start(String property, String built, String now) {
     beans.registerBeanDefinition("job", new RootBeanDefinition(Job.class));
+    beans.registerSingleton("paddockLeasedAdvisor", new Object());
     beans.registerSingleton(
         BuildTimeSettings.BEAN_NAME,
         new BuildTimeSettings(BuildTimeSettings.read(environment(property, built))));
@@ -47,11 +49,10 @@ final class BuildTimeSettingsTest {
   }
 
   @Test
-  void enabledOnlyAtRunTime_namesTheUnlockedMethods(CapturedOutput log) {
-    start("paddock.enabled", "false", "true");
-    assertThat(log)
-        .contains(
-            "paddock.enabled was false at build time, and is true now", "takes no lock", "Job.run");
+  void enabledOnlyAtRunTime_failsTheStartupAndNamesTheLeasedMethods(CapturedOutput log) {
+    assertThatThrownBy(() -> start("paddock.enabled", "false", "true"))
+        .hasMessageContainingAll("paddock.enabled=false", "Job.run");
+    assertThat(log).contains("paddock.enabled was false at build time, and is true now");
   }
 
   @ParameterizedTest

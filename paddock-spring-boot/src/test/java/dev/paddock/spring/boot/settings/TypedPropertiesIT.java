@@ -293,6 +293,7 @@ final class TypedPropertiesIT {
 
     runner(
             "paddock.enabled=off",
+            "paddock.leases.enabled=false",
             "paddock.caches[user.roles].time-to-live=1m",
             "paddock.defaults.max-wait=invalid",
             "paddock.outbox.enabled=true")
