@@ -4,42 +4,52 @@
  */
 package dev.paddock.spring.boot.locks;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
+import org.springframework.context.event.ContextStartedEvent;
 import org.springframework.context.event.EventListener;
+import org.springframework.jms.annotation.EnableJms;
 import org.springframework.jms.annotation.JmsListener;
-import org.springframework.messaging.handler.annotation.MessageMapping;
+import org.springframework.jms.config.DefaultJmsListenerContainerFactory;
+import org.springframework.jms.config.JmsListenerEndpoint;
+import org.springframework.jms.config.MethodJmsListenerEndpoint;
+import org.springframework.jms.connection.SingleConnectionFactory;
+import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
 
-/** The startup warns of each job or listener that a dependency cycle leaves without its lock. */
-@ExtendWith(OutputCaptureExtension.class)
+/** Jobs and listeners take their locks although their beans are in a dependency cycle. */
 final class DependencyCycleTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
-  private static final String WARNING = "this job or listener takes no lock";
 
   @EnableScheduling
   static class Runs {
     final CompletableFuture<Boolean> heldLock = new CompletableFuture<>();
-    final CompletableFuture<Boolean> privateJobRan = new CompletableFuture<>();
+    final AtomicInteger count = new AtomicInteger();
 
     void record() {
+      count.incrementAndGet();
       heldLock.complete(CurrentLease.get().isPresent());
     }
   }
@@ -53,12 +63,12 @@ final class DependencyCycleTest {
     public void work() {
       runs.record();
     }
+  }
 
+  static class JobBesideAPrivateJob extends Job {
     @Scheduled(fixedDelay = 3_600_000)
-    @SuppressWarnings("UnusedMethod") // Spring calls it.
-    private void tidy() {
-      runs.privateJobRan.complete(true);
-    }
+    @SuppressWarnings("UnusedMethod") // Spring looks for it.
+    private void tidy() {}
   }
 
   static class LazilyInjectedJob {
@@ -129,21 +139,49 @@ final class DependencyCycleTest {
 
     @Scheduled(fixedDelay = 3_600_000)
     @Leased("job")
-    public void work() {}
-
-    @Scheduled(fixedDelay = 3_600_000)
-    @SuppressWarnings("UnusedMethod") // Spring calls it.
-    private void tidy() {
-      runs.privateJobRan.complete(true);
+    public void work() {
+      runs.record();
     }
   }
 
-  static class Listener {
-    @Autowired Listener self;
+  static class Listener implements ApplicationListener<ContextStartedEvent> {
+    @Autowired ApplicationListener<ContextStartedEvent> self;
+    @Autowired Runs runs;
+
+    @Override
+    @Leased("job")
+    public void onApplicationEvent(ContextStartedEvent event) {
+      runs.record();
+    }
+  }
+
+  /** Registers its endpoint with a post-processor, as the listeners of Kafka and RabbitMQ do. */
+  @EnableJms
+  static class MessageListener {
+    @Autowired MessageListener self;
+    @Autowired Runs runs;
 
     @JmsListener(destination = "orders")
     @Leased("job")
-    public void work(String order) {}
+    public void work(String order) {
+      runs.record();
+    }
+  }
+
+  @Component("jmsListenerContainerFactory")
+  static class Broker extends DefaultJmsListenerContainerFactory {
+    final List<Object> listeners = new ArrayList<>();
+
+    Broker() {
+      setConnectionFactory(new SingleConnectionFactory());
+      setAutoStartup(false);
+    }
+
+    @Override
+    public DefaultMessageListenerContainer createListenerContainer(JmsListenerEndpoint endpoint) {
+      listeners.add(requireNonNull(((MethodJmsListenerEndpoint) endpoint).getBean()));
+      return super.createListenerContainer(endpoint);
+    }
   }
 
   static class CalledThroughItsProxy {
@@ -155,54 +193,52 @@ final class DependencyCycleTest {
     public void onEvent(Duration event) {
       runs.record();
     }
-
-    @MessageMapping("orders")
-    @Leased("job")
-    public void handle(String order) {}
-  }
-
-  @Test
-  void jobInACycle_warnsOnce_andTheApplicationStillRunsItsJobs(CapturedOutput output) {
-    try (var application = new LeasedApplication(Runs.class, Job.class)) {
-      Runs runs = application.getBean(Runs.class);
-      assertThat(runs.heldLock).succeedsWithin(LIMIT).isEqualTo(false);
-      assertThat(runs.privateJobRan).succeedsWithin(LIMIT);
-    }
-    assertThat(output).containsOnlyOnce(WARNING).contains("Job.work(): " + WARNING, "@Lazy");
-  }
-
-  @Test
-  void jobInTheClassThatDeclaresTheLock_stillStarts_andTheAdviceFits(CapturedOutput output) {
-    try (var application = new LeasedApplication(Runs.class, JobBesideItsLock.class)) {
-      assertThat(application.getBean(Runs.class).privateJobRan).succeedsWithin(LIMIT);
-    }
-    assertThat(output).containsOnlyOnce(WARNING).contains("has no @Bean methods");
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {DisabledJobs.class, JobWithoutScheduling.class, OverriddenJob.class})
-  void jobThatSpringNeverCalls_getsNoWarning(Class<?> type, CapturedOutput output) {
-    new LeasedApplication(type).close();
-
-    assertThat(output).doesNotContain(WARNING);
-  }
-
-  @ParameterizedTest
-  @ValueSource(classes = {JobWithTwoSchedules.class, Listener.class})
-  void listenerOrRepeatedScheduleInACycle_warnsOnce(Class<?> type, CapturedOutput output) {
-    new LeasedApplication(type).close();
-
-    assertThat(output).containsOnlyOnce(type.getName() + ".work(): " + WARNING);
-  }
-
-  @ParameterizedTest
-  @ValueSource(classes = {LazilyInjectedJob.class, CalledThroughItsProxy.class})
-  void methodThatStillGetsItsProxy_takesItsLockWithoutAWarning(
-      Class<?> type, CapturedOutput output) {
+  @ValueSource(
+      classes = {
+        Job.class,
+        JobBesideItsLock.class,
+        LazilyInjectedJob.class,
+        Listener.class,
+        CalledThroughItsProxy.class
+      })
+  void jobOrEventListenerInACycle_runsOnceUnderItsLock(Class<?> type) {
     try (var application = new LeasedApplication(Runs.class, type)) {
+      application.start();
       application.publishEvent(Duration.ZERO);
-      assertThat(application.getBean(Runs.class).heldLock).succeedsWithin(LIMIT).isEqualTo(true);
+
+      Runs runs = application.getBean(Runs.class);
+      assertThat(runs.heldLock).succeedsWithin(LIMIT).isEqualTo(true);
+      assertThat(runs.count).hasValue(1);
     }
-    assertThat(output).doesNotContain(WARNING);
+  }
+
+  @Test
+  void messageListenerInACycle_takesItsLock() {
+    try (var application = new LeasedApplication(Runs.class, Broker.class, MessageListener.class)) {
+      ((MessageListener) application.getBean(Broker.class).listeners.get(0)).work("order");
+
+      assertThat(application.getBean(Runs.class).heldLock).isCompletedWithValue(true);
+    }
+  }
+
+  @Test
+  void privateJobInACycle_stopsTheStartup_asItDoesOutsideACycle() {
+    assertThatThrownBy(() -> new LeasedApplication(Runs.class, JobBesideAPrivateJob.class).close())
+        .hasStackTraceContaining("Need to invoke method 'tidy'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        JobWithTwoSchedules.class,
+        DisabledJobs.class,
+        JobWithoutScheduling.class,
+        OverriddenJob.class
+      })
+  void disabledOrUnusedSchedule_doesNotStopTheStartup(Class<?> type) {
+    assertThatNoException().isThrownBy(() -> new LeasedApplication(type).close());
   }
 }
