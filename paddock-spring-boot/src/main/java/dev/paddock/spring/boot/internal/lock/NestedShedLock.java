@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.spring.boot.internal.sharing.SharedLease;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockConfiguration;

@@ -9,6 +9,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.spring.boot.internal.sharing.SharedLease;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import static java.util.Objects.requireNonNull;
 import static org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils.qualifiedBeanOfType;
@@ -27,7 +27,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Finds out whether a {@link Leased} method joins its caller's transaction. */
-final class TransactionJoin {
+public final class TransactionJoin {
   private static final @Nullable Method IS_TEST_TRANSACTION_ACTIVE = findTestTransactionCheck();
 
   /** What the method's {@code @Transactional} says about joining. */
@@ -38,19 +38,19 @@ final class TransactionJoin {
 
   private final Supplier<Declaration> declaration;
 
-  TransactionJoin(Method method, Class<?> target, ConfigurableBeanFactory beans) {
+  public TransactionJoin(Method method, Class<?> target, ConfigurableBeanFactory beans) {
     this.declaration = Beans.memoize(() -> readDeclaration(method, target, beans));
   }
 
   /** Returns whether the method joins a read-write transaction of this thread. */
-  boolean joinsThreadsTransaction() {
+  public boolean joinsThreadsTransaction() {
     return CacheTransaction.isReadWrite()
         && declaration.get().managerHasTransaction().getAsBoolean()
         && !isInTestTransaction();
   }
 
   /** Ignores which manager the method names, because keeping the lock is the safe side. */
-  boolean joinsReactiveTransaction() {
+  public boolean joinsReactiveTransaction() {
     return declaration.get().propagationJoins();
   }
 

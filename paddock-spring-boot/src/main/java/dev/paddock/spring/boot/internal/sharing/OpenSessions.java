@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Logs;
@@ -23,7 +23,7 @@ import org.springframework.util.ClassUtils;
  * <p>It calls Hibernate by reflection, because the signatures differ between its versions, and
  * between {@code javax.persistence} and {@code jakarta.persistence}.
  */
-final class OpenSessions {
+public final class OpenSessions {
   private static final @Nullable OpenSessions INSTANCE = createIfHibernateIsPresent();
 
   private final Class<?> sessionType;
@@ -80,7 +80,7 @@ final class OpenSessions {
   }
 
   /** Reloads the outdated entities with this ID in this thread's sessions, outside transactions. */
-  static void refreshEntityOf(@Nullable String key) {
+  public static void refreshEntityOf(@Nullable String key) {
     if (key == null
         || INSTANCE == null
         || TransactionSynchronizationManager.isActualTransactionActive()) {

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.LeaseLock;
 import java.util.ArrayList;
@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The locks that a blocking transaction keeps. Calls find them through their thread. */
-final class TransactionLeases extends KeptLeases implements TransactionSynchronization {
+public final class TransactionLeases extends KeptLeases implements TransactionSynchronization {
   /** This thread's transactions that keep a lock. JTA may complete one on another thread. */
   private static final ThreadLocal<@Nullable List<TransactionLeases>> OPEN = new ThreadLocal<>();
 
@@ -21,7 +21,7 @@ final class TransactionLeases extends KeptLeases implements TransactionSynchroni
   private TransactionLeases() {}
 
   /** Returns the instance for this thread's transaction, which must be active. */
-  static TransactionLeases getOrRegister() {
+  public static TransactionLeases getOrRegister() {
     for (TransactionLeases transaction : open()) {
       if (!transaction.suspended) {
         return transaction;
@@ -36,7 +36,7 @@ final class TransactionLeases extends KeptLeases implements TransactionSynchroni
   }
 
   /** Returns the lease that one of this thread's transactions keeps, unless it was lost. */
-  static @Nullable KeptLease find(LeaseLock lock, String name) {
+  public static @Nullable KeptLease find(LeaseLock lock, String name) {
     return find(open(), lock, name);
   }
 

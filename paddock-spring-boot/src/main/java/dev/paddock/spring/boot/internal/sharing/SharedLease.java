@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
@@ -34,13 +34,13 @@ import java.util.function.Supplier;
  * pass the lease on.
  */
 public final class SharedLease implements LeaseScope.NestedCallLease {
-  final Lease lease;
+  public final Lease lease;
 
   /** The outcome of the release after the last sharing call ends. May complete on any thread. */
-  final CompletableFuture<LeaseOutcome> releaseOutcome = new CompletableFuture<>();
+  public final CompletableFuture<LeaseOutcome> releaseOutcome = new CompletableFuture<>();
 
   /** Whether ShedLock acquired this lease. If so, a nested ShedLock request must not share it. */
-  final boolean heldByShedLock;
+  public final boolean heldByShedLock;
 
   private final Object issuingLock;
   private final Set<Runnable> lossListeners = ConcurrentHashMap.newKeySet();
@@ -51,7 +51,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
   private int referenceCount = 1;
   private long earliestReleaseNanos = System.nanoTime();
 
-  SharedLease(Object issuingLock, Lease lease) {
+  public SharedLease(Object issuingLock, Lease lease) {
     this(issuingLock, lease, false);
   }
 
@@ -62,11 +62,11 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
   }
 
   /** Compares the lock as well as the name, because an adapter may use a different store. */
-  boolean isFor(LeaseLock lock, String name) {
+  public boolean isFor(LeaseLock lock, String name) {
     return issuingLock.equals(lock) && lease.name().equals(name);
   }
 
-  synchronized boolean isInUse() {
+  public synchronized boolean isInUse() {
     return referenceCount > 0;
   }
 
@@ -76,7 +76,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
    * @return false if every call that shared the lease has already left
    * @throws RuntimeException from {@code lossError}, if the holder still runs but lost the lease
    */
-  boolean tryAddNestedCall(Supplier<? extends RuntimeException> lossError) {
+  public boolean tryAddNestedCall(Supplier<? extends RuntimeException> lossError) {
     // Check isValid() before isInUse(), or a release in between would look like a lost lease.
     if (lease.isValid()) {
       return tryAddReference();
@@ -88,7 +88,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
   }
 
   /** Keeps the lock taken for this long from now. Call it before the lease is shared. */
-  synchronized void holdFor(Duration hold) {
+  public synchronized void holdFor(Duration hold) {
     earliestReleaseNanos = System.nanoTime() + hold.toNanos();
   }
 
@@ -96,7 +96,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
     return referenceCount == 1;
   }
 
-  synchronized boolean tryAddReference() {
+  public synchronized boolean tryAddReference() {
     if (referenceCount <= 0) {
       return false;
     }
@@ -116,7 +116,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
    * @param hold how long from now the lock must stay taken, even if another call releases the lease
    * @return how the lease ended; {@code RELEASED} if it is valid and other calls still share it
    */
-  CompletableFuture<LeaseOutcome> leave(Duration hold) {
+  public CompletableFuture<LeaseOutcome> leave(Duration hold) {
     long holdNanos;
     boolean last;
     synchronized (this) {
@@ -138,7 +138,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
    * Runs the listener at least once when the lease is lost. Unlike a {@link Lease#onLost} callback,
    * the listener can be removed. A long-held lease would otherwise gain a listener per nested call.
    */
-  void addLossListener(Runnable listener) {
+  public void addLossListener(Runnable listener) {
     lossListeners.add(listener);
     if (lost) {
       listener.run();
@@ -153,7 +153,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
     }
   }
 
-  void removeLossListener(Runnable listener) {
+  public void removeLossListener(Runnable listener) {
     lossListeners.remove(listener);
   }
 }

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import static java.util.Objects.requireNonNull;
 
@@ -23,7 +23,7 @@ import reactor.util.context.ContextView;
  * still commit. Spring finishes a commit even if the subscriber cancels, and the next holder must
  * not start before that commit.
  *
- * <p>The call puts its watch into the Reactor context, where {@link CommitWatchAdvisor} finds it
+ * <p>The call puts its watch into the Reactor context, where {@code CommitWatchAdvisor} finds it
  * from inside the transaction. The transaction is <i>settled</i>, and the lock can be released, in
  * three cases:
  *
@@ -40,24 +40,24 @@ import reactor.util.context.ContextView;
  * after the rollback and auto-commit it. Nothing reports the end of that statement, so the lock
  * cannot wait for it.
  */
-final class CommitWatch {
+public final class CommitWatch {
   private volatile @Nullable Set<TransactionSynchronization> callersTransaction;
   private volatile CompletableFuture<Boolean> settled = CompletableFuture.completedFuture(true);
   private volatile boolean cancelled;
 
-  Context addTo(Context caller) {
+  public Context addTo(Context caller) {
     callersTransaction = readWriteTransaction(caller);
     return caller.put(CommitWatch.class, this);
   }
 
   /** Notes the call's cancellation. The result completes with true once nothing can commit. */
-  CompletableFuture<Boolean> onCancel() {
+  public CompletableFuture<Boolean> onCancel() {
     cancelled = true;
     return settled;
   }
 
   /** Makes a Mono or Flux report to its subscriber's watch. Returns other results unchanged. */
-  static @Nullable Object watch(@Nullable Object work) {
+  public static @Nullable Object watch(@Nullable Object work) {
     if (work instanceof Mono<?> mono) {
       return Mono.deferContextual(
           context -> {

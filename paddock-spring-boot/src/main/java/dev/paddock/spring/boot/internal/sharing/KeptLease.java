@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.LeaseLock;
 import java.time.Duration;
@@ -13,11 +13,11 @@ import java.util.concurrent.locks.LockSupport;
  * A lease that a transaction keeps. Its calls use the lease in turn, as if each had acquired it, so
  * they never overlap and each one's minimum hold applies to the next. Thread-safe.
  */
-final class KeptLease {
+public final class KeptLease {
   /** How often a call checks whether its turn has come. */
-  static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+  public static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
-  final SharedLease shared;
+  public final SharedLease shared;
   private volatile long holdEndNanos;
 
   /** Takes over one reference to the lease, which {@link #release} gives up. */
@@ -36,7 +36,7 @@ final class KeptLease {
   }
 
   /** Admits a call if the lease is idle. */
-  synchronized boolean tryEnter(Duration minimumHold) {
+  public synchronized boolean tryEnter(Duration minimumHold) {
     if (!isIdle() || !shared.tryAddReference()) {
       return false;
     }
@@ -45,7 +45,7 @@ final class KeptLease {
   }
 
   /** Blocks until the call is admitted, and returns false after the wait time or an interrupt. */
-  boolean tryEnter(Duration minimumHold, Duration waitTime) {
+  public boolean tryEnter(Duration minimumHold, Duration waitTime) {
     long deadline = System.nanoTime() + waitTime.toNanos();
     while (!tryEnter(minimumHold)) {
       if (System.nanoTime() - deadline >= 0 || Thread.currentThread().isInterrupted()) {

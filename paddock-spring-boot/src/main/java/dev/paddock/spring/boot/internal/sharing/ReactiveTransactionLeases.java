@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.LeaseLock;
 import java.util.HashSet;
@@ -22,7 +22,7 @@ import reactor.util.context.ContextView;
  * The locks that one subscriber's reactive transactions keep. Calls find them through their Reactor
  * context. Thread-safe, because the calls of a reactive transaction can be concurrent.
  */
-final class ReactiveTransactionLeases {
+public final class ReactiveTransactionLeases {
   /** The longest time for which a commit or a rollback keeps the locks. */
   private static final long MAX_COMPLETION_SECONDS = 30;
 
@@ -34,7 +34,7 @@ final class ReactiveTransactionLeases {
   private ReactiveTransactionLeases() {}
 
   /** Returns the subscriber's instance, or null if the subscriber has no transaction. */
-  static @Nullable ReactiveTransactionLeases of(ContextView context) {
+  public static @Nullable ReactiveTransactionLeases of(ContextView context) {
     TransactionContext transactions = context.getOrDefault(TransactionContext.class, null);
     if (transactions == null) {
       return null;
@@ -49,7 +49,7 @@ final class ReactiveTransactionLeases {
   }
 
   /** Returns the lease that one of the transactions keeps, unless it was lost. */
-  @Nullable KeptLease find(LeaseLock lock, String name) {
+  public @Nullable KeptLease find(LeaseLock lock, String name) {
     return KeptLeases.find(open, lock, name);
   }
 
@@ -57,16 +57,16 @@ final class ReactiveTransactionLeases {
    * Lets one call at a time ask the store for a lock that is not kept yet. A second call would
    * queue in the store until the end of its own transaction.
    */
-  synchronized boolean tryBeginAcquiring(LeaseLock lock, String name) {
+  public synchronized boolean tryBeginAcquiring(LeaseLock lock, String name) {
     return find(lock, name) == null && acquiring.add(name);
   }
 
-  synchronized void endAcquiring(String name) {
+  public synchronized void endAcquiring(String name) {
     acquiring.remove(name);
   }
 
   /** Returns whether a call would have to wait for another call of this subscriber. */
-  synchronized boolean isBusy(LeaseLock lock, String name) {
+  public synchronized boolean isBusy(LeaseLock lock, String name) {
     KeptLease kept = find(lock, name);
     return kept == null ? acquiring.contains(name) : !kept.isIdle();
   }
@@ -75,7 +75,7 @@ final class ReactiveTransactionLeases {
    * Returns the locks of the subscriber's read-write transaction, or null if it has none. Call this
    * before acquiring, because a cancellation can end the transaction while the store answers.
    */
-  synchronized @Nullable KeptLeases getOrRegister(ContextView context, Executor executor) {
+  public synchronized @Nullable KeptLeases getOrRegister(ContextView context, Executor executor) {
     Set<TransactionSynchronization> synchronizations = CommitWatch.readWriteTransaction(context);
     if (synchronizations == null) {
       return null;
