@@ -71,8 +71,8 @@ final class HolderRetention {
   }
 
   /**
-   * Returns the longest pause between the renewals of a lease that has run out. The holder must
-   * come back within the countdown. Until it has, a rival that saw no outage can take the lock.
+   * Returns the longest pause between the renewals of a lease that has run out. Until the holder
+   * has come back, a rival that saw no outage can take the lock.
    *
    * @param confirmed whether the store has confirmed a renewal that still lasts
    */
@@ -80,8 +80,6 @@ final class HolderRetention {
     if (!isSupported()) {
       return Long.MAX_VALUE;
     }
-    return Math.min(
-        countdownMillis * 1_000_000L / 3,
-        confirmed ? RenewalSchedule.USUAL_INTERVAL_NANOS : MAX_RETRY_PAUSE_NANOS);
+    return confirmed ? RenewalSchedule.USUAL_INTERVAL_NANOS : MAX_RETRY_PAUSE_NANOS;
   }
 }

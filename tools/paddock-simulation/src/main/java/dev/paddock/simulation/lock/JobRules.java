@@ -34,9 +34,9 @@ final class JobRules {
 
   /** One call that runs a job if it gets the lock. */
   final class Job {
-    private final Machine machine;
-    private final LeaseOptions options;
-    private final boolean makesWay;
+    final Machine machine;
+    final LeaseOptions options;
+    final boolean makesWay;
     private final long calledNanos = world.scheduler.now();
     private long lastSentNanos;
     private long startedNanos;
@@ -67,7 +67,7 @@ final class JobRules {
       ended = true;
     }
 
-    private boolean isRunning() {
+    boolean isRunning() {
       return !ended && !machine.isDead();
     }
 

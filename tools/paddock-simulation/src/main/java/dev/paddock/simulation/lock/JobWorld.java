@@ -4,152 +4,207 @@
  */
 package dev.paddock.simulation.lock;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseRun;
-import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.plan.Plan;
 import dev.paddock.simulation.plan.Step;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.Machine;
 import dev.paddock.simulation.world.World;
+import dev.paddock.spi.LeaseStore;
 import dev.paddock.testkit.RedisRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** Simulates processes that fire the same job, on a {@link SessionStore}. */
-public final class JobWorld extends World {
+/** Simulates processes that fire the same job. A subclass supplies the store and its faults. */
+public abstract class JobWorld extends World {
   static final Duration COMMAND_TIMEOUT = Duration.ofMillis(100);
+  static final int PROCESSES = 3;
+  static final Duration LONGEST_JOB = Duration.ofSeconds(5);
 
-  private static final int PROCESSES = 3;
-  private static final Duration LONGEST_JOB = Duration.ofSeconds(5);
-  private static final Kind[] OPERATIONS = {Kind.RUN};
+  /** The amount for a job with the longest lease, which is renewed after a loss. */
+  static final long PLAIN_JOB = 997;
 
-  /** Outages are listed more than once, because only they make a lease run out. */
-  private static final Kind[] FAULTS = {
-    Kind.SLOW,
-    Kind.LOST_REQUEST,
-    Kind.LOST_REPLY,
-    Kind.BROKEN,
-    Kind.REORDER,
-    Kind.PARTITION,
-    Kind.PARTITION,
-    Kind.ONE_WAY,
-    Kind.ONE_WAY,
-    Kind.FREEZE,
-    Kind.KILL,
-    Kind.WALL_STEP,
-    Kind.RATE,
-    Kind.SERVER_DOWN,
-    Kind.SERVER_DOWN
-  };
+  private static final Duration REOPEN_DELAY = Duration.ofMillis(200);
 
-  private record Instance(Machine machine, LeaseLock lock, List<CompletableFuture<?>> calls) {}
+  /** One process, from its start to its death. */
+  static final class Instance {
+    final int process;
+    final Machine machine;
+    final List<CompletableFuture<?>> calls = new ArrayList<>();
+    private @Nullable LeaseLock lock;
 
-  private final JobRules rules = new JobRules(this);
-  private final SessionStore store = new SessionStore(this, rules);
-  private final List<Instance> instances = new ArrayList<>();
+    Instance(int process, Machine machine) {
+      this.process = process;
+      this.machine = machine;
+    }
 
-  private JobWorld(long seed, Plan plan, SplittableRandom random, boolean traced) {
+    boolean isOpen() {
+      return lock != null;
+    }
+
+    LeaseLock lock() {
+      return requireNonNull(lock);
+    }
+  }
+
+  final JobRules rules = new JobRules(this);
+  final List<Instance> instances = new ArrayList<>();
+
+  JobWorld(long seed, Plan plan, SplittableRandom random, boolean traced) {
     super(seed, plan, PROCESSES, 1, random, traced);
   }
 
+  /** Creates a world on Redis for two of three seeds, and otherwise on a store with sessions. */
   public static World of(long seed, UnaryOperator<Plan> planFilter, boolean traced) {
     SplittableRandom random = new SplittableRandom(seed);
-    Plan plan = Plan.generate(random.split(), OPERATIONS, FAULTS, PROCESSES, 1);
-    return new JobWorld(seed, planFilter.apply(plan), random, traced);
+    return random.nextInt(3) == 0
+        ? new SessionJobWorld(seed, planFilter.apply(SessionJobWorld.plan(random)), random, traced)
+        : new RedisJobWorld(seed, planFilter.apply(RedisJobPlans.generate(random)), random, traced);
   }
+
+  abstract CompletionStage<? extends LeaseStore> openStore(Instance instance);
+
+  /** Returns the options of a job that is renewed for a limited time. */
+  abstract LeaseOptions limitedOptions(long amount);
+
+  /** Returns whether the instance goes on renewing a lock after its lease has run out. */
+  abstract boolean renewsAfterLoss(Instance instance);
+
+  /** Waits until the store has forgotten the finished jobs, and returns false if it does not. */
+  abstract boolean awaitFreeLock();
+
+  void onEvent(Instance instance, LeaseEvent event) {}
+
+  void onJobStart(Lease lease, JobRules.Job job) {}
 
   @Override
   protected void start() {
     for (int i = 0; i < PROCESSES; i++) {
       instances.add(newInstance(i));
     }
+    runUntil(Duration.ofSeconds(10), () -> instances.stream().allMatch(Instance::isOpen));
   }
 
   private Instance newInstance(int process) {
-    Machine machine = newMachine();
-    LeaseLock lock =
-        LeaseLock.newBuilder()
-            .holder("simulation")
-            .store((environment, options) -> store.connect(process, machine))
-            .environment(machine)
-            .commandTimeout(COMMAND_TIMEOUT)
-            .listener(event -> trace.add("process" + process, machine, event::toString))
-            .build();
-    return new Instance(machine, lock, new ArrayList<>());
+    Instance instance = new Instance(process, newMachine());
+    open(instance);
+    return instance;
+  }
+
+  private void open(Instance instance) {
+    openStore(instance)
+        .whenComplete(
+            (store, error) -> {
+              if (store == null) {
+                instance.machine.schedule(() -> open(instance), REOPEN_DELAY.toNanos());
+              } else {
+                instance.lock = newLock(instance, store);
+              }
+            });
+  }
+
+  private LeaseLock newLock(Instance instance, LeaseStore store) {
+    return LeaseLock.newBuilder()
+        .holder("simulation")
+        .store((environment, options) -> store)
+        .environment(instance.machine)
+        .commandTimeout(COMMAND_TIMEOUT)
+        .listener(
+            event -> {
+              trace.add("process" + instance.process, instance.machine, event::toString);
+              onEvent(instance, event);
+            })
+        .build();
   }
 
   @Override
   protected void runOperation(Step step) {
     Instance instance = instances.get(step.target());
-    if (!instance.machine().isFrozen()) {
+    if (instance.isOpen() && !instance.machine.isFrozen()) {
       Duration work = Duration.ofMillis(random.nextLong(LONGEST_JOB.toMillis()));
-      instance.calls().add(fire(instance, step.amount(), work));
+      instance.calls.add(fire(instance, step.amount(), work));
     }
   }
 
-  /** Runs a job that ignores its lease's loss. The amount chooses its options. */
-  private CompletableFuture<LeaseRun<Boolean>> fire(Instance instance, long amount, Duration work) {
-    LeaseOptions limited =
-        LeaseOptions.defaults()
-            .leaseTime(Duration.ofMillis(100 + amount / 3))
-            .renewFor(Duration.ofSeconds(amount % 3 == 0 ? 2 : 60));
+  /** Fires a job of the plan. The amount chooses its options. */
+  CompletableFuture<?> fire(Instance instance, long amount, Duration work) {
+    return call(instance, amount, work);
+  }
+
+  final CompletableFuture<LeaseRun<Boolean>> call(Instance instance, long amount, Duration work) {
+    JobRules.Job job = newJob(instance, amount);
+    return instance
+        .lock()
+        .callIfAcquiredAsync(LeaseServers.LOCK_NAME, job.options, lease -> run(job, lease, work));
+  }
+
+  final JobRules.Job newJob(Instance instance, long amount) {
+    LeaseOptions limited = limitedOptions(amount);
     boolean makesWay = amount % 10 < 2;
     LeaseOptions options =
         !makesWay
             ? limited
             : amount % 2 == 0 ? limited.interruptOnLoss() : limited.renewUntilReleased();
-    JobRules.Job job = rules.new Job(instance.machine(), options, makesWay);
-    return instance
-        .lock()
-        .callIfAcquiredAsync(
-            LeaseServers.LOCK_NAME,
-            options,
-            lease -> {
-              job.onStart(lease);
-              CompletableFuture<Boolean> done = new CompletableFuture<>();
-              instance
-                  .machine()
-                  .schedule(
-                      () -> {
-                        job.onEnd();
-                        done.complete(true);
-                      },
-                      work.toNanos());
-              return done.minimalCompletionStage();
-            });
+    return rules.new Job(instance.machine, options, makesWay || !renewsAfterLoss(instance));
+  }
+
+  /** Runs work that ignores its lease's loss. */
+  final CompletionStage<Boolean> run(JobRules.Job job, Lease lease, Duration work) {
+    job.onStart(lease);
+    onJobStart(lease, job);
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    job.machine.schedule(
+        () -> {
+          job.onEnd();
+          done.complete(true);
+        },
+        work.toNanos());
+    return done.minimalCompletionStage();
   }
 
   @Override
   protected void runFinalChecks() {
-    if (!runUntil(LONGEST_JOB.multipliedBy(2), this::allAnswered)) {
+    if (!runUntil(LONGEST_JOB.multipliedBy(3), this::allAnswered)) {
       reportViolation(Invariant.I13, "a job's call was never answered");
     }
-    if (!runUntil(SessionStore.GRACE.multipliedBy(2), store::isFree)) {
+    if (!awaitFreeLock()) {
       reportViolation(Invariant.I6, "the lock stays taken after the last job");
     }
     // Let the last retries of releases end.
     runUntil(Duration.ofSeconds(5), () -> false);
     for (Instance instance : instances) {
-      var call = fire(instance, 999, Duration.ZERO);
-      if (!runUntil(Duration.ofSeconds(1), call::isDone) || !call.join().ran()) {
+      if (!hasViolation() && !runsJob(instance)) {
         reportViolation(Invariant.I6, "a job does not run after recovery");
       }
     }
-    runUntil(Duration.ofSeconds(5), () -> false);
-    if (instances.stream().anyMatch(instance -> instance.machine().pendingTimers() > 0)) {
+    // A Redis store goes on reading the server's clock for some minutes after its last command.
+    runUntil(Duration.ofMinutes(20), () -> false);
+    if (instances.stream().anyMatch(instance -> instance.machine.pendingTimers() > 0)) {
       reportViolation(Invariant.I12, "timers are left");
     }
   }
 
+  /** Returns whether the instance gets the lock in a single attempt. */
+  final boolean runsJob(Instance instance) {
+    var call = call(instance, PLAIN_JOB, Duration.ZERO);
+    return runUntil(Duration.ofSeconds(1), call::isDone) && call.join().ran();
+  }
+
   private boolean allAnswered() {
     return instances.stream()
-        .flatMap(instance -> instance.calls().stream())
+        .flatMap(instance -> instance.calls.stream())
         .allMatch(CompletableFuture::isDone);
   }
 
@@ -161,7 +216,7 @@ public final class JobWorld extends World {
 
   @Override
   protected Machine machine(int process) {
-    return instances.get(process).machine();
+    return instances.get(process).machine;
   }
 
   @Override

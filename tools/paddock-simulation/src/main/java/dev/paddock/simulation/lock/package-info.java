@@ -8,8 +8,9 @@
  *
  * <p>{@code LeaseWorld} runs the workloads of {@code LeasePlans}. {@code LeaseRules}, {@code
  * LeaseHistory}, {@code FencedRegister} and {@code LeaseFinalChecks} state the rules and their
- * tolerances. {@code JobWorld} runs jobs on a {@code SessionStore}, and {@code JobRules} checks
- * them.
+ * tolerances. {@code JobWorld} runs jobs on a {@code SessionStore} or on Redis, and {@code
+ * JobRules} checks them. On Redis, {@code RetentionRules} also checks outages, and {@code CronJobs}
+ * ticks.
  */
 @NullMarked
 package dev.paddock.simulation.lock;

@@ -66,7 +66,7 @@ public enum WorldType {
    * faults as there, and the others run an {@code Incident}.
    */
   PERMITS,
-  /** Jobs under a lock, on a store that keeps the lock for longer than its lease. */
+  /** Jobs under a lock, through outages of Redis or of a store with sessions. */
   JOBS,
   /** Like {@link #TRAFFIC}, with writes whose outcome is compared with plain Spring's. */
   STALENESS;
