@@ -121,8 +121,10 @@ final class LeaseInspector implements AutoCloseable {
       }
       throw e;
     }
-    return new LeaseView(
-        inspection, countWaiters(name), address.isRedlock(), System.currentTimeMillis());
+    // A free lock may still have the queue of a holder that Redis remembers.
+    boolean free = !address.isRedlock() && inspection.verdict() == LeaseInspection.Verdict.FREE;
+    Integer waiting = free ? Integer.valueOf(0) : countWaiters(name);
+    return new LeaseView(inspection, waiting, address.isRedlock(), System.currentTimeMillis());
   }
 
   static LeaseView merge(LeaseView current, LeaseView former) {

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.lease;
 
+import dev.paddock.LeaseInspection;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
@@ -56,6 +57,10 @@ final class LeaseListCommand implements Callable<Integer> {
           List<LeaseView.Report> reports = new ArrayList<>();
           for (String name : found.names()) {
             LeaseView view = inspector.inspect(name);
+            // The key of a free lock remains for as long as Redis remembers its last holder.
+            if (!view.redlock() && view.inspection().verdict() == LeaseInspection.Verdict.FREE) {
+              continue;
+            }
             reports.add(view.report());
             if (!json) {
               terminal.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.annotation.EnableCaching;
@@ -56,6 +57,8 @@ final class Application implements Operations, AutoCloseable {
   private CompletableFuture<String> source;
   private CompletableFuture<String> load;
   private Lease lease;
+  private CompletableFuture<String> jobResult;
+  private CompletableFuture<?> job;
 
   Application(String redisUri) {
     this.redisUri = redisUri;
@@ -184,6 +187,30 @@ final class Application implements Operations, AutoCloseable {
         LeaseOptions.defaults().leaseTime(TIMEOUT).renewFor(HOUR).waitTime(waitTime);
     lease = lock(uri).tryAcquire(name, options).orElse(null);
     return lease == null ? null : Long.toString(lease.fencingToken());
+  }
+
+  @Override
+  public String startJob(String uri, String name) {
+    CompletableFuture<Lease> started = new CompletableFuture<>();
+    jobResult = new CompletableFuture<>();
+    job =
+        lock(uri)
+            .callIfAcquiredAsync(
+                name,
+                LeaseOptions.defaults().leaseTime(TIMEOUT).renewFor(HOUR),
+                granted -> {
+                  started.complete(granted);
+                  return jobResult;
+                });
+    lease = started.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    lease.extend();
+    return Long.toString(lease.fencingToken());
+  }
+
+  @Override
+  public void finishJob() {
+    jobResult.complete("done");
+    job.join();
   }
 
   @Override

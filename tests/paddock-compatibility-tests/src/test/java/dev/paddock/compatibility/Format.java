@@ -36,7 +36,9 @@ enum Format {
   /** Rows and keys that a lock holder has claimed, from 8c521eb. */
   CLAIMS,
   /** Values stored by field because their JSON omits a null number, from cb09775. */
-  OMITTED_NULLS;
+  OMITTED_NULLS,
+  /** Locks whose holder Redis remembers beyond the end of the lease. */
+  REMEMBERED_HOLDERS;
 
   Path file(String name) {
     return Path.of("src/test/resources/formats", fileName(this), name);

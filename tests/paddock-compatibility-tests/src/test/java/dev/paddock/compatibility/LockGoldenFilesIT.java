@@ -8,10 +8,13 @@ import static dev.paddock.compatibility.Format.VALUES_AND_LOCKS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.jdbc.FenceTable;
+import dev.paddock.redis.StoredForm;
+import dev.paddock.testkit.RedisConsole;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,6 +49,20 @@ final class LockGoldenFilesIT {
   void locksOfAnOlderRelease_areStillHeld() {
     assertThat(application.tryLock(deployment.redis.uri(), "held")).isNull();
     assertThat(application.tryLock(deployment.redlockUri, "held")).isNull();
+  }
+
+  @Test
+  void rememberedHolderOfAnOlderRelease_getsOneCountdownOnAnotherServer() {
+    RedisConsole redis = deployment.redis.console();
+    Format.REMEMBERED_HOLDERS.snapshot("redis.json").restore(redis);
+    byte[] key = StoredForm.leaseKey("remembered");
+    // The recorded holder is remembered for five minutes, so this TTL means that its lease is over.
+    long endedMillis = Duration.ofMinutes(4).toMillis();
+
+    redis.command("PEXPIRE", key, endedMillis);
+    assertThat(application.tryLock(deployment.redis.uri(), "remembered")).isNull();
+    redis.command("PEXPIRE", key, endedMillis);
+    assertThat(application.tryLock(deployment.redis.uri(), "remembered")).isNotNull();
   }
 
   @Test

@@ -43,6 +43,12 @@ interface Operations {
   /** Waits for the lock, and returns its fencing token. */
   String awaitLock(String uri, String name);
 
+  /** Starts a job under the lock, and returns its fencing token once it has been renewed. */
+  String startJob(String uri, String name);
+
+  /** Ends the job that was started last, and waits for the release of its lock. */
+  void finishJob();
+
   /** Extends the lock that was acquired last, and returns the outcome. */
   String extendLock();
 

@@ -153,6 +153,43 @@ final class RollingUpgradeIT {
   }
 
   @Test
+  void runningJob_keepsTheOtherVersionOutUntilItEnds() {
+    String uri = deployment.redis.uri();
+    long token = Long.parseLong(first.startJob(uri, key));
+    assertThat(second.tryLock(uri, key)).isNull();
+
+    first.finishJob();
+
+    assertThat(second.tryLock(uri, key)).asLong().isGreaterThan(token);
+    assertThat(first.tryLock(uri, key)).isNull();
+    assertThat(second.unlock()).isEqualTo("RELEASED");
+  }
+
+  @Test
+  void rememberedHolder_keepsOnlyTheLastReleaseOut() {
+    String uri = deployment.redis.uri();
+    Operations current = deployment.application;
+    // A holder that has crashed, and whose lease has ended while its key is still there.
+    long token = Long.parseLong(current.startJob(uri, key));
+    String lockKey = lockKey();
+    RedisSnapshot remembered = RedisSnapshot.take(deployment.redis.console(), lockKey);
+    current.finishJob();
+    remembered.restore(deployment.redis.console());
+    deployment.redis.console().command("PEXPIRE", lockKey, retainedMillis(lockKey) - 1);
+
+    assertThat(released.operations().tryLock(uri, key)).isNull();
+    assertThat(current.tryLock(uri, key)).asLong().isGreaterThan(token);
+    assertThat(released.operations().tryLock(uri, key)).isNull();
+    current.unlock();
+    assertThat(released.operations().tryLock(uri, key)).isNotNull();
+    released.operations().unlock();
+  }
+
+  private static long retainedMillis(String lockKey) {
+    return Long.parseLong(deployment.redis.console().text("HGET", lockKey, "k"));
+  }
+
+  @Test
   void unlock_notifiesTheOtherVersionsWaiter() {
     String uri = deployment.redis.uri();
     long token = Long.parseLong(first.tryLock(uri, key));
