@@ -141,6 +141,10 @@ final class LeasedTransactionsTest {
         });
   }
 
+  private CompletableFuture<Lease> bookOnAnotherThread(int id) {
+    return CompletableFuture.supplyAsync(() -> accounts.book(id), task -> new Thread(task).start());
+  }
+
   private void callEachKind() {
     accounts.plain();
     accounts.nested();
@@ -195,7 +199,7 @@ final class LeasedTransactionsTest {
           assertThat(accounts.bookSeparately(1)).isSameAs(kept);
           assertThat(accounts.bookLater(1).join()).isSameAs(kept);
           inNewTransaction(() -> assertThat(accounts.book(1)).isSameAs(kept));
-          assertThatThrownBy(CompletableFuture.supplyAsync(() -> accounts.book(1))::join)
+          assertThatThrownBy(bookOnAnotherThread(1)::join)
               .hasCauseInstanceOf(LeaseTimeoutException.class);
         });
 
@@ -256,8 +260,7 @@ final class LeasedTransactionsTest {
   @Test
   void commitCallbacksAndListeners_getTheLock() {
     List<Lease> leases = new ArrayList<>();
-    Runnable onAnotherThread =
-        () -> leases.add(CompletableFuture.supplyAsync(() -> accounts.book(1)).join());
+    Runnable onAnotherThread = () -> leases.add(bookOnAnotherThread(1).join());
 
     inTransaction(
         () -> {
