@@ -66,10 +66,10 @@ final class LeaseOperationsTest {
 
   @ParameterizedTest
   @EnumSource
-  void leaseWithDefaultOptions_lastsThirtySeconds(Store store) {
+  void leaseWithDefaultOptions_isRenewedForAnHour(Store store) {
     LeaseLock lock = on(store).build();
     acquire(lock, LeaseOptions.defaults());
-    assertFreeAfter(lock, 30);
+    assertFreeAfter(lock, 3_600);
   }
 
   @ParameterizedTest

@@ -67,6 +67,19 @@ final class LeaseToolIT {
   }
 
   @Test
+  void lock_whoseLastHolderIsOnlyRemembered_isFreeAndNotListed() {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      byte[] key = StoredForm.leaseKey("nightly");
+      server.console().command("HSET", key, "o", "a".repeat(32), "q", "00000001,", "k", 300_000);
+      server.console().command("PEXPIRE", key, 299_000);
+      String at = "--redis=" + server.uri();
+
+      assertThat(lease("show", "nightly", at).out()).contains("nightly: free", "no waiters");
+      assertThat(lease("list", at).all()).isEqualToIgnoringNewLines("no leases");
+    }
+  }
+
+  @Test
   void lease_onOneServer_isShownListedAndReleasedOnlyWithItsOwnerId() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri());

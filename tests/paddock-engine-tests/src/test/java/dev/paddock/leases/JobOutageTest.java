@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a running job keeps its lock through an outage of Redis that outlasts its lease. */
-final class OutageTest {
+final class JobOutageTest {
   private static final LeaseOptions JOB = LeaseOptions.defaults();
   private static final Duration LONGER_THAN_LEASE = ofSeconds(40);
 
