@@ -9,6 +9,7 @@ import static dev.paddock.spring.boot.fixture.Instance.assertHerdLoadsOnce;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.ExtensionOutcome;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.CacheAsideFactory;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
@@ -159,15 +161,15 @@ final class ProxyIT {
   }
 
   @Test
-  void lock_throughARedisProxyOnJedis_isAcquired() {
+  void lock_throughARedisProxyOnJedis_isAcquiredAndRenewed() {
     Instance app = start("jedis", OBSERVE);
+    List<ExtensionOutcome> outcomes = new ArrayList<>();
 
     app.context
         .getBean(LeaseLock.class)
-        .tryAcquire("job", LeaseOptions.defaults())
-        .orElseThrow()
-        .close();
+        .runIfAcquired("job", LeaseOptions.defaults(), lease -> outcomes.add(lease.extend()));
 
+    assertThat(outcomes).containsExactly(ExtensionOutcome.EXTENDED);
     assertWorks(app);
   }
 }

@@ -48,7 +48,6 @@ final class JobRules {
       this.machine = machine;
       this.options = options;
       this.makesWay = makesWay;
-      this.lastSentNanos = unfrozenNanos();
     }
 
     void onStart(Lease lease) {
@@ -59,6 +58,7 @@ final class JobRules {
         }
       }
       startedNanos = unfrozenNanos();
+      lastSentNanos = startedNanos;
       jobsByOwner.put(lease.uniqueId(), this);
       lease.onLost(() -> lost = true);
     }
