@@ -24,7 +24,6 @@ import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
-import org.springframework.util.ClassUtils;
 
 /**
  * The ways in which Paddock reaches an application's Cluster. The application's client never gives
@@ -43,8 +42,6 @@ enum ClusterClient {
   POOLED_LETTUCE,
 
   REFRESH_SCOPED_JEDIS;
-
-  static final boolean HAS_JEDIS_3 = ClassUtils.isPresent("redis.clients.jedis.BinaryJedis", null);
 
   private static final Duration FOREVER = Duration.ofMinutes(10);
 

@@ -34,7 +34,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.util.StringUtils;
 
 /** Tests locks on borrowed connections while a Cluster's topology changes or cannot be read. */
 @Tag("ci")
@@ -143,10 +142,9 @@ final class ShardChangesIT {
     return next;
   }
 
-  /** Later versions of Jedis reveal their own table of slots. */
   @Test
   @ExtendWith(OutputCaptureExtension.class)
-  void jedisUserWithoutClusterNodes_getsLocks_andAWarningOnlyOnJedis3(CapturedOutput output) {
+  void jedisUserWithoutClusterNodes_getsLocksWithoutAWarning(CapturedOutput output) {
     cluster
         .console()
         .command("ACL", "SETUSER", "app", "on", ">secret", "~*", "&*", "+@all", "-cluster|nodes");
@@ -157,9 +155,7 @@ final class ShardChangesIT {
             "spring.data.redis.password=secret")) {
       lockAndRelease(connect(app), nextNameOnLastShard());
 
-      assertThat(output).doesNotContain("secret");
-      assertThat(StringUtils.countOccurrencesOf(output.getAll(), "may not run CLUSTER NODES"))
-          .isEqualTo(ClusterClient.HAS_JEDIS_3 ? 1 : 0);
+      assertThat(output).doesNotContain("may not run CLUSTER NODES", "secret");
     }
   }
 

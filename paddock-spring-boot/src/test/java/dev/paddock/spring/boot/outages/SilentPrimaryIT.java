@@ -7,7 +7,6 @@ package dev.paddock.spring.boot.outages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
@@ -68,7 +67,6 @@ final class SilentPrimaryIT {
 
   @Test
   void jedis_whoseOnlySeedGoesSilent_followsTheFailover() {
-    assumeFalse(ClusterClient.HAS_JEDIS_3, "Jedis 3 must find the new primary itself");
     try (Instance app = start(ClusterClient.JEDIS)) {
       Lease lease = acquire(app);
 

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.connection.RedisClusterNode;
 import org.springframework.data.redis.connection.RedisClusterNode.SlotRange;
 
@@ -43,12 +46,13 @@ final class ShardWorkersTest {
   private final CompletableFuture<Boolean> recovery = new CompletableFuture<>();
   private final ShardWorkers workers = new ShardWorkers(shared, this::primaries, now::get);
   private volatile String upperPrimary = "upper";
+  private volatile String failure = "no node answers";
   private volatile Set<String> silentIds = Set.of();
 
   private List<RedisClusterNode> primaries(Set<String> silent) {
     silentIds = silent;
     if (upperPrimary == null) {
-      throw new IllegalStateException("no node answers");
+      throw new IllegalStateException(failure);
     }
     return List.of(primary("lower", 0, 8191), primary(upperPrimary, 8192, 16383));
   }
@@ -154,6 +158,20 @@ final class ShardWorkersTest {
     run(LOWER);
     awaitTopologyReads(4);
     assertThat(silentIds).isEmpty();
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void deniedTopology_warnsOnce(CapturedOutput output) {
+    failure = "NOPERM this user has no permissions to run the 'cluster|nodes' command";
+    upperPrimary = null;
+    for (int reads = 2; reads <= 3; reads++) {
+      advance(Duration.ofMinutes(1));
+      run(LOWER);
+      awaitTopologyReads(reads);
+    }
+
+    assertThat(output).containsOnlyOnce("may not run CLUSTER NODES");
   }
 
   @Test
