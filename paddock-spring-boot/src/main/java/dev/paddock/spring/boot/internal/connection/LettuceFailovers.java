@@ -8,6 +8,7 @@ import static java.util.Comparator.comparing;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import dev.paddock.spring.boot.internal.dispatch.ShardFinder;
 import io.lettuce.core.LettuceFutures;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.SlotHash;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import java.util.Collection;
 import java.util.List;
@@ -11,7 +11,7 @@ import org.springframework.data.redis.connection.RedisClusterNode;
 import org.springframework.data.redis.connection.RedisConnection;
 
 /** Lists the shards of a Cluster for {@link ShardWorkers}, which calls it on one thread. */
-interface ShardFinder {
+public interface ShardFinder {
   /**
    * Returns the primaries with their slots. May block.
    *

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -14,14 +14,14 @@ import java.util.function.LongSupplier;
  * were sent, the copies that queue up in an outage would keep Redis from answering new ones in
  * time. Thread-safe.
  */
-final class StaleCommands {
+public final class StaleCommands {
   private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
   private volatile long backlogUntilNanos;
 
-  StaleCommands(Duration commandTimeout, LongSupplier nanoTime) {
+  public StaleCommands(Duration commandTimeout, LongSupplier nanoTime) {
     this.timeoutNanos = commandTimeout.toNanos();
     this.nanoTime = nanoTime;
     this.backlogUntilNanos = nanoTime.getAsLong();
@@ -32,7 +32,7 @@ final class StaleCommands {
    * the queue, the limit is halved. Otherwise every reply would come just too late, and cause
    * another retry.
    */
-  boolean shouldDrop(long queuedNanos) {
+  public boolean shouldDrop(long queuedNanos) {
     long now = nanoTime.getAsLong();
     long age = now - queuedNanos;
     if (age > timeoutNanos) {
@@ -43,7 +43,7 @@ final class StaleCommands {
   }
 
   /** Returns whether waiting for an unanswered command would only hold up the retries. */
-  boolean isStuck(long queuedNanos) {
+  public boolean isStuck(long queuedNanos) {
     return nanoTime.getAsLong() - queuedNanos >= STUCK_NANOS;
   }
 }

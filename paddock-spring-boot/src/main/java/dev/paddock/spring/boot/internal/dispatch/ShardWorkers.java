@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ThreadUtils;
@@ -37,7 +37,7 @@ import org.springframework.data.redis.connection.RedisClusterNode;
  * <p>A shard is <em>silent</em> once none of its commands has succeeded for three seconds. Its
  * further commands then make this class read the topology once a second, to notice a failover.
  */
-final class ShardWorkers {
+public final class ShardWorkers {
   static final int THREADS_PER_RESERVE = 4;
   private static final long USUAL_REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long BUSY_REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -61,7 +61,7 @@ final class ShardWorkers {
   private volatile boolean warnedOfDenial;
 
   /** Takes a way to {@linkplain ShardFinder list the primaries}, which runs in the background. */
-  ShardWorkers(
+  public ShardWorkers(
       ThreadPoolExecutor shared,
       Function<Set<String>, List<RedisClusterNode>> primaries,
       LongSupplier nanoTime) {
@@ -78,7 +78,7 @@ final class ShardWorkers {
    *
    * @throws RejectedExecutionException if neither the shared pool nor a reserve can take it
    */
-  void execute(byte @Nullable [] key, Runnable command, CompletableFuture<?> reply) {
+  public void execute(byte @Nullable [] key, Runnable command, CompletableFuture<?> reply) {
     Task task = new Task(key, command, reply);
     watchForSilence(key);
     unfinishedCommands.incrementAndGet();
@@ -100,14 +100,14 @@ final class ShardWorkers {
    * command waits for that pool. Replies to the other reserves must not prolong a wait for a dead
    * shard. Replies to the shared pool do, so that a brief stall of one shard fails nothing.
    */
-  long silentNanos(byte[] key) {
+  public long silentNanos(byte[] key) {
     Shard shard = shardIfBusy(key);
     long now = nanoTime.getAsLong();
     return shard == null ? 0 : Math.min(now - shard.lastReplyNanos, now - lastSharedReplyNanos);
   }
 
   /** Returns the pools that must be shut down after the shared one. */
-  List<ThreadPoolExecutor> pools() {
+  public List<ThreadPoolExecutor> pools() {
     return pools;
   }
 

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -20,7 +20,7 @@ import org.springframework.dao.QueryTimeoutException;
  * per second covers all commands, which saves a timer for each.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
-final class ReplyDeadlines {
+public final class ReplyDeadlines {
   /** The extra time allowed for a key scan, because all its commands share one deadline. */
   private static final long SCAN_GRACE_NANOS = Duration.ofMinutes(10).toNanos();
 
@@ -30,13 +30,13 @@ final class ReplyDeadlines {
 
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
-  ReplyDeadlines(Duration clientTimeout) {
+  public ReplyDeadlines(Duration clientTimeout) {
     // Add a second, so that the client's more informative timeout exception comes first.
     this.timeoutNanos =
         (clientTimeout.isZero() ? Duration.ofMinutes(1) : clientTimeout.plusSeconds(1)).toNanos();
   }
 
-  <T extends @Nullable Object> CompletableFuture<T> withDeadline(
+  public <T extends @Nullable Object> CompletableFuture<T> withDeadline(
       CompletableFuture<T> reply, boolean isScan) {
     CompletableFuture<T> result = new CompletableFuture<>();
     deadlineByPendingReply.put(
