@@ -29,7 +29,7 @@ class ReportJob {
   }
 
   @Scheduled(cron = "0 0 3 * * *")
-  @Leased(value = "nightly-report", atLeastFor = "2h")
+  @Leased("nightly-report")
   public void report() {
     reports.write();
   }
