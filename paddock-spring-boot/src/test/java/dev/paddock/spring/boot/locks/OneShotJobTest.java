@@ -6,12 +6,17 @@ package dev.paddock.spring.boot.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.ExtensionOutcome;
+import dev.paddock.Lease;
+import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
 import dev.paddock.testkit.internal.ChildJvm;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -47,6 +52,35 @@ final class OneShotJobTest {
 
     assertThat(application.isActive()).isFalse();
     assertThat(output).doesNotContain(GAVE_UP_WAITING);
+  }
+
+  @Test
+  void transactionThatKeepsALockClosesTheContext_shutdownDoesNotWaitForIt(CapturedOutput output) {
+    LeasedApplication application = new LeasedApplication(Jobs.class);
+
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          application.getBean(Jobs.class).run(() -> {});
+          application.close();
+        });
+
+    assertThat(output).doesNotContain(GAVE_UP_WAITING);
+  }
+
+  @Test
+  void transactionThatKeepsALock_isAwaitedByAnotherThreadsShutdown() throws Exception {
+    LeasedApplication application = new LeasedApplication(Jobs.class);
+    Thread closer = new Thread(application::close);
+    AtomicReference<Lease> lease = new AtomicReference<>();
+
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          application.getBean(Jobs.class).run(() -> lease.set(CurrentLease.get().orElseThrow()));
+          LeasedApplication.startAndAwaitWaitForCalls(closer);
+          assertThat(lease.get().extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+        });
+
+    closer.join();
   }
 
   @Test
