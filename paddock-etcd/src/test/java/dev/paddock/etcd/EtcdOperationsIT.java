@@ -246,7 +246,8 @@ final class EtcdOperationsIT {
   @Test
   void extend_twoMinutesBeforeHoldAtLeastEnds_leavesAtMostTwoMinutesOfTtl() {
     VirtualEnvironment time = new VirtualEnvironment(1);
-    LeaseOptions options = LeaseOptions.defaults().holdAtLeast(Duration.ofHours(1));
+    LeaseOptions options =
+        LeaseOptions.defaults().leaseTime(Duration.ofSeconds(30)).holdAtLeast(Duration.ofHours(1));
     try (LeaseLock lock = builder().store(cluster.uri()).environment(time).build()) {
       Lease lease = lock.tryAcquire("hourly", options).orElseThrow();
       time.advance(Duration.ofMinutes(58));

@@ -206,18 +206,19 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   @Test
   void templateThatDeletesManyOtherKeysFirst_stillMarksTheCache() {
     Instance app = cachedKey(Front.LETTUCE).here().app();
-    Stream<String> others = IntStream.range(0, 200).mapToObj(i -> "pages:" + i + ":en");
+    List<String> keys =
+        IntStream.range(0, 201).mapToObj(i -> i < 200 ? "pages:" + i + ":en" : "books::1").toList();
 
-    onAnotherThread(
-        () -> Templates.plain(app).delete(Stream.concat(others, Stream.of("books::1")).toList()));
-
+    // Repeat the delete, because an instance sends no mark within a second of another test's.
     Instance.eventually(
-        () ->
-            fleets
-                .redis()
-                .console()
-                .command("EXISTS", "pdk:adopted:{}:books::pdk:cleared")
-                .equals(1L));
+        () -> {
+          Templates.plain(app).delete(keys);
+          return fleets
+              .redis()
+              .console()
+              .command("EXISTS", "pdk:adopted:{}:books::pdk:cleared")
+              .equals(1L);
+        });
   }
 
   @ParameterizedTest
