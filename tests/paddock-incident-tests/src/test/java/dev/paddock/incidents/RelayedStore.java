@@ -24,7 +24,7 @@ final class RelayedStore implements AutoCloseable {
 
     /** Returns whether the store can keep a lock whose holder has counted its lease as lost. */
     boolean outlivesLeases() {
-      return this == ETCD || this == ZOOKEEPER;
+      return this != REDLOCK;
     }
   }
 

@@ -103,9 +103,19 @@ final class SilentFault {
     assertThat(started).as("the job's start").isDone();
     // An abandoned lock is free one lease time after the loss, and the store may choose that time.
     Duration leaseTime = Collections.max(List.of(LEASE_TIME, started.join().remaining()));
+    boolean onRedis = store.kind() == RelayedStore.Kind.REDIS;
+    if (onRedis) {
+      // Wait for two, because the relay counts a command before it passes it on.
+      long sent = store.commands(id);
+      eventually("a renewal makes Redis remember the holder", () -> store.commands(id) > sent + 1);
+    }
     store.silence();
     eventually("the lease is lost", () -> !started.join().isValid());
     store.heal();
+    if (onRedis && keepsRivalOut) {
+      // This rival has not noticed the outage, so Redis would not make it wait for the holder.
+      eventually("the holder is back", () -> losses().contains("kept"));
+    }
 
     if (keepsRivalOut && moment == Moment.WHILE_IT_RUNS) {
       assertThat(rivalRuns(leaseTime.plus(LEASE_TIME))).as("a second run").isFalse();
