@@ -31,7 +31,7 @@ final class SecondLoad {
   private final FlightTable<?, ?> table;
   private volatile boolean followsClear;
   private volatile boolean hasLateCallers;
-  private boolean tookLastLook;
+  private boolean hasStoppedLooking;
 
   /** Whether this is a second load, and the cache had no clear's mark when it began. */
   private volatile boolean beganUnmarked;
@@ -114,12 +114,16 @@ final class SecondLoad {
 
   /** Returns whether the value would be held back if the mark has appeared by now. */
   boolean needsLastLook() {
-    return (hasLateCallers || beganUnmarked) && mayFollowClear();
+    return (hasLateCallers || beganUnmarked) && mayFollowClear() && !hasStoppedLooking;
+  }
+
+  void skipLastLook() {
+    hasStoppedLooking = true;
   }
 
   /** Reads the clear's mark, and runs {@code then} once it is known, or has taken too long. */
   void takeLastLook(Runnable then) {
-    tookLastLook = true;
+    hasStoppedLooking = true;
     ClearMarks marks = requireNonNull(table.clearMarks);
     var unused = marks.waitBrieflyFor(readClearMark()).thenRun(then);
   }
@@ -132,7 +136,7 @@ final class SecondLoad {
     if (followsClear || markersShowClear()) {
       return RecentClear.YES;
     }
-    return mayFollowClear() && !tookLastLook ? RecentClear.UNKNOWN : RecentClear.NO;
+    return mayFollowClear() && !hasStoppedLooking ? RecentClear.UNKNOWN : RecentClear.NO;
   }
 
   /** One of Paddock's own caches has read the markers of its clears and tags before the load. */

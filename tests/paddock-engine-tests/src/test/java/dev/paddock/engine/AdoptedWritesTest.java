@@ -679,6 +679,25 @@ final class AdoptedWritesTest {
     assertThat(a.fill(next, "next")).isEqualTo(Fill.STORED);
   }
 
+  @Test
+  void overdueLoad_isStoredWithoutWaitingForTheClearMark() {
+    AdoptedNode node = new AdoptedNode(fleet, "adaptive", ConfirmLoads.AUTO);
+    Grant slow = node.grant(K);
+    Claim late = node.claim(K);
+    fleet.redis.setInterceptor(
+        request ->
+            request.name().equals("GET")
+                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(100), Duration.ZERO)
+                : RequestFate.DELIVERED);
+    fleet.advance(Duration.ofSeconds(6));
+    assertThat(late.answer().getNow(null)).as("the hedge").isInstanceOf(Grant.class);
+
+    CompletableFuture<Fill> fill = slow.fill(bytes("slow"), null);
+    fleet.env.run();
+
+    assertThat(fill).isCompletedWithValue(Fill.STORED);
+  }
+
   private void markListing() {
     byte[] mark = KeyRange.key(bytes(K)).clearMark("adopted").bytes();
     fleet.redis.command("SET", mark, "E", "PX", 5_000);
