@@ -10,7 +10,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.PaddockLockProvider;
 import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
-import java.time.Instant;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,7 +34,8 @@ final class ShedLockAfterOutageTest {
   void loseTheLease() {
     LeaseLock leases =
         LeaseLock.newBuilder().environment(time).store((env, options) -> store).build();
-    var job = new LockConfiguration(Instant.now(), "job", AT_MOST, Duration.ZERO);
+    // ShedLock's clock drops microseconds, so a start from Instant.now() could lie in its future.
+    var job = new LockConfiguration(ClockProvider.now(), "job", AT_MOST, Duration.ZERO);
     lock = new PaddockLockProvider(leases).lock(job).orElseThrow();
     store.silent = true;
     time.advance(Duration.ofSeconds(20));
