@@ -207,8 +207,13 @@ interface Server {
     public void set(Fault fault, boolean on) throws Exception {
       if (fault == Fault.DENIED) {
         int permissions = on ? ZooDefs.Perms.READ | ZooDefs.Perms.ADMIN : ZooDefs.Perms.ALL;
+        // Curator's ensemble tracker logs an error if its client closes just after connecting.
         try (CuratorFramework admin =
-            CuratorFrameworkFactory.newClient(server.getConnectString(), new RetryForever(100))) {
+            CuratorFrameworkFactory.builder()
+                .connectString(server.getConnectString())
+                .retryPolicy(new RetryForever(100))
+                .ensembleTracker(false)
+                .build()) {
           admin.start();
           admin
               .setACL()
