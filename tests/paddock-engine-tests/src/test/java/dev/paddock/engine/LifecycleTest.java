@@ -19,7 +19,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests closing, switching a cache off, and calls with contradictory options. */
 final class LifecycleTest {
@@ -208,6 +210,18 @@ final class LifecycleTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("65537")
         .hasMessageContaining("65536");
+  }
+
+  /** The timers of an environment end if another engine shares it and closes first. */
+  @Test
+  @Tag("ci") // Waits for the limit of seven seconds.
+  @Timeout(60)
+  void close_whenTheEnvironmentRunsNoMoreTimers_stillReturns() {
+    Node node = fleet.node("a", Fleet::usual);
+
+    node.paddock.close();
+
+    assertThat(node.paddock.closeAsync()).as("closing, in the background").isNotDone();
   }
 
   @Test
