@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 public final class MemoryShortage {
   private static final String ADVICE =
       ". This JVM has run out of memory, not the store. If the heap has room, raise"
-          + " -XX:MaxDirectMemorySize: without direct memory, Lettuce can mix up its replies, and"
-          + " return another key's value";
+          + " -XX:MaxDirectMemorySize";
 
   /** Matches the JDK's error and Netty's, for a failure that only quotes its cause. */
   private static final Pattern ERROR_NAME = Pattern.compile("OutOf(Direct)?MemoryError");

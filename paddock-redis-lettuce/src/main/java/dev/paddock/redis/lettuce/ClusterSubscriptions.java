@@ -10,6 +10,7 @@ import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SlotSubscriptions;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
+import dev.paddock.redis.lettuce.internal.ReplyGuards;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import io.lettuce.core.RedisClient;
@@ -156,6 +157,7 @@ final class ClusterSubscriptions {
     }
     RedisClient single = RedisClient.create(client.getResources());
     single.setOptions(client.getOptions());
+    ReplyGuards.install(single);
     LettucePubSub.open(
         environment,
         true,

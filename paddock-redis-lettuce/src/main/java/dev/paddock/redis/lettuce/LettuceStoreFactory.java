@@ -13,6 +13,7 @@ import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
+import dev.paddock.redis.lettuce.internal.ReplyGuards;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -112,6 +113,9 @@ final class LettuceStoreFactory implements StoreFactory {
     RedisClient client = owned == null ? applicationClient : owned.standaloneClient();
     if (client == null) {
       throw new IllegalStateException("no client");
+    }
+    if (owned == null) {
+      ReplyGuards.install(client);
     }
     LettuceTransport transport;
     try {

@@ -9,19 +9,15 @@ import static dev.paddock.testkit.internal.TransportTesting.bytes;
 import static dev.paddock.testkit.internal.TransportTesting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.paddock.StoreException;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.SelfSignedCertificate;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,36 +40,10 @@ final class LettuceTlsIT {
 
   @BeforeAll
   static void start() throws Exception {
-    Path program;
-    try {
-      program = RedisServerProcess.installed();
-    } catch (IllegalStateException e) {
-      abort("no redis-server is installed, and the bundled one has no TLS");
-      return;
-    }
-    SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    trusted = certificate.certificate();
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      tlsPort = probe.getLocalPort();
-    }
-    try {
-      server =
-          RedisServerProcess.start(
-              program,
-              "--tls-port",
-              Integer.toString(tlsPort),
-              "--tls-cert-file",
-              trusted.toString(),
-              "--tls-key-file",
-              certificate.key().toString(),
-              "--tls-auth-clients",
-              "no");
-    } catch (IllegalStateException e) {
-      if (String.valueOf(e.getMessage()).contains("Bad directive")) {
-        abort("the installed redis-server was built without TLS");
-      }
-      throw e;
-    }
+    TlsServer started = TlsServer.start(folder);
+    server = started.process();
+    trusted = started.certificate();
+    tlsPort = started.tlsPort();
   }
 
   @AfterAll

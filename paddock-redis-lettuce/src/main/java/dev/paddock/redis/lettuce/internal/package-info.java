@@ -7,7 +7,8 @@
  * Classes that the Spring module uses, or that other libraries load by name. Not part of the API.
  *
  * <p>{@code ThreadEndGuard} ends a client's IO threads, and {@code Lookups} tracks the DNS lookups
- * on them. BlockHound loads {@code BlockHoundRules}.
+ * on them. A {@code ReplyGuard} closes a connection that has lost a reply, and {@code ReplyGuards}
+ * adds those to the application's client. BlockHound loads {@code BlockHoundRules}.
  */
 @NullMarked
 package dev.paddock.redis.lettuce.internal;

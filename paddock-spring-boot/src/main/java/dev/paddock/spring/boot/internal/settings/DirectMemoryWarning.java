@@ -45,8 +45,8 @@ public final class DirectMemoryWarning {
     }
     return "Lettuce may use only "
         + limitBytes / MB
-        + " MB of direct memory. If that runs out, Lettuce can return another key's value, and"
-        + " Paddock makes that more likely. "
+        + " MB of direct memory. If that runs out, Redis commands fail, and Paddock makes"
+        + " that more likely. "
         + (isNettysOwnLimit
             ? "Set -D" + NETTY_LIMIT_PROPERTY + "=" + ADVISED_MB * MB + "."
             : "Set -XX:MaxDirectMemorySize="
