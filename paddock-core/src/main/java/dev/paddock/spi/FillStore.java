@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,12 +211,14 @@ public interface FillStore {
   /**
    * Subscribes to notifications about one key. They only shorten waits, because Paddock also polls.
    *
-   * @param onHint runs for each notification, on any thread, and must not block or throw. If the
-   *     notification includes the entry that a fill has just stored, the callback receives that
-   *     entry. Otherwise it receives null, which means that the key or its lease may have changed
-   *     in any way.
+   * <p>A notification never carries a value, because others may be able to listen.
+   *
+   * @param onHint runs for each notification, on any thread, and must not block or throw. It
+   *     receives {@link StoredEntry#NO_EPOCH}, which means that the key or its lease may have
+   *     changed in any way. Only the fill of an adopted cache's empty signal, which expires before
+   *     a waiter can read it, gives its epoch instead.
    */
-  HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint);
+  HintSubscription subscribe(StoreKey key, LongConsumer onHint);
 
   /**
    * Acquires, renews and returns the permits of a load limit that all processes share. Repeating a

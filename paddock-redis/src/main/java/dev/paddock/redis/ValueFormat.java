@@ -12,7 +12,6 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.util.Arrays;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /** How the engine's keys and entries map to Redis keys and values. */
 enum ValueFormat {
@@ -51,13 +50,6 @@ enum ValueFormat {
     @Override
     ReadReply decodeAcquireValue(byte[] reply) {
       return decode(reply);
-    }
-
-    @Override
-    @Nullable StoredEntry decodeNotification(byte[] message) {
-      return message.length > 0 && decode(message) instanceof ReadReply.Found found
-          ? found.entry()
-          : null;
     }
   },
 
@@ -104,30 +96,29 @@ enum ValueFormat {
 
     @Override
     ReadReply decode(byte[] stored) {
-      return new ReadReply.Found(entry(stored, 0, StoredEntry.NO_EPOCH));
+      return new ReadReply.Found(entry(stored, 0));
     }
 
     @Override
     ReadReply decodeAcquireValue(byte[] reply) {
       // Skip the first byte, which only distinguishes an empty value from a missing one.
-      return new ReadReply.Found(entry(reply, 1, StoredEntry.NO_EPOCH));
+      return new ReadReply.Found(entry(reply, 1));
     }
 
-    @Override
-    @Nullable StoredEntry decodeNotification(byte[] message) {
-      return message.length >= EPOCH_DIGITS && Digits.isHex(message, 0)
-          ? entry(message, EPOCH_DIGITS, Digits.parseHex(message, 0))
-          : null;
-    }
-
-    private StoredEntry entry(byte[] bytes, int from, long epoch) {
+    private StoredEntry entry(byte[] bytes, int from) {
       byte[] payload = RawValues.wrap(bytes, from, 0);
       return new StoredEntry(
-          false, false, EntryFormat.MAX_TIMESTAMP_MILLIS, 0, 0, epoch, 0, 0, payload);
+          false,
+          false,
+          EntryFormat.MAX_TIMESTAMP_MILLIS,
+          0,
+          0,
+          StoredEntry.NO_EPOCH,
+          0,
+          0,
+          payload);
     }
   };
-
-  private static final int EPOCH_DIGITS = 16;
 
   final CacheScript fillScript;
 
@@ -151,7 +142,4 @@ enum ValueFormat {
 
   /** Decodes the non-empty value part of a GET_OR_ACQUIRE reply. */
   abstract ReadReply decodeAcquireValue(byte[] reply);
-
-  /** Decodes the entry that a fill published to its waiters. Returns null if there is none. */
-  abstract @Nullable StoredEntry decodeNotification(byte[] message);
 }

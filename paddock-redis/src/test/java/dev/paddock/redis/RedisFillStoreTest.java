@@ -667,7 +667,7 @@ final class RedisFillStoreTest {
 
   @Test
   void subscribe_toACacheKey_usesItsLeaseKeyAsTheChannelName() {
-    open().subscribe(KEY, entry -> {});
+    open().subscribe(KEY, epoch -> {});
 
     assertThat(transport.channels)
         .containsExactly(new String(SlotTags.leaseKey(KEY.bytes()), ISO_8859_1));
@@ -707,7 +707,7 @@ final class RedisFillStoreTest {
     store.close();
 
     assertThat(failure(store.read(KEY)).mayHaveHappened()).isFalse();
-    assertThat(value(store.subscribe(KEY, entry -> {}).ready())).isFalse();
+    assertThat(value(store.subscribe(KEY, epoch -> {}).ready())).isFalse();
     assertThat(store.nowMillis(KEY)).isEqualTo(1795966624165L);
     assertThat(transport.calls).isEmpty();
     assertThat(transport.channels).isEmpty();

@@ -1548,7 +1548,7 @@ public abstract class FillStoreTck {
             lease -> await(store.expire(key, 0)));
     for (int i = 0; i < endings.size(); i++) {
       AtomicInteger hints = new AtomicInteger();
-      HintSubscription subscription = other.subscribe(key, entry -> hints.incrementAndGet());
+      HintSubscription subscription = other.subscribe(key, epoch -> hints.incrementAndGet());
       assertThat(await(subscription.ready())).isTrue();
       AcquireReply lease = acquireLease("a");
       assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.WAIT);
@@ -1560,39 +1560,23 @@ public abstract class FillStoreTck {
   }
 
   @Test
-  public final void hints_ofAFill_carryTheEntryIfItIsShort() {
+  public final void hints_ofAFill_nameNoSignal() {
     FillStore other = open(harness.environment());
-    List<StoredEntry> received = new CopyOnWriteArrayList<>();
-    AtomicInteger empty = new AtomicInteger();
-    HintSubscription subscription =
-        other.subscribe(
-            key,
-            entry -> {
-              if (entry == null) {
-                empty.incrementAndGet();
-              } else {
-                received.add(entry);
-              }
-            });
+    List<Long> received = new CopyOnWriteArrayList<>();
+    HintSubscription subscription = other.subscribe(key, received::add);
     assertThat(await(subscription.ready())).isTrue();
-    StoredEntry shortOne = entry(acquireLease("a"), randomBytes(9));
+    AcquireReply lease = acquireLease("a");
     acquire(requestBy("waiter"));
-    fill("a", shortOne);
-    harness.awaitUntil("the entry", () -> !received.isEmpty());
-    assertEqualEntries(received.get(0), shortOne);
-    await(store.invalidate(key, 0));
-    StoredEntry longOne = entry(acquireLease("a"), randomBytes(4097));
-    acquire(requestBy("waiter"));
-    fill("a", longOne);
-    harness.awaitUntil("the hint without it", () -> empty.get() > 0);
-    assertThat(received).hasSize(1);
+    fill("a", entry(lease, new byte[0]));
+    harness.awaitUntil("the hint", () -> !received.isEmpty());
+    assertThat(received).containsOnly(StoredEntry.NO_EPOCH);
     subscription.close();
   }
 
   @Test
   public final void hints_forAWaiterWithAStaleValue_comeToo() {
     AtomicInteger hints = new AtomicInteger();
-    assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
+    assertThat(await(store.subscribe(key, epoch -> hints.incrementAndGet()).ready())).isTrue();
     put(staleEntry());
     AcquireReply lease = acquire(requestBy("a"));
     assertThat(acquire(requestBy("waiter")).status()).isEqualTo(Status.STALE);
@@ -1605,8 +1589,8 @@ public abstract class FillStoreTck {
     AtomicInteger hints = new AtomicInteger();
     AtomicInteger sentinels = new AtomicInteger();
     StoreKey sentinel = StoreKey.of("tck:cache:sentinel");
-    assertThat(await(store.subscribe(key, entry -> hints.incrementAndGet()).ready())).isTrue();
-    assertThat(await(store.subscribe(sentinel, entry -> sentinels.incrementAndGet()).ready()))
+    assertThat(await(store.subscribe(key, epoch -> hints.incrementAndGet()).ready())).isTrue();
+    assertThat(await(store.subscribe(sentinel, epoch -> sentinels.incrementAndGet()).ready()))
         .isTrue();
     AcquireReply lease = acquireLease("a");
     fill("a", entry(lease, randomBytes(9)));
@@ -1623,8 +1607,8 @@ public abstract class FillStoreTck {
   public final void hints_ofAClosedSubscription_comeNoMore() {
     AtomicInteger closed = new AtomicInteger();
     AtomicInteger kept = new AtomicInteger();
-    HintSubscription subscription = store.subscribe(key, entry -> closed.incrementAndGet());
-    HintSubscription other = store.subscribe(key, entry -> kept.incrementAndGet());
+    HintSubscription subscription = store.subscribe(key, epoch -> closed.incrementAndGet());
+    HintSubscription other = store.subscribe(key, epoch -> kept.incrementAndGet());
     assertThat(await(subscription.ready())).isTrue();
     assertThat(await(other.ready())).isTrue();
     subscription.close();
@@ -1642,7 +1626,7 @@ public abstract class FillStoreTck {
     harness.console().command("ACL", "SETUSER", "default", "resetchannels");
     try {
       FillStore other = open(harness.environment());
-      HintSubscription refused = other.subscribe(key, entry -> {});
+      HintSubscription refused = other.subscribe(key, epoch -> {});
       assertThat(await(refused.ready())).isFalse();
       refused.close();
       assertThat(

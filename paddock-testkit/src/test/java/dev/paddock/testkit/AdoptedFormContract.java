@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.AcquireReply;
@@ -308,16 +309,24 @@ abstract class AdoptedFormContract {
   }
 
   @Test
-  void storingALoadedValue_notifiesWaitersWithTheValueAndItsLeaseGeneration() {
-    Load load = acquire();
-    assertThat(acquire().reply.status()).isEqualTo(Status.WAIT);
-    CompletableFuture<StoredEntry> notified = new CompletableFuture<>();
-    harness.await(store.subscribe(KEY, notified::complete).ready());
+  void storingAnEmptySignal_notifiesWaitersOfItsEpoch() {
+    Load load = acquire(key(KeyRange.SIGNAL_PREFIX + NAME), Mode.NORMAL, null);
 
-    fill(load, "value");
+    assertThat(notifiedEpochOfFill(load, "")).isEqualTo(load.reply.epoch());
+  }
 
-    assertThat(text(harness.await(notified))).isEqualTo("value");
-    assertThat(notified.join().epoch()).isEqualTo(load.reply.epoch());
+  @ParameterizedTest
+  @ValueSource(strings = {"", "value", "0123456789abcdef"})
+  void storingALoadedValue_notifiesWaitersOfNoSignal(String value) {
+    assertThat(notifiedEpochOfFill(acquire(), value)).isEqualTo(StoredEntry.NO_EPOCH);
+  }
+
+  private long notifiedEpochOfFill(Load load, String value) {
+    assertThat(acquire(load.key, Mode.NORMAL, null).reply.status()).isEqualTo(Status.WAIT);
+    CompletableFuture<Long> notified = new CompletableFuture<>();
+    harness.await(store.subscribe(load.key, notified::complete).ready());
+    fill(load, value);
+    return harness.await(notified);
   }
 
   @Test

@@ -120,7 +120,7 @@ final class CacheWatchCommand implements Callable<Integer> {
             ? null
             : inspector
                 .store()
-                .subscribe(watched, entry -> offer(events, "hint", watched.toString(), ""));
+                .subscribe(watched, epoch -> offer(events, "hint", watched.toString(), ""));
     long end = duration == null ? 0 : System.nanoTime() + duration.toNanos();
     try {
       ValueView last = watched == null ? null : inspector.inspect(namespace, watched);

@@ -133,7 +133,7 @@ final class CacheTrial {
         trial.await(store.watch(namespace, new InvalidationListener(key, arrived)).ready()),
         "cannot subscribe to changes: needs +subscribe and the pdk:changes: channels");
     Trial.expect(
-        trial.await(store.subscribe(key, entry -> {}).ready()),
+        trial.await(store.subscribe(key, epoch -> {}).ready()),
         "cannot subscribe to fills: needs the pdk:{*}: channels, and +ssubscribe on a"
             + " cluster");
     cache.invalidate(id);

@@ -55,9 +55,9 @@ final class ColdFillTest {
     nodes.forEach(node -> node.getMany("many", 500));
     fleet.advance(Duration.ofSeconds(1));
     // Expect a GET and a GET_OR_ACQUIRE from each of four processes, and one FILL. The three
-    // waiting processes each add a SUBSCRIBE, one poll and an UNSUBSCRIBE. The notification carries
-    // the value.
-    assertThat(few).isEqualTo(18);
+    // waiting processes each add a SUBSCRIBE, a poll once subscribed, another once notified, and an
+    // UNSUBSCRIBE.
+    assertThat(few).isEqualTo(21);
     assertThat(fleet.commands()).isEqualTo(few);
   }
 

@@ -12,6 +12,7 @@ import dev.paddock.LoadContext;
 import dev.paddock.Otherwise;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
+import dev.paddock.spi.HintSubscription;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,21 +95,20 @@ final class WaitingTest {
   }
 
   @Test
-  void notificationCarryingTheValue_answersTheWaiterWithoutARead() {
+  void notification_carriesNoValue() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
+    List<byte[]> heard = new ArrayList<>();
     a.get("k");
     fleet.env.run();
+    // So far the lease record is the only key, and the channel has its name.
+    byte[] channel = List.copyOf(fleet.redis.snapshot().keySet()).get(0).bytes();
+    HintSubscription stranger = fleet.redis.subscribe(channel, heard::add);
     Answer waiter = b.get("k");
-    fleet.advance(Duration.ofMillis(10));
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b") && request.runs("-- GET_OR_ACQUIRE:")
-                ? RequestFate.LOST_REQUEST
-                : RequestFate.DELIVERED);
     fleet.advance(Fleet.LOAD);
+    stranger.close();
+    assertThat(heard).containsExactly(new byte[0]);
     assertThat(waiter.value()).isEqualTo("v1");
-    assertThat(waiter.took()).isLessThanOrEqualTo(Fleet.LOAD);
     assertThat(b.events(CacheEvent.LoadAvoided.class)).hasSize(1);
   }
 
@@ -141,7 +141,7 @@ final class WaitingTest {
   }
 
   @Test
-  void notificationCarryingTheValue_lateCallersShareOneExtraRead() {
+  void notification_allWaitersOfAProcessShareOnePoll() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
     fleet.countFromHere();
@@ -177,7 +177,8 @@ final class WaitingTest {
     fleet.advance(Duration.ofSeconds(2));
     assertThat(waiter.value()).isEqualTo("v1");
     assertThat(waiter.took()).isBetween(Duration.ofMillis(300), Duration.ofMillis(305));
-    assertThat(looks).hasValue(2);
+    // The first request, the poll after subscribing, and the one that the notification causes.
+    assertThat(looks).hasValue(3);
   }
 
   @Test
