@@ -19,6 +19,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -39,6 +42,9 @@ public final class SpringClears {
     final AnnotatedReader reader;
     final AnnotatedReader writer;
 
+    /** The instances share no threads, because a thread that has just cleared loads by itself. */
+    final ExecutorService writerThreads = Executors.newCachedThreadPool();
+
     Fixture(boolean withPaddock) {
       reader = new AnnotatedReader(server.uri(), withPaddock);
       writer = new AnnotatedReader(server.uri(), withPaddock);
@@ -50,7 +56,7 @@ public final class SpringClears {
 
     void clear() {
       int version = row.incrementVersion();
-      writer.clear();
+      CompletableFuture.runAsync(writer::clear, writerThreads).join();
       lastClearedVersion.accumulateAndGet(version, Math::max);
     }
 
@@ -69,6 +75,7 @@ public final class SpringClears {
 
     @Override
     public void close() {
+      writerThreads.shutdown();
       reader.close();
       writer.close();
       server.close();
