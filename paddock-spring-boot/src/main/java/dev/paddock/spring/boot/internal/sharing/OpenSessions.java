@@ -8,7 +8,11 @@ import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Logs;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -79,7 +83,7 @@ public final class OpenSessions {
     }
   }
 
-  /** Reloads the outdated entities with this ID in this thread's sessions, outside transactions. */
+  /** Reloads the key's outdated entities in this thread's sessions, outside transactions. */
   public static void refreshEntityOf(@Nullable String key) {
     if (key == null
         || INSTANCE == null
@@ -112,15 +116,45 @@ public final class OpenSessions {
   }
 
   private void refreshIfOutdated(Object session, String key) throws ReflectiveOperationException {
-    var entries = (Map.Entry<?, ?>[]) getEntries.invoke(getPersistenceContext.invoke(session));
-    for (Map.Entry<?, ?> entry : entries) {
+    for (Map.Entry<?, ?> entry : entriesNamedBy(session, key)) {
       // A refresh would discard changes that the caller has not flushed yet.
-      if (key.equals(String.valueOf(getId.invoke(entry.getValue())))
-          && isOutdated(session, entry.getKey(), entry.getValue())
+      if (isOutdated(session, entry.getKey(), entry.getValue())
           && !(Boolean) isDirty.invoke(session)) {
         refreshOrDetach(session, entry.getKey());
       }
     }
+  }
+
+  /**
+   * Returns the entities whose ID is the key. Without any, returns the one entity that the key
+   * names in another way. If several match, the key names a group, which could cost many queries.
+   */
+  private List<Map.Entry<?, ?>> entriesNamedBy(Object session, String key)
+      throws ReflectiveOperationException {
+    var entries = (Map.Entry<?, ?>[]) getEntries.invoke(getPersistenceContext.invoke(session));
+    List<Map.Entry<?, ?>> byId = new ArrayList<>();
+    List<Map.Entry<?, ?>> byName = new ArrayList<>();
+    for (Map.Entry<?, ?> entry : entries) {
+      String id = String.valueOf(getId.invoke(entry.getValue()));
+      if (key.equals(id)) {
+        byId.add(entry);
+      } else if (endsWithId(key, id) || hasNaturalKey(entry.getValue(), key)) {
+        byName.add(entry);
+      }
+    }
+    return byId.isEmpty() && byName.size() == 1 ? byName : byId;
+  }
+
+  /** Recognizes a key such as {@code product-7}. */
+  private static boolean endsWithId(String key, String id) {
+    return key.endsWith(id) && !Character.isDigit(key.charAt(key.length() - id.length() - 1));
+  }
+
+  private boolean hasNaturalKey(Object entry, String key) throws ReflectiveOperationException {
+    return getLoadedState.invoke(entry) instanceof Object[] fields
+        && Arrays.stream(fields)
+            .filter(field -> field instanceof String || field instanceof UUID)
+            .anyMatch(field -> key.equals(field.toString()));
   }
 
   private boolean isOutdated(Object session, Object entity, Object entry)
