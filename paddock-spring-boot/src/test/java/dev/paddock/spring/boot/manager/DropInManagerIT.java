@@ -4,6 +4,15 @@
  */
 package dev.paddock.spring.boot.manager;
 
+import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;
+import org.springframework.util.ClassUtils;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.data.redis.serializer.RedisSerializer;
+import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
+import dev.paddock.Codecs;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.PaddockCacheManager;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -102,6 +111,80 @@ final class DropInManagerIT {
               assertThat(ttl("p:own:1")).isBetween(3_000L, 3_600L);
               assertThat(manager.getCache("c").get(2)).isNull();
             });
+  }
+
+  private static RedisCacheConfiguration serializingWith(RedisSerializer<?> serializer) {
+    return RedisCacheConfiguration.defaultCacheConfig()
+        .serializeValuesWith(SerializationPair.fromSerializer(serializer));
+  }
+
+  @Test
+  void serializerForValues_failsTheStartup_andTheMessageNamesBothCures() {
+    // The second serializer throws if it is given text.
+    for (RedisSerializer<?> serializer :
+        List.of(RedisSerializer.string(), RedisSerializer.byteArray())) {
+      runner()
+          .withBean(RedisCacheConfiguration.class, () -> serializingWith(serializer))
+          .run(
+              context ->
+                  assertThat(context)
+                      .getFailure()
+                      .rootCause()
+                      .hasMessageContainingAll(
+                          "The default RedisCacheConfiguration",
+                          "spring.cache.type=redis",
+                          "remove serializeValuesWith"));
+    }
+  }
+
+  @Test
+  void serializerForOneCache_failsTheStartup_andTheMessageNamesTheCache() {
+    withManagerCustomizer(
+            builder ->
+                builder.withCacheConfiguration("cards", serializingWith(RedisSerializer.string())))
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .rootCause()
+                    .hasMessageContaining("of cache \"cards\" has a serializer"));
+  }
+
+  /** Uses a proxy, because the customizer's interface has moved in Spring Boot 4. */
+  @SuppressWarnings("unchecked")
+  private static ApplicationContextRunner withManagerCustomizer(
+      Consumer<RedisCacheManagerBuilder> customizer) {
+    Class<?> type =
+        Stream.of("cache.autoconfigure", "autoconfigure.cache")
+            .map(each -> "org.springframework.boot." + each + ".RedisCacheManagerBuilderCustomizer")
+            .filter(name -> ClassUtils.isPresent(name, null))
+            .map(name -> ClassUtils.resolveClassName(name, null))
+            .findFirst()
+            .orElseThrow();
+    MethodInterceptor customize =
+        call -> {
+          customizer.accept((RedisCacheManagerBuilder) call.getArguments()[0]);
+          return null;
+        };
+    return runner().withBean((Class<Object>) type, () -> ProxyFactory.getProxy(type, customize));
+  }
+
+  @Test
+  void javaSerialization_orASerializerBesideValueCodecs_letsTheApplicationStart() {
+    ValueCodecs codecs = type -> Codecs.string();
+    for (ApplicationContextRunner runner :
+        List.of(
+            runner()
+                .withBean(
+                    RedisCacheConfiguration.class,
+                    () -> serializingWith(RedisSerializer.java(getClass().getClassLoader()))),
+            runner()
+                .withBean(ValueCodecs.class, () -> codecs)
+                .withBean(
+                    RedisCacheConfiguration.class,
+                    () -> serializingWith(RedisSerializer.string())))) {
+      runner.run(context -> assertThat(context).hasSingleBean(PaddockCacheManager.class));
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
+import org.jspecify.annotations.Nullable;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
@@ -31,6 +32,11 @@ public final class JsonCodecs {
       }
     }
     return true;
+  }
+
+  /** Returns whether the codecs are Paddock's, and not the application's own. */
+  static boolean areBuiltIn(@Nullable ValueCodecs codecs) {
+    return codecs instanceof Jackson3Codecs || codecs instanceof Jackson2Codecs;
   }
 
   public static ValueCodecs choose(PaddockProperties.Json library) {
