@@ -93,7 +93,7 @@ final class ReplayIT {
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
   void failedWrite_hidesTheOldValueLocally_andIsRetriedForOtherInstances(String mode) {
-    Instance app = start(true, mode, "paddock.defaults.outage-time-to-live=0");
+    Instance app = start(true, mode);
     Library here = app.library;
     Instance there = start(false, mode);
     List<Consumer<String>> writes =
