@@ -47,10 +47,10 @@ public final class StrictMapper {
    * it, and otherwise by field. It does not read an enum's index, which would stand for another
    * constant once the application reorders them.
    */
-  public static final JsonMapper FOR_CACHE_MANAGER = strictBuilder().build();
+  public static final JsonMapper FOR_CACHE_MANAGER = strictBuilder(new CompleteObjects()).build();
 
-  /** Writes the same JSON, and also reads the common forms that annotations produce. */
-  public static final JsonMapper INSTANCE = withAnnotatedForms(strictBuilder()).build();
+  /** Omits what annotations tell it to, and also reads the common forms that they produce. */
+  public static final JsonMapper INSTANCE = withAnnotatedForms(strictBuilder(new RequiredParameters())).build();
 
   private StrictMapper() {}
 
@@ -59,8 +59,8 @@ public final class StrictMapper {
         new SimpleModule("paddock-scalars").setDeserializerModifier(new AnnotatedScalars()));
   }
 
-  private static JsonMapper.Builder strictBuilder() {
-    return builder(new RequiredParameters())
+  private static JsonMapper.Builder strictBuilder(RequiredParameters introspector) {
+    return builder(introspector)
         // Never read text as a number, 1.5 as 1, or a number as an enum constant.
         .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
@@ -191,6 +191,22 @@ public final class StrictMapper {
 
     static boolean mayOmit(@Nullable JsonInclude include) {
       return include != null && include.value() != JsonInclude.Include.ALWAYS;
+    }
+  }
+
+  /**
+   * Writes the properties that {@link JsonInclude} would omit. A hit would otherwise keep what the
+   * field's initializer yields for its reader. Records have no initializers, and so stay short.
+   */
+  private static final class CompleteObjects extends RequiredParameters {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated annotated) {
+      JsonInclude.Value declared = super.findPropertyInclusion(config, annotated);
+      return annotated instanceof AnnotatedMember member && !member.getDeclaringClass().isRecord()
+          ? declared.withValueInclusion(JsonInclude.Include.ALWAYS)
+          : declared;
     }
   }
 }
