@@ -96,4 +96,13 @@ public record CacheContext<K, V>(
   public boolean loadsOnExecutor() {
     return config.softLoadTimeout() != null || config.hardLoadTimeout() != null;
   }
+
+  boolean loadsOnExecutor(Call<K, V> call) {
+    return loadsOnExecutor() && !call.needsCallerThread();
+  }
+
+  /** Returns whether a call waits for a refresh that it starts, instead of taking the old value. */
+  public boolean refreshesOnCaller(Call<K, V> call) {
+    return config.refreshOnCaller() || call.needsCallerThread();
+  }
 }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.claim.ThreadBoundLoader;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.AsyncLoader;
@@ -121,6 +122,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
       } else {
         complete(loader.load(key, this), null);
       }
+    } catch (ThreadBoundLoader.WrongThreadException e) {
+      cancel();
     } catch (Error e) {
       complete(null, e);
       throw e;

@@ -46,6 +46,9 @@ final class LoadTimeouts<K, V> {
   }
 
   private void onSoftTimeout(Call<K, V> call) {
+    if (loadsOnOwnThread(call)) {
+      return;
+    }
     if (table.fallbackHandler.serveStale(call)) {
       leaveFlight.accept(call);
     } else {
@@ -61,7 +64,15 @@ final class LoadTimeouts<K, V> {
   }
 
   private void onHardTimeout(Call<K, V> call) {
+    if (loadsOnOwnThread(call)) {
+      return;
+    }
     leaveFlight.accept(call);
     table.fallbackHandler.answer(call, FallbackHandler.Reason.HARD_TIMEOUT, retryAfter.get(), null);
+  }
+
+  /** Such a caller cannot return before its load ends, so a timeout would only cost it the value. */
+  private boolean loadsOnOwnThread(Call<K, V> call) {
+    return attempt != null && attempt.blocksThreadOf(call);
   }
 }

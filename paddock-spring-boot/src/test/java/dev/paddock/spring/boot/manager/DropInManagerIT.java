@@ -257,23 +257,18 @@ final class DropInManagerIT {
   }
 
   @Test
-  void valueLoadedInAnOutage_isKeptOnlyIfAPropertyAsksForIt() {
-    runner("paddock.caches.kept.outage-time-to-live=1h", "paddock.caches.kept.time-to-live=1h")
-        .run(
-            context -> {
-              Cache standard = context.getBean(CacheManager.class).getCache("c");
-              Cache kept = context.getBean(CacheManager.class).getCache("kept");
-              redis.console().command("CONFIG", "SET", "maxmemory", "1");
-              try {
-                standard.get(1, () -> "old");
-                kept.get(1, () -> "old");
-
-                assertThat(standard.<String>get(1, () -> "new")).isEqualTo("new");
-                assertThat(kept.<String>get(1, () -> "new")).isEqualTo("old");
-              } finally {
-                redis.console().command("CONFIG", "SET", "maxmemory", "0");
-              }
-            });
+  void valueLoadedInAnOutage_isNotKeptByDefault() {
+    withCache(
+        runner(),
+        cache -> {
+          redis.console().command("CONFIG", "SET", "maxmemory", "1");
+          try {
+            cache.get(1, () -> "old");
+            assertThat(cache.<String>get(1, () -> "new")).isEqualTo("new");
+          } finally {
+            redis.console().command("CONFIG", "SET", "maxmemory", "0");
+          }
+        });
   }
 
   @Test

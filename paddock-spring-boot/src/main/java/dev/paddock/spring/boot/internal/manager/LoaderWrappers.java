@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
+import dev.paddock.internal.claim.ThreadBoundLoader;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
@@ -25,7 +27,17 @@ final class LoaderWrappers {
         : Caller.current(loader).toClaimant();
   }
 
-  record SpringBlockingLoader(Supplier<@Nullable Object> method, Claimant claimant)
+  /** Returns the scope of the cached method that a loader runs, even if a cache has wrapped it. */
+  static CallerScope scopeOf(Callable<?> loader) {
+    if (loader instanceof SpringBlockingLoader method) {
+      return method.scope;
+    }
+    Caller.InterceptedCall call = Caller.InterceptedCall.CURRENT.get();
+    return call == null ? CallerScope.NONE : call.scope();
+  }
+
+  record SpringBlockingLoader(
+      Supplier<@Nullable Object> method, Claimant claimant, CallerScope scope)
       implements Callable<@Nullable Object>, Claimant.Provider {
     @Override
     public @Nullable Object call() {
@@ -41,8 +53,13 @@ final class LoaderWrappers {
     }
   }
 
-  record EngineBlockingLoader(Loader<Object, Object> loader, Claimant claimant)
-      implements Loader<Object, Object>, Claimant.Provider {
+  record EngineBlockingLoader(Loader<Object, Object> loader, Claimant claimant, Callable<?> source)
+      implements ThreadBoundLoader<Object, Object>, Claimant.Provider {
+    @Override
+    public boolean needsCallerThread() {
+      return source instanceof PrefixGuard.GuardedLoader guarded && guarded.needsCallerThread();
+    }
+
     @Override
     public @Nullable Object load(Object key, LoadContext<Object, Object> context) throws Exception {
       return loader.load(key, context);
