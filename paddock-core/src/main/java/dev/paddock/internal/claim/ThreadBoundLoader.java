@@ -15,7 +15,8 @@ public interface ThreadBoundLoader<K, V> extends Loader<K, V> {
   /**
    * Returns whether loads and refreshes must run on the caller's thread, where no load timeout can
    * end them. It must be true once the loader has thrown {@link WrongThreadException}, and never
-   * turn false again. The engine asks in its own tasks, so this must not block or run the application's code.
+   * turn false again. The engine asks in its own tasks, so this must not block or run the
+   * application's code.
    */
   boolean needsCallerThread();
 

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.load;
 
-import dev.paddock.internal.claim.ThreadBoundLoader;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.AsyncLoader;
@@ -13,6 +12,7 @@ import dev.paddock.Loader;
 import dev.paddock.internal.Checks;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.claim.ThreadBoundLoader;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.Permit;

@@ -71,7 +71,9 @@ final class LoadTimeouts<K, V> {
     table.fallbackHandler.answer(call, FallbackHandler.Reason.HARD_TIMEOUT, retryAfter.get(), null);
   }
 
-  /** Such a caller cannot return before its load ends, so a timeout would only cost it the value. */
+  /**
+   * Such a caller cannot return before its load ends, so a timeout would only cost it the value.
+   */
   private boolean loadsOnOwnThread(Call<K, V> call) {
     return attempt != null && attempt.blocksThreadOf(call);
   }

@@ -50,7 +50,8 @@ public final class StrictMapper {
   public static final JsonMapper FOR_CACHE_MANAGER = strictBuilder(new CompleteObjects()).build();
 
   /** Omits what annotations tell it to, and also reads the common forms that they produce. */
-  public static final JsonMapper INSTANCE = withAnnotatedForms(strictBuilder(new RequiredParameters())).build();
+  public static final JsonMapper INSTANCE =
+      withAnnotatedForms(strictBuilder(new RequiredParameters())).build();
 
   private StrictMapper() {}
 

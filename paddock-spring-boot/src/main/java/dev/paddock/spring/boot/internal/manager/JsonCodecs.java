@@ -4,11 +4,11 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import org.jspecify.annotations.Nullable;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.ClassUtils;
 

@@ -4,12 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import dev.paddock.internal.claim.ThreadBoundLoader;
-import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.ThreadBoundLoader;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.Caller;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;

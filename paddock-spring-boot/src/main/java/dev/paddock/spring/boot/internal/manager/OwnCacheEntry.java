@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import dev.paddock.spring.boot.internal.context.CallerScope;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheConfiguration;
@@ -13,6 +12,7 @@ import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.miss.ActiveLoad;
 import dev.paddock.internal.miss.ClaimLoop;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
