@@ -122,8 +122,11 @@ final class RandomValues {
   /** Returns a list of objects of one class, in which each object may omit other properties. */
   Result rows() {
     Property property = pick(PROPERTIES);
+    // Prefer records, because only their JSON omits properties.
     Class<?> holder =
-        pick(List.of(AsRecord.class, AsBean.class, WithConstructor.class, WithBuilder.class));
+        random.nextBoolean()
+            ? AsRecord.class
+            : pick(List.of(AsBean.class, WithConstructor.class, WithBuilder.class));
     List<Object> rows = new ArrayList<>();
     for (int i = random.nextInt(2); i < 2; i++) {
       rows.add(row(holder, property));
