@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,25 +24,32 @@ public interface Claim {
   record Value(byte[] bytes) implements Answer {}
 
   /**
-   * The exception of another load in this process, shared during a failure backoff or an overload.
+   * The failure of another load in this process, shared during a failure backoff or an overload.
    *
-   * @param arguments only callers with these method arguments get the exception; null if all do
-   * @param forOtherCallers the exception for a caller with other arguments; null if it loads for
-   *     itself
+   * @param blank creates an exception of the same kind for one caller, or returns null if it cannot
+   * @param arguments only callers with these method arguments share the failure; null if all do
+   * @param forOtherCallers the exception for a caller that does not share it; null if that caller
+   *     loads for itself
    */
   record Failure(
-      Throwable thrown, @Nullable List<?> arguments, @Nullable RuntimeException forOtherCallers)
+      Supplier<@Nullable Throwable> blank,
+      @Nullable List<?> arguments,
+      @Nullable RuntimeException forOtherCallers)
       implements Answer {
     public Failure withExceptionForOthers(RuntimeException refusal) {
-      return new Failure(thrown, arguments, refusal);
+      return new Failure(blank, arguments, refusal);
     }
 
     /**
-     * Returns whether a caller shares this failure. Call it on that caller's thread or with its
-     * thread-local state, because it runs the {@code equals} methods of the application's
-     * arguments.
+     * Returns a caller's own exception, or null if it does not share this failure. Call it on that
+     * caller's thread or with its thread-local state, because it runs the application's {@code
+     * equals} methods and constructors.
      */
-    public boolean isSharedWith(Claimant caller) {
+    public @Nullable Throwable exceptionFor(Claimant caller) {
+      return isSharedWith(caller) ? blank.get() : null;
+    }
+
+    private boolean isSharedWith(Claimant caller) {
       try {
         return arguments == null
             || (caller.arguments() != null

@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Gives a stale value, a fallback or an exception to a caller that gets no fresh value. */
@@ -31,38 +32,37 @@ final class FallbackHandler<K, V> {
 
   private final CacheContext<K, V> cache;
   private final ReadCallbacks<K, V> readCallbacks;
+  private final WaitPolicy waitPolicy;
   private final WaitExceptions exceptions;
 
   FallbackHandler(
-      CacheContext<K, V> cache, ReadCallbacks<K, V> readCallbacks, WaitExceptions exceptions) {
+      CacheContext<K, V> cache,
+      ReadCallbacks<K, V> readCallbacks,
+      WaitPolicy waitPolicy,
+      WaitExceptions exceptions) {
     this.cache = cache;
     this.readCallbacks = readCallbacks;
+    this.waitPolicy = waitPolicy;
     this.exceptions = exceptions;
   }
 
   void answer(Call<K, V> call, Reason reason, Duration retryAfter, @Nullable Throwable cause) {
-    if (serveStale(call)) {
-      return;
-    }
-    if (reason != Reason.OWN_LOAD_FAILED
-        && call.options.otherwise() instanceof Otherwise.UseFallback<K, V> fallback) {
-      cache.events().onDegraded(call.storeKey, How.FALLBACK);
-      call.execute(
-          () -> {
-            try {
-              call.answerInline(LoadedValue.toLookup(fallback.function().apply(call.key)));
-            } catch (Throwable e) {
-              call.fail(e);
-            }
-          });
+    if (serveStale(call) || (reason != Reason.OWN_LOAD_FAILED && runFallback(call))) {
       return;
     }
     if (reason != Reason.OWN_LOAD_FAILED && reason != Reason.LOAD_FAILED) {
       cache.events().onDegraded(call.storeKey, How.FAILED);
     }
-    if (cause == null || !call.tryPassFailure(new Claim.Failure(cause, null, null))) {
+    if (cause == null || reason == Reason.OWN_LOAD_FAILED || !call.hasClaimant()) {
       call.fail(exceptions.of(call, reason, retryAfter, cause));
+      return;
     }
+    RuntimeException withoutCause = exceptions.of(call, Reason.COOL_DOWN, retryAfter, null);
+    passFailure(
+        call,
+        new Claim.Failure(waitPolicy.blankOf(cause)::create, null, withoutCause),
+        blank -> call.fail(exceptions.of(call, reason, retryAfter, blank)),
+        () -> call.fail(withoutCause));
   }
 
   /**
@@ -84,23 +84,60 @@ final class FallbackHandler<K, V> {
   /**
    * Handles a call after another call's load has timed out. If the call has a stale value, it gets
    * that value. Failing that, if both calls have equal method arguments, the call gets the result
-   * of its fallback function. If it has no such function, it fails with the timeout.
+   * of its fallback function. If it has no such function, it fails with a {@link BlankFailure}.
    *
-   * @param ifNotShared runs if the arguments differ. It is unused for a {@link ClaimCall}, whose
-   *     caller compares the arguments itself
+   * @param ifNotShared runs if the call does not share the failure
    */
   void shareTimeout(Call<K, V> call, Claim.Failure timeout, Runnable ifNotShared) {
-    if (serveStale(call) || call.tryPassFailure(timeout)) {
+    if (serveStale(call)) {
+      return;
+    }
+    passFailure(
+        call,
+        timeout,
+        blank -> {
+          if (!runFallback(call)) {
+            call.fail(exceptions.of(call, Reason.LOAD_FAILED, Duration.ZERO, blank));
+          }
+        },
+        ifNotShared);
+  }
+
+  /**
+   * Creates a call's exception on its caller's side. The callbacks are unused for a {@link
+   * ClaimCall}, whose caller creates the exception and acts on it.
+   */
+  private void passFailure(
+      Call<K, V> call, Claim.Failure failure, Consumer<Throwable> ifShared, Runnable ifNotShared) {
+    if (call.tryPassFailure(failure)) {
       return;
     }
     call.execute(
         () -> {
-          if (timeout.isSharedWith(call.claimant())) {
-            answer(call, Reason.LOAD_FAILED, Duration.ZERO, timeout.thrown());
+          Throwable blank = failure.exceptionFor(call.claimant());
+          if (blank != null) {
+            ifShared.accept(blank);
           } else {
             ifNotShared.run();
           }
         });
+  }
+
+  /** Answers with the result of the call's fallback function; false if it has none. */
+  private boolean runFallback(Call<K, V> call) {
+    if (!(call.options.otherwise() instanceof Otherwise.UseFallback<K, V> fallback)) {
+      return false;
+    }
+    cache.events().onDegraded(call.storeKey, How.FALLBACK);
+    call.execute(
+        () -> {
+          try {
+            call.answerInline(LoadedValue.toLookup(fallback.function().apply(call.key)));
+          } catch (Throwable e) {
+            call.fail(e);
+          }
+        });
+    return true;
   }
 
   boolean hasFallback(Call<K, V> call) {

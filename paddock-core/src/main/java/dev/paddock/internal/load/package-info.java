@@ -21,8 +21,8 @@
  *       {@code LoadStack} detects recursion.
  *   <li>{@code FlightCallers} and {@code KeyPoller} wait. {@code WaitPolicy}, {@code
  *       RecentUnstoredLoads} and {@code Hedging} decide how long, and {@code FallbackHandler} and
- *       {@code LoadTimeouts} answer callers that get no fresh value. {@code LoadWarnings} logs slow
- *       and failing loads.
+ *       {@code LoadTimeouts} answer callers that get no fresh value. {@code BlankFailure} stands in
+ *       for another caller's exception, and {@code LoadWarnings} logs slow and failing loads.
  *   <li>{@code BulkLoad} collects granted keys for one loader call. {@code BatchingLoader} does the
  *       same for single reads within a time window.
  * </ul>

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.paddock.internal.load.BlankFailure;
 import dev.paddock.internal.load.FailureClassifier;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.r2dbc.spi.ConnectionFactories;
@@ -151,9 +152,15 @@ final class DatabaseOverloadIT {
     softly
         .assertThat(catchThrowable(call::block))
         .as(what.replace("%s@", ""))
-        .matches(
-            failure ->
-                failure != null && FailureClassifier.isOverload(failure, List.of()) == overload);
+        .matches(failure -> isTreatedAs(overload, failure));
+  }
+
+  /** An overload protects the database only if waiters can get an exception of the same class. */
+  private static boolean isTreatedAs(boolean overload, Throwable failure) {
+    return failure != null
+        && FailureClassifier.isOverload(failure, List.of()) == overload
+        && (!overload
+            || failure.getClass().isInstance(new BlankFailure(failure, List.of()).create()));
   }
 
   private void check(String url, String limit, String slow) {
@@ -245,9 +252,7 @@ final class DatabaseOverloadIT {
     softly
         .assertThat(catchThrowable(call::run))
         .as("%s: %s", access.name, what)
-        .matches(
-            failure ->
-                failure != null && FailureClassifier.isOverload(failure, List.of()) == overload);
+        .matches(failure -> isTreatedAs(overload, failure));
   }
 
   @Test

@@ -7,6 +7,7 @@ package dev.paddock.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.paddock.internal.load.BlankFailure;
 import dev.paddock.internal.load.FailureClassifier;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -121,6 +122,17 @@ final class GrpcOverloadIT {
 
     assertThat(stub.failure(channel, Status.Code.OK, brief))
         .matches(failure -> FailureClassifier.isOverload(failure, List.of()));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void waitersException_hasTheSameClassAndCode_butNoDescription(Stub stub) {
+    Throwable failure = stub.failure(channel, Status.Code.UNAVAILABLE, CallOptions.DEFAULT);
+
+    Throwable blank = new BlankFailure(failure, List.of()).create();
+
+    assertThat(blank).isNotSameAs(failure).hasSameClassAs(failure);
+    assertThat(Status.fromThrowable(blank)).isSameAs(Status.UNAVAILABLE);
   }
 
   @Test

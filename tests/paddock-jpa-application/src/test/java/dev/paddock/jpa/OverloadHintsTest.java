@@ -20,6 +20,7 @@ import org.hibernate.resource.jdbc.LogicalConnection;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.beans.BeanUtils;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.transaction.TransactionSystemException;
 
 /**
@@ -42,6 +43,15 @@ final class OverloadHintsTest {
                 .onMethodInvocation(SharedSessionContractImplementor.class, "getJdbcCoordinator"))
         .matches(reflection().onMethodInvocation(JdbcCoordinator.class, "getLogicalConnection"))
         .matches(reflection().onMethodInvocation(LogicalConnection.class, "isPhysicallyConnected"));
+  }
+
+  @Test
+  void nativeImage_canCreateBlankExceptionsForWaiters() throws NoSuchMethodException {
+    assertThat(hints)
+        .matches(reflection().onMethodInvocation(Status.Code.class, "toStatus"))
+        .matches(
+            reflection()
+                .onConstructorInvocation(QueryTimeoutException.class.getConstructor(String.class)));
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.io.EOFException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -93,6 +94,24 @@ final class OverloadExceptionsIT {
     String listed = ".overload-exceptions=java.lang.ArithmeticException, java.io.IOException";
     try (Instance app = new Instance(REDIS.port(), mode, "paddock." + scope + listed)) {
       assertThat(app.overload(new EOFException())).contains("Cache books", "Library.find");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
+  void failureBackoff_givesLaterCallersTheKindOfException_withoutItsDetails(String mode) {
+    String id = UUID.randomUUID().toString();
+    Library.Query failing =
+        () -> {
+          throw new IllegalStateException("session " + id);
+        };
+    try (Instance app = new Instance(REDIS.port(), mode, "paddock.defaults.cool-down=1h")) {
+      assertThatThrownBy(() -> app.library.find(id, failing)).hasMessageContaining(id);
+      app.awaitIdle();
+
+      assertThatThrownBy(() -> app.library.find(id, () -> "loaded"))
+          .isExactlyInstanceOf(IllegalStateException.class)
+          .hasMessageNotContaining(id);
     }
   }
 

@@ -105,13 +105,13 @@ final class PermitMutations {
             "a key that has timed out still queues for callers with other arguments",
             WAIT_POLICY_FILE,
             "&& recentUnstored.isTimingOut(call.storeKey)",
-            "&& recentUnstored.sharableFailureFor(call) != null && recentUnstored.sharableFailureFor(call).isSharedWith(call.claimant())"),
+            "&& recentUnstored.sharableFailureFor(call) != null && recentUnstored.sharableFailureFor(call).exceptionFor(call.claimant()) != null"),
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
             ENGINE + "load/FallbackHandler.java",
             "timeout.withExceptionForOthers(refusal)",
-            "new Claim.Failure(timeout.thrown(), null, null)"),
+            "new Claim.Failure(timeout.blank(), null, null)"),
         of(
             "bypass-takes-no-permit",
             "a caller that bypasses its key ignores the load limit",

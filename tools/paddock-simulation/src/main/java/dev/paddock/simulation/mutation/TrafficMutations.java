@@ -114,6 +114,12 @@ final class TrafficMutations {
             "!caller.holdsDbConnection()",
             "true"),
         of(
+            "overload-shares-object",
+            "waiters get the exception object of the load that timed out",
+            ENGINE + "load/BlankFailure.java",
+            "return plan.factory.create();",
+            "return original;"),
+        of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
             ENGINE + "load/FailureClassifier.java",

@@ -67,7 +67,11 @@ final class SharingRules {
     }
     TrafficCall from =
         key.loads().stream()
-            .filter(load -> call.answer != null && call.answer.equals(load.ownLoadOutcome))
+            .filter(
+                load ->
+                    call.answer instanceof String value
+                        ? value.equals(load.ownLoadOutcome)
+                        : TrafficSource.isSameFailure(call.answer, load.ownLoadOutcome))
             .findAny()
             .orElse(null);
     if (from != null && from.loadStatus == LoadStatus.TIMED_OUT) {
@@ -135,6 +139,8 @@ final class SharingRules {
         || !from.sharesProcess(call)
         || from.arrival.user() != call.arrival.user()) {
       world.reportViolation(invariant, call + " got the failure of another caller, " + from);
+    } else if (Objects.equals(call.answer, from.ownLoadOutcome)) {
+      world.reportViolation(Invariant.I25, call + " got the exception object of " + from);
     } else if (call.transaction != null && from.transaction == null) {
       world.reportViolation(invariant, call + " has a connection, but got the failure of " + from);
     } else if (!queued

@@ -5,11 +5,13 @@
 package dev.paddock.simulation.traffic;
 
 import dev.paddock.simulation.world.Scheduler;
-import java.net.ConnectException;
+import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A database that runs a limited number of queries, and queues the others. The timeout includes the
@@ -23,6 +25,7 @@ final class TrafficSource {
   private final long timeoutNanos;
   private final Queue<Query> queue = new ArrayDeque<>();
   private int freeSlots;
+  private int queries;
   long stalledFrom;
   long stalledUntil;
   long downUntil;
@@ -31,6 +34,14 @@ final class TrafficSource {
     this.scheduler = scheduler;
     this.timeoutNanos = shape.timeoutMillis * 1_000_000L;
     this.freeSlots = shape.sourceCapacity;
+  }
+
+  /** Returns whether both are the failure of one query, whose number is their error code. */
+  static boolean isSameFailure(@Nullable Object first, @Nullable Object second) {
+    return first instanceof SQLException one
+        && second instanceof SQLException other
+        && one.getClass() == other.getClass()
+        && one.getErrorCode() == other.getErrorCode();
   }
 
   void stall(long nanos) {
@@ -45,12 +56,14 @@ final class TrafficSource {
    */
   CompletableFuture<Boolean> query(long workNanos, Runnable read) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
+    int id = ++queries;
     if (scheduler.now() < downUntil) {
       scheduler.after(
           TrafficShape.SHORTEST_LOAD_NANOS,
-          () -> done.completeExceptionally(new ConnectException()));
+          () -> done.completeExceptionally(new SQLTransientConnectionException(null, null, id)));
     } else {
-      scheduler.after(timeoutNanos, () -> done.completeExceptionally(new SQLTimeoutException()));
+      scheduler.after(
+          timeoutNanos, () -> done.completeExceptionally(new SQLTimeoutException(null, null, id)));
       queue.add(new Query(workNanos, read, done));
       runQueued();
     }
