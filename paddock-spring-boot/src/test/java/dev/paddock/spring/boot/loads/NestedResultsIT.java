@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +41,7 @@ import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
@@ -173,19 +175,72 @@ final class NestedResultsIT {
   @EnumSource(names = {"LETTUCE", "CUSTOM_WRITER"})
   void nestedResult_thatTheOuterMethodChanges_isStoredUnchanged(CacheKind kind) {
     try (Instance app = kind.start(redis.port(), context -> context.register(Shelves.class))) {
-      String id = UUID.randomUUID().toString();
-      app.context
-          .getBean(Shelves.class)
-          .lookUp(
-              id,
-              () -> {
-                List<String> titles = app.library.list(id, () -> "Tides");
-                titles.add("private note");
-                return titles;
-              });
-      app.awaitIdle();
+      assertThat(nextAnswer(app, Runnable::run, id -> readAndChange(app, id)))
+          .containsExactly("Tides");
+    }
+  }
 
-      assertThat(app.library.list(id, () -> "uncached")).containsExactly("Tides");
+  private static List<String> readAndChange(Instance app, String id) {
+    List<String> titles = app.library.list(id, () -> "Tides");
+    titles.add("private note");
+    return titles;
+  }
+
+  /** Runs an outer method that stores nothing, and returns what the next caller gets. */
+  private static List<String> nextAnswer(
+      Instance app, Consumer<Runnable> around, Function<String, List<String>> body) {
+    String id = UUID.randomUUID().toString();
+    around.accept(() -> app.context.getBean(Shelves.class).lookUp(id, () -> body.apply(id)));
+    app.awaitIdle();
+    return app.library.list(id, () -> "uncached");
+  }
+
+  private static void inTransaction(Runnable call) {
+    TRANSACTION.executeWithoutResult(status -> call.run());
+  }
+
+  private static Instance startWith(UnaryOperator<Cache> decorator) {
+    Consumer<AnnotationConfigApplicationContext> manager =
+        Instance.manager(
+            factory -> {
+              CacheManager plain = RedisCacheManager.create(factory);
+              return new HomeMade.Manager(name -> decorator.apply(plain.getCache(name)));
+            });
+    return new Instance(redis.port(), manager.andThen(context -> context.register(Shelves.class)));
+  }
+
+  @Test
+  void nestedResult_thatTheOuterMethodChanges_isNotStoredInACoordinatedCache() {
+    try (Instance app =
+        CacheKind.COORDINATED.start(redis.port(), context -> context.register(Shelves.class))) {
+      assertThat(nextAnswer(app, Runnable::run, id -> readAndChange(app, id)))
+          .containsExactly("uncached");
+    }
+  }
+
+  @Test
+  void nestedResult_thatTheOuterMethodChanges_isNotStoredBehindACustomCache() {
+    try (Instance app = startWith(CacheWrapper::new)) {
+      assertThat(nextAnswer(app, Runnable::run, id -> readAndChange(app, id)))
+          .containsExactly("uncached");
+      assertThat(nextAnswer(app, NestedResultsIT::inTransaction, id -> readAndChange(app, id)))
+          .containsExactly("uncached");
+    }
+  }
+
+  @Test
+  void changeableNestedResult_inATransactionAwareCache_isHeldOnlyUntilItsTransactionEnds() {
+    try (Instance app = startWith(TransactionAwareCacheDecorator::new)) {
+      Function<String, List<String>> read = id -> app.library.list(id, () -> "Tides");
+      Function<String, List<String>> changeAfterCommit =
+          id -> {
+            List<String> titles = TRANSACTION.execute(status -> read.apply(id));
+            titles.add("private note");
+            return titles;
+          };
+
+      assertThat(nextAnswer(app, NestedResultsIT::inTransaction, read)).containsExactly("Tides");
+      assertThat(nextAnswer(app, Runnable::run, changeAfterCommit)).containsExactly("uncached");
     }
   }
 
