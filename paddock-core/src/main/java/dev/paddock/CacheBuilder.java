@@ -749,12 +749,13 @@ public final class CacheBuilder<K, V> {
 
   /**
    * Sets whether each caller that shares a load gets its own decoded copy of the value, as a hit
-   * does. By default, callers get the same object only if the codec can't copy the value, or if it
-   * was marked with {@link LoadContext#skipCaching}. Near cache hits are always shared. Turn
-   * copying off if your values are immutable and costly to decode.
+   * does. By default, callers get the same object only if the codec can't copy the value. Near
+   * cache hits are always shared. Turn copying off if your values are immutable and costly to
+   * decode.
    *
    * @param on false to give all callers of a load the same object. Passing true is stricter than
-   *     leaving the option unset. With true, a waiter runs its own loader in those two cases
+   *     leaving the option unset. With true, a waiter runs its own loader if the codec can't copy
+   *     the value
    */
   public CacheBuilder<K, V> copyValues(boolean on) {
     copyValues = setOnce("copyValues", copyValues, on);
@@ -762,13 +763,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether a loader's exception, or a value marked {@link LoadContext#skipCaching}, also goes
-   * to the callers waiting for that load. With this option off, {@code skipCaching} also removes
-   * the key's old value, and the waiters run their own loaders concurrently. After a failure, one
-   * waiter retries for all, subject to {@link #coolDown}. If the retry fails too, each waiter runs
-   * its own loader.
+   * Sets whether a loader's exception also goes to the callers waiting for that load. With this
+   * option off, one waiter retries for all, subject to {@link #coolDown}. If the retry fails too,
+   * each waiter runs its own loader. A value marked {@link LoadContext#skipCaching} is never
+   * shared, but with this option off, it also removes the key's old value.
    *
-   * <p>Turn this option off if such results depend on the caller.
+   * <p>Turn this option off if exceptions depend on the caller.
    *
    * @param on true by default
    */

@@ -58,9 +58,8 @@ public final class AttemptFlags {
     unusableEntry = entry;
   }
 
-  /** Sets whether the next attempt skips the GET, for example after a vetoed result. */
-  void expectMiss(boolean expected) {
-    missExpected = expected;
+  void stopExpectingMiss() {
+    missExpected = false;
   }
 
   /** Returns whether the call skips the store, after a failure or {@link #makeLocalOnly}. */

@@ -132,7 +132,7 @@ final class CallerResponder<K, V> {
       if (loads > 0) {
         List<Call<K, V>> waiters =
             callers.all().stream()
-                .filter(call -> !table.waitPolicy.acceptsUncachedResults(call))
+                .filter(call -> !table.waitPolicy.keepsWaitingAfter(outcome, call))
                 .toList();
         table.waitPolicy.onNothingStored(
             key,
@@ -187,8 +187,7 @@ final class CallerResponder<K, V> {
     if (storeCondition.get() == StoreCondition.FAILED) {
       call.attemptFlags.onStoreFailed();
     }
-    if (table.waitPolicy.acceptsUncachedResults(call)) {
-      // Start over instead of loading alone, because callers of the Cache API keep sharing loads.
+    if (table.waitPolicy.keepsWaitingAfter(ending, call)) {
       table.readCallbacks.startOver(List.of(call));
     } else if (next.failure() != null) {
       table.fallbackHandler.shareTimeout(

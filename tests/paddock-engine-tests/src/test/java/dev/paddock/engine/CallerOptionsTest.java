@@ -10,17 +10,22 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.AsyncLoader;
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
 import dev.paddock.LoadContext;
 import dev.paddock.LoadFailedException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
+import dev.paddock.internal.claim.ConditionalPut;
 import dev.paddock.testkit.InMemoryPaddock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the options for loaders and values that depend on their caller, such as on its tenant. */
 final class CallerOptionsTest {
@@ -179,16 +184,68 @@ final class CallerOptionsTest {
     assertThat(fleet.stored("k").ttlMillis()).isLessThan(3000);
   }
 
-  @Test
-  void callersArrivingDuringALoadThatSkipsCaching_shareOneMoreLoadWithoutAnotherRedisGet() {
-    Node a = fleet.node("a");
-    fleet.source.onLoad = LoadContext::skipCaching;
-    a.get("k");
-    fleet.advance(ofMillis(20));
-    List<Answer> late = a.getMany("k", 20);
+  /** Reads a key with a loader that returns its caller's name and skips caching. */
+  private Answer getPersonal(Node node, String user) {
+    AsyncLoader<String, String> loader =
+        (key, context) -> {
+          context.skipCaching();
+          return fleet.source.loader().loadAsync(key, context).thenApply(row -> user);
+        };
+    Answer answer = node.watch("k", node.cache.getAsync("k", loader));
+    fleet.env.run();
+    return answer;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, true", "4, true", "1, false"})
+  void loadThatSkipsCaching_makesItsWaitersLoadTheirOwnValuesConcurrently(
+      int processes, boolean getsLease) {
+    List<Node> nodes = IntStream.range(0, processes).mapToObj(i -> fleet.node("n" + i)).toList();
+    fleet.redis.setReadOnly(!getsLease);
+    List<String> users = IntStream.range(0, 20).mapToObj(i -> "user " + i).toList();
+
+    List<Answer> answers = new ArrayList<>();
+    for (String user : users) {
+      answers.add(getPersonal(nodes.get(answers.size() % processes), user));
+      fleet.advance(ofMillis(5));
+    }
     fleet.advance(ofSeconds(1));
-    assertThat(late).extracting(Answer::value).containsOnly("v1");
-    assertThat(fleet.source.loads).isEqualTo(2);
-    assertThat(fleet.redis.commandCounts()).containsEntry("GET", 1L);
+
+    assertThat(answers).extracting(Answer::value).isEqualTo(users);
+    assertThat(answers).allMatch(call -> call.took().compareTo(Fleet.LOAD.multipliedBy(2)) <= 0);
+    assertThat(fleet.source.loads).isEqualTo(20);
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void loadThatSkipsCaching_keepsTheStaleValue_andTheNextFailureIsStillShared() {
+    Node a = fleet.node("a", b -> b.timeToLive(ofSeconds(1)).failSafeFor(ofSeconds(60)));
+    a.get("k");
+    fleet.advance(ofSeconds(2));
+    getPersonal(a, "ann");
+    getPersonal(a, "bob");
+    fleet.advance(ofSeconds(1));
+    fleet.source.failure = new IllegalStateException();
+    fleet.source.loads = 0;
+
+    List<Answer> herd = a.getMany("k", 5);
+    fleet.advance(ofSeconds(1));
+
+    assertThat(herd).extracting(Answer::value).containsOnly("v1");
+    assertThat(fleet.source.loads).isOne();
+  }
+
+  @Test
+  void conditionalPuts_afterALoadThatSkipsCaching_takeTurns() {
+    Node a = fleet.node("a");
+    getPersonal(a, "ann");
+    List<Answer> puts = new ArrayList<>();
+    for (String value : List.of("first", "second")) {
+      ConditionalPut<String, String> put = (key, context) -> value;
+      puts.add(a.watch("k", a.cache.getAsync("k", put)));
+    }
+    fleet.advance(ofSeconds(1));
+
+    assertThat(puts).extracting(Answer::value).containsOnly(a.lookup("k").value());
   }
 }

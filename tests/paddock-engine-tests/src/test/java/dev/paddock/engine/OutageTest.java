@@ -144,7 +144,7 @@ final class OutageTest {
     refusing();
     fleet.source.onLoad = context -> context.skipCaching();
     waves(a, 4, Duration.ofSeconds(1));
-    assertThat(fleet.source.loads).as("two for each wave").isEqualTo(2 * 4);
+    assertThat(fleet.source.loads).as("one for each call").isEqualTo(200);
   }
 
   @Test

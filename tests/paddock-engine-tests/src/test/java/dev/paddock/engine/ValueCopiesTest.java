@@ -102,12 +102,12 @@ final class ValueCopiesTest {
   }
 
   @Test
-  void loaderSkipsCaching_callersGetTheSameObject_andItIsNeverEncoded() {
+  void loaderSkipsCaching_eachCallerLoadsItsOwnValue_whichIsNeverEncoded() {
     skips = true;
 
-    assertThat(discountedPrices(builder.build())).containsExactlyInAnyOrder(90, 80, 70);
-    assertThat(loads).isOne();
-    assertThat(encodings).isZero();
+    assertThat(discountedPrices(builder.build())).containsExactly(90, 90, 90);
+    assertThat(loads).isEqualTo(3);
+    assertThat(encodings).as("only the bulk loader's value").isOne();
   }
 
   @Test

@@ -26,8 +26,8 @@ final class TrafficMutations {
             "failure-shared",
             "waiters get the exception of another caller",
             ENGINE + "load/LoadCompletion.java",
-            "(table.waitPolicy.acceptsUncachedResults(call)\n"
-                + "              && table.waitPolicy.acceptsUncachedResults(loadingCall))",
+            "(table.waitPolicy.acceptsFailures(call)\n"
+                + "              && table.waitPolicy.acceptsFailures(loadingCall))",
             "true"),
         of(
             "method-runs-twice",

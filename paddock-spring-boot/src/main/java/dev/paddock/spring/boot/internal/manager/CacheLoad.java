@@ -66,10 +66,6 @@ final class CacheLoad {
     return copy;
   }
 
-  boolean isPlaceholderOfOtherLoad(@Nullable Object answer) {
-    return answer instanceof CacheLoad && answer != this;
-  }
-
   /** Returns the loader's own result if this caller loaded the answer, and otherwise a copy. */
   @Nullable Object originalOrCopy(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
