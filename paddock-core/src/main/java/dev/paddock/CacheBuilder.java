@@ -324,10 +324,11 @@ public final class CacheBuilder<K, V> {
    *
    * <p>When a load takes three times as long as usual, one waiter in the fleet starts a second,
    * <em>hedged</em> load. That threshold is at least 1 second, and is 5 seconds until the first
-   * load has ended. More hedged loads follow at doubling intervals, and the first result answers
-   * all waiters. The newest waiter takes over an interrupted load, and nobody waits for more than
-   * two loads that are invalidated. With {@link #shareUncachedResults shareUncachedResults(false)},
-   * callers of a key whose results are not stored stop waiting for each other for a while.
+   * load has ended, unless over 100 threads wait for that load and more keep arriving. More hedged
+   * loads follow at doubling intervals, and the first result answers all waiters. The newest waiter
+   * takes over an interrupted load, and nobody waits for more than two loads that are invalidated.
+   * With {@link #shareUncachedResults shareUncachedResults(false)}, callers of a key whose results
+   * are not stored stop waiting for each other for a while.
    *
    * <p>The extra loads respect invalidation and the load limits, and emit {@link
    * CacheEvent.ExtraLoad}. Set {@link #maxWait} well above the time at which hedging starts.
