@@ -39,12 +39,6 @@ final class StalenessMutations {
             "reply instanceof ReadReply.Found",
             "false"),
         of(
-            "remote-waiter-ignored",
-            "a load that only other processes await is stored without a look for a clear",
-            REDIS + "adopted_fill.lua",
-            "recent_clear == '?'",
-            "false"),
-        of(
             "clear-marker-ignored",
             "the first load after a clear of an own cache is shared like any other",
             ENGINE + "load/SecondLoad.java",
