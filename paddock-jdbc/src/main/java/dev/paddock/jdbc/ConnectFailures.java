@@ -23,7 +23,7 @@ final class ConnectFailures {
     SQLException masked =
         new SQLException(
             messagePrefix
-                + (state == null ? describePoolTimeout(error) : describeRefusal(state))
+                + (state == null ? describeWithoutState(error) : describeRefusal(state))
                 + error.getClass().getName()
                 + (state == null ? "" : " (SQLState " + state + ")")
                 + (cause == null ? "" : ", caused by " + cause.getClass().getName()),
@@ -33,8 +33,11 @@ final class ConnectFailures {
     return masked;
   }
 
-  /** HikariCP's timeout has no SQLState if none of its attempts to connect has failed. */
-  private static String describePoolTimeout(Exception error) {
+  private static String describeWithoutState(Exception error) {
+    if (error instanceof RuntimeException) {
+      return "the pool or the driver refused its settings, so check the URL: ";
+    }
+    // HikariCP's timeout has no SQLState if none of its attempts to connect has failed.
     return error instanceof SQLTransientConnectionException
         ? "all connections are in use, or the database does not answer: "
         : "";
