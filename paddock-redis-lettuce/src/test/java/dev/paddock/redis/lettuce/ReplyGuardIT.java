@@ -270,11 +270,12 @@ final class ReplyGuardIT {
   void repliesThatTakeManyReads_closeNoConnection() {
     connectGuarded();
     Channel channel = channels.getLast();
-    String large = "x".repeat(ScarceMemory.LIMIT_BYTES / 4);
+    // All replies together fit, because Lettuce may keep what it has read in its buffer.
+    String large = "x".repeat(ScarceMemory.LIMIT_BYTES / 8);
     console.command("SET", slot + "large", large);
 
     List<? extends Future<String>> replies =
-        Stream.generate(() -> redis.get(slot + "large")).limit(8).toList();
+        Stream.generate(() -> redis.get(slot + "large")).limit(6).toList();
 
     replies.forEach(reply -> assertThat(reply).succeedsWithin(TIMEOUT).isEqualTo(large));
     assertThat(channel.isActive()).isTrue();
