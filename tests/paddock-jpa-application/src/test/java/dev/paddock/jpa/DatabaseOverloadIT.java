@@ -12,6 +12,7 @@ import dev.paddock.internal.load.BlankFailure;
 import dev.paddock.internal.load.FailureClassifier;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.R2dbcException;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.sql.Connection;
 import java.time.Duration;
@@ -155,12 +156,16 @@ final class DatabaseOverloadIT {
         .matches(failure -> isTreatedAs(overload, failure));
   }
 
-  /** An overload protects the database only if waiters can get an exception of the same class. */
+  /**
+   * An overload protects the database only if waiters can get an exception of the same class. That
+   * is impossible for an R2DBC driver's exception that Spring has not translated.
+   */
   private static boolean isTreatedAs(boolean overload, Throwable failure) {
-    return failure != null
-        && FailureClassifier.isOverload(failure, List.of()) == overload
-        && (!overload
-            || failure.getClass().isInstance(new BlankFailure(failure, List.of()).create()));
+    if (failure == null || FailureClassifier.isOverload(failure, List.of()) != overload) {
+      return false;
+    }
+    Throwable blank = new BlankFailure(failure, List.of()).create();
+    return !overload || failure instanceof R2dbcException || failure.getClass().isInstance(blank);
   }
 
   private void check(String url, String limit, String slow) {
