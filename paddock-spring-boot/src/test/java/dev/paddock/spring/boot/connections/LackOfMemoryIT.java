@@ -25,7 +25,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** Tests that the application's own Lettuce connections survive a reply that finds no memory. */
 @Tag("ci")
-final class LostReplyIT {
+final class LackOfMemoryIT {
   private static final int MAX_BUFFER_BYTES = 1 << 20;
 
   /** Gives connections buffers that cannot grow beyond the limit. */

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the connections of stores have the guard that {@link ReplyGuardIT} tests. */
 @Tag("ci")
-final class LostReplyIT {
+final class LackOfMemoryIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @AutoClose private final RealTimeEnvironment environment = RealTimeEnvironment.create();
