@@ -7,6 +7,7 @@ package dev.paddock.internal;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.KeyFormats;
+import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -22,6 +23,7 @@ public final class Checks {
 
   public static final Duration MAX_DEFAULT_LEASE_CAP = Duration.ofMinutes(5);
 
+  private static final int MAX_EXCERPT_LENGTH = 40;
   private static final Duration ONE_MILLI = Duration.ofMillis(1);
   private static final Duration TEN_YEARS = Duration.ofDays(3650);
   private static final Duration ONE_DAY = Duration.ofDays(1);
@@ -91,6 +93,13 @@ public final class Checks {
     }
   }
 
+  /** Returns the start of a refused name for an error message, with control characters escaped. */
+  public static String excerpt(String name) {
+    return name.length() > MAX_EXCERPT_LENGTH
+        ? StoreKey.of(name.substring(0, MAX_EXCERPT_LENGTH)) + "..."
+        : StoreKey.of(name).toString();
+  }
+
   public static String checkTag(String tag) {
     int bytes = encodeUtf8("a tag", requireNonNull(tag, "tag")).length;
     if (bytes < 1 || bytes > MAX_TAG_BYTES) {
@@ -98,7 +107,7 @@ public final class Checks {
           "a tag must have 1 to "
               + MAX_TAG_BYTES
               + " bytes of UTF-8, \""
-              + (tag.length() > 40 ? tag.substring(0, 40) + "..." : tag)
+              + excerpt(tag)
               + "\" has "
               + bytes);
     }

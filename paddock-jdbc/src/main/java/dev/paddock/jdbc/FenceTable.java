@@ -129,7 +129,7 @@ public final class FenceTable {
     int length = requireNonNull(resource, "resource").codePointCount(0, resource.length());
     if (length > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
-          "the name of a fenced resource may have up to %s characters, but has %s: %s"
+          "the name of a fenced resource may have up to %s characters, but has %s: %.40s..."
               .formatted(MAX_NAME_LENGTH, length, resource));
     }
     if (connection.getAutoCommit()) {

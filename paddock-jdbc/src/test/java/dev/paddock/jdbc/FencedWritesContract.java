@@ -435,7 +435,8 @@ abstract class FencedWritesContract {
     assertThat(fences.pass(first, "é".repeat(200), 33, ID_A).accepted()).isTrue();
     assertThatThrownBy(() -> fences.pass(first, "é".repeat(201), 34, ID_B))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContainingAll("200 characters", "has 201");
+        .hasMessageContainingAll("200 characters", "has 201")
+        .hasMessageNotContaining("é".repeat(41));
   }
 
   @Test

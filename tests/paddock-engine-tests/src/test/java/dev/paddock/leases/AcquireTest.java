@@ -307,7 +307,8 @@ final class AcquireTest {
   @Test
   void name_tooLongOrMalformedUtf16_isRejected() {
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("x".repeat(201), TEN_SECONDS))
-        .isInstanceOf(IllegalArgumentException.class);
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageEndingWith('"' + "x".repeat(40) + "...\"");
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("\ud800", TEN_SECONDS))
         .isInstanceOf(IllegalArgumentException.class);
   }
