@@ -13,6 +13,7 @@ import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.MasterConnections;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.StoreFailures;
+import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.FillStore;
@@ -101,6 +102,18 @@ final class CacheInspector implements AutoCloseable {
   }
 
   ValueView inspect(byte[] namespace, StoreKey key) throws InterruptedException {
+    return inspect(namespace, key, false);
+  }
+
+  /** Inspects the key as Spring's RedisCacheManager writes it, with two colons. */
+  ValueView inspectAdopted(byte[] namespace, String key) throws InterruptedException {
+    String springPrefix = new String(namespace, UTF_8) + ":";
+    return inspect(
+        namespace, StoreKey.of(key.startsWith(springPrefix) ? key : springPrefix + key), true);
+  }
+
+  private ValueView inspect(byte[] namespace, StoreKey key, boolean adopted)
+      throws InterruptedException {
     ReadReply reply = await("GET", store.read(key));
     StatefulRedisConnection<byte[], byte[]> connection = masters.forKey(key.bytes());
     long left = connection.sync().pttl(key.bytes());
@@ -108,14 +121,18 @@ final class CacheInspector implements AutoCloseable {
     byte[] record = null;
     boolean foreign = false;
     try {
-      record = connection.sync().get(StoredForm.fillLeaseKey(key));
+      record =
+          connection
+              .sync()
+              .get(adopted ? AdoptedForm.leaseKey(key.bytes()) : StoredForm.fillLeaseKey(key));
     } catch (RedisCommandExecutionException e) {
       CacheScanner.rethrowUnlessWrongType(e);
       foreign = true;
     }
     StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
     boolean marked = record != null && StoredForm.isEvictionMark(record);
-    foreign |= record != null && lease == null && !marked;
+    // An adopted value may also have a receipt in its lease key.
+    foreign |= record != null && lease == null && !marked && !adopted;
     Map<String, Long> invalidationTimes = new TreeMap<>();
     List<Long> versions = new ArrayList<>();
     versions.add(readMarker(invalidationTimes, namespace, null));
@@ -127,6 +144,7 @@ final class CacheInspector implements AutoCloseable {
     }
     return new ValueView(
         key.toString(),
+        adopted,
         reply,
         bytes,
         left,

@@ -101,7 +101,7 @@ final class CacheScanner {
 
     String springAdvice(String cache) {
       return springKey
-          + " belongs to Spring's Redis cache, which this tool cannot read or change. Evict a key with "
+          + " belongs to Spring's Redis cache, which this tool cannot change or watch. Evict a key with "
           + evictionEndpoint(cache)
           + ", or all keys with DELETE /actuator/caches/"
           + Quoting.pathSegment(cache);

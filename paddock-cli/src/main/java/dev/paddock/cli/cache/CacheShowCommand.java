@@ -18,6 +18,7 @@ import picocli.CommandLine.Parameters;
     name = "show",
     description = {
       "Shows a key's freshness, load time, tag invalidations and current fill lease."
+          + " For a key that Spring has cached, shows its size, TTL and running load."
           + " Read-only; the value itself is not printed.",
       ""
     },
@@ -58,20 +59,27 @@ final class CacheShowCommand implements Callable<Integer> {
         (inspector, terminal) -> {
           byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
           ValueView view = inspector.inspect(namespace, CacheInspector.key(namespace, key));
+          ValueView adopted = view.isUnknown() ? inspector.inspectAdopted(namespace, key) : view;
+          String hint = null;
+          if (adopted.isUnknown()) {
+            CacheScanner.Sample sample =
+                inspector
+                    .scanner(options.prefix(), cache)
+                    .sample(null, CacheScanner.QUICK_SCAN_KEYS, terminal);
+            if (sample.hasOnlySpringValues()) {
+              view = adopted;
+            } else if (!sample.hasValues() && sample.complete()) {
+              hint = sample.notFoundHint(cache);
+            }
+          } else if (adopted.entry() == null) {
+            view = adopted;
+          }
           if (json) {
             terminal.println(Json.write(view.report()));
           } else {
             view.print(terminal);
-          }
-          if (view.state() == ValueView.State.MISSING && view.lease() == null) {
-            CacheScanner.Sample sample =
-                inspector
-                    .scanner(options.prefix(), cache)
-                    .sample(key, CacheScanner.QUICK_SCAN_KEYS, terminal);
-            if (sample.springKey() != null) {
-              terminal.printError(sample.springAdvice(cache));
-            } else if (!json && !sample.hasValues() && sample.complete()) {
-              terminal.println("  " + sample.notFoundHint(cache));
+            if (hint != null) {
+              terminal.println("  " + hint);
             }
           }
           return view.exitCode();

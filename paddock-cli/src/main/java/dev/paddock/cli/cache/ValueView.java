@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot of a cached value, its fill lease and its tags.
  *
+ * @param adopted whether the key is Spring's, so that its value has no header
  * @param bytes the stored size, including the header
  * @param ttlMillis the remaining TTL, or a negative number if the key is missing or has no TTL
  * @param justInvalidated whether the lease's key holds the mark of a recent invalidation
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ValueView(
     String key,
+    boolean adopted,
     ReadReply reply,
     long bytes,
     long ttlMillis,
@@ -83,7 +85,21 @@ record ValueView(
     if (entry != null) {
       return nowMillis < entry.softExpiryMillis() ? State.FRESH : State.STALE;
     }
-    return reply instanceof ReadReply.Unreadable ? State.UNREADABLE : State.MISSING;
+    if (reply instanceof ReadReply.Unreadable) {
+      return adopted ? State.FRESH : State.UNREADABLE;
+    }
+    return State.MISSING;
+  }
+
+  /** Returns whether Redis has no trace of the key. */
+  boolean isUnknown() {
+    return state() == State.MISSING && lease == null && !justInvalidated;
+  }
+
+  private @Nullable String unreadableReason() {
+    return !adopted && reply instanceof ReadReply.Unreadable unreadable
+        ? unreadable.reason()
+        : null;
   }
 
   int exitCode() {
@@ -115,11 +131,14 @@ record ValueView(
   String summary() {
     StoredEntry entry = entry();
     if (entry == null) {
-      return reply instanceof ReadReply.Unreadable unreadable
-          ? "unreadable: "
-              + unreadable.reason()
-              + "; it counts as absent, and the next fill replaces it"
-          : "nothing is stored";
+      return switch (state()) {
+        case FRESH, STALE -> "cached by Spring";
+        case UNREADABLE ->
+            "unreadable: "
+                + unreadableReason()
+                + "; it counts as absent, and the next fill replaces it";
+        case MISSING -> "nothing is stored";
+      };
     }
     if (entry.loadStartMillis() == 0) {
       return "outdated: a tag was invalidated, or a marker was unavailable, during its load";
@@ -239,7 +258,7 @@ record ValueView(
         key,
         state(),
         summary(),
-        reply instanceof ReadReply.Unreadable unreadable ? unreadable.reason() : null,
+        unreadableReason(),
         bytes,
         entry == null ? null : (long) entry.payload().length,
         entry == null ? null : entry.compressed(),
@@ -298,7 +317,7 @@ record ValueView(
               + ", schema version "
               + entry.schemaVersion());
       printTags(terminal, entry);
-    } else if (state() == State.UNREADABLE) {
+    } else if (state() != State.MISSING) {
       printField(terminal, "size", bytes + " bytes");
     }
     if (state() != State.MISSING) {

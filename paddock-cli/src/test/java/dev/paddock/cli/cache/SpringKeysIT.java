@@ -4,12 +4,15 @@
  */
 package dev.paddock.cli.cache;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
+import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Ran;
+import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
@@ -46,8 +49,6 @@ final class SpringKeysIT {
     "invalidate posts --tag=news, 1",
     "invalidate posts --all, 1",
     "invalidate posts --all --delete, 1",
-    "show posts 42, 1",
-    "show posts 42 --json, 1",
     "watch posts --for=0, 0",
     "watch posts 42 --for=0, 0"
   })
@@ -59,6 +60,37 @@ final class SpringKeysIT {
     assertThat(ran.exitCode()).isEqualTo(exitCode);
     assertThat(SERVER.console().text("GET", "posts::42")).isEqualTo("old");
     assertThat(SERVER.console().command("DBSIZE")).isEqualTo(1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"42", "posts::42"})
+  void show_printsTheSizeAndTtlOfSpringsValue(String key) {
+    SERVER.console().command("EXPIRE", "posts::42", 100_000);
+    SERVER.console().command("SET", AdoptedForm.leaseKey("posts::42".getBytes(UTF_8)), "0");
+
+    Ran ran = cache("show posts " + key);
+
+    assertThat(ran.out())
+        .contains("posts::42: cached by Spring", "3 bytes", "(TTL)", "no load in progress")
+        .doesNotContain("old");
+    assertThat(ran.exitCode()).isZero();
+    assertThat(Json.read(cache("show posts " + key + " --json").out(), ValueView.Report.class))
+        .returns(ValueView.State.FRESH, ValueView.Report::state)
+        .returns(3L, ValueView.Report::bytes)
+        .returns(null, ValueView.Report::unreadable);
+  }
+
+  @Test
+  void show_printsTheRunningLoadOfASpringKey_orThatNothingIsStored() {
+    String owner = "a".repeat(32);
+    long deadline = System.currentTimeMillis() + 1_000_000;
+    String record =
+        "%s %016x %010d %016d %016d %016d 0 %s"
+            .formatted(owner, 1, 1, deadline, 2_000_000, 0, "-".repeat(32));
+    SERVER.console().command("SET", AdoptedForm.leaseKey("posts::7".getBytes(UTF_8)), record);
+
+    assertThat(cache("show posts 7").out()).contains("posts::7: nothing", owner + " is loading");
+    assertThat(cache("show posts 8").out()).contains("posts::8: nothing", "no load in progress");
   }
 
   @Test
