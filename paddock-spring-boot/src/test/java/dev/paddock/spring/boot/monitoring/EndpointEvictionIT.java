@@ -55,6 +55,18 @@ final class EndpointEvictionIT {
   }
 
   @Test
+  void delete_ofAKeyAsTheReportShowsIt_evictsIt_andAKeyThatBeginsLikeThePrefix() {
+    try (Instance app = new Instance(redis.port(), ADOPTED)) {
+      redis.console().command("MSET", "books::1", "a", "books::books::2", "b", "books::3", "c");
+
+      assertThat(delete(app, "books", "books::1")).startsWith("204");
+      assertThat(delete(app, "books", "books::2")).startsWith("204");
+
+      assertThat(Marks.otherKeys(redis.console())).containsOnly("books::3");
+    }
+  }
+
+  @Test
   void delete_leavesOnlyMarksInRedis_andDiscardsAnInFlightLoad() {
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       app.library.find("1", () -> "wrong");

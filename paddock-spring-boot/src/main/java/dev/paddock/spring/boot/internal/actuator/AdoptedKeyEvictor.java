@@ -18,6 +18,7 @@ import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.cache.Cache;
@@ -42,22 +43,39 @@ record AdoptedKeyEvictor(ConfigurableListableBeanFactory beans, String cacheName
       if (caches.isEmpty()) {
         return badRequest("no CacheManager bean returns this cache");
       }
-      boolean found = caches.stream().anyMatch(cache -> hasValue(cache, key));
-      // Unlike evict, evictIfPresent always waits for Redis. Ignore its result, because older
-      // Spring versions always return false.
-      caches.forEach(cache -> cache.evictIfPresent(key));
+      boolean found = false;
+      for (Cache cache : caches) {
+        for (String each : readingsOf(key, cache)) {
+          found |= hasValue(cache, each);
+          // Unlike evict, evictIfPresent always waits for Redis. Ignore its result, because older
+          // Spring versions always return false.
+          cache.evictIfPresent(each);
+        }
+      }
       return found
           ? new WebEndpointResponse<>(STATUS_NO_CONTENT)
           : error(
               STATUS_NOT_FOUND,
-              "the key was evicted, but had no cached value. If you expected one, give a single key,"
-                  + " without the cache's prefix."
+              "the key was evicted, but had no cached value. If you expected one, give a single key."
                   + " If keys depend on a tenant, evict it in the application");
     } catch (DataAccessException | StoreException e) {
       return error(STATUS_SERVICE_UNAVAILABLE, "Redis did not confirm the eviction; try again");
     } catch (RuntimeException e) {
       return badRequest("the cache threw " + e.getClass().getName() + ", and may need a tenant");
     }
+  }
+
+  /** The report shows a key with the cache's prefix, but a key itself may also begin like that. */
+  private List<String> readingsOf(String key, Cache cache) {
+    Stream<String> withoutPrefix =
+        new CacheGraph(cache)
+            .nodesOfType(RedisCache.class)
+            .map(RedisCache::getCacheConfiguration)
+            .filter(configuration -> configuration != null && configuration.usePrefix())
+            .map(configuration -> configuration.getKeyPrefixFor(cacheName))
+            .filter(key::startsWith)
+            .map(prefix -> key.substring(prefix.length()));
+    return Stream.concat(Stream.of(key), withoutPrefix).distinct().toList();
   }
 
   private boolean hasAdoptedWriter() {

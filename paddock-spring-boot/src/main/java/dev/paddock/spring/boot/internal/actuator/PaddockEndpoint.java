@@ -48,7 +48,7 @@ import org.springframework.lang.Nullable;
  * GET    /actuator/paddock                  all caches
  * GET    /actuator/paddock/{cache}          one of them
  * POST   /actuator/paddock[/{cache}]        switch, with {"protection": "on|observe|off"}
- * DELETE /actuator/paddock/{cache}?key=42   one key, without the cache's prefix
+ * DELETE /actuator/paddock/{cache}?key=42   one key
  * DELETE /actuator/paddock/{cache}?tag=eu   all values with a tag
  * DELETE /actuator/paddock/{cache}?all=true the whole cache
  * </pre>
