@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -318,6 +319,18 @@ final class MessagesIT {
             context ->
                 assertThatThrownBy(() -> context.getBean(LeaseLock.class))
                     .hasMessageContainingAll("paddock.leases.uri", "paddock.command-timeout")
+                    .hasMessageNotContaining("hush"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"${UNSET}", "redis://:hush@127.0.0.1:${UNSET}"})
+  void lockUriWithAnUnresolvedPlaceholder_errorNamesThatButNoPassword(String uri) {
+    Contexts.runner(redis.port())
+        .withPropertyValues("paddock.leases.uri=" + uri)
+        .run(
+            context ->
+                assertThatThrownBy(() -> context.getBean(LeaseLock.class))
+                    .hasMessageContainingAll("paddock.leases.uri", "placeholder")
                     .hasMessageNotContaining("hush"));
   }
 

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.SpringApplication;
@@ -123,6 +124,40 @@ final class PropertyBindingTest {
 
     assertThat(values).hasSizeGreaterThan(50);
     assertThat(bound).usingRecursiveComparison().isEqualTo(bind());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "leases.name-prefix      | `shop: `   | a space",
+        "leases.name-prefix      | `shop:\r`  | line endings",
+        "leases.name-prefix      | \"shop:\"  | quotes",
+        "leases.name-prefix      | 'shop:'    | quotes",
+        "leases.name-prefix      | ${UNSET}:  | placeholder",
+        "caches.posts.key-prefix | ${UNSET}:  | placeholder"
+      })
+  void mistypedPrefix_failsTheStartup_andNamesTheCause(String name, String prefix, String cause) {
+    assertThatThrownBy(() -> bind(file(Map.of("paddock." + name, prefix))))
+        .hasStackTraceContaining("paddock." + name)
+        .rootCause()
+        .hasMessageContaining(cause);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "{shop}:", "$shop:", "my shop:", "it's:"})
+  void unusualPrefix_isKept(String prefix) {
+    PaddockProperties bound = bind(file(Map.of("paddock.leases.name-prefix", prefix)));
+
+    assertThat(bound.getLeases().getNamePrefix()).isEqualTo(prefix);
+  }
+
+  @Test
+  void propertiesIndentedUnderSpring_causeOneWarning(CapturedOutput log) {
+    bind(file(Map.of("spring.paddock.enabled", "false", "spring.paddock.defaults.jitter", "0")));
+
+    assertThat(log.getAll()).containsOnlyOnce("under spring.paddock have no effect");
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.lock.LazyLeaseLock;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
+import dev.paddock.spring.boot.internal.settings.Typos;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -90,6 +91,7 @@ public final class LockConfiguration {
 
   private static void setUri(LeaseLock.Builder builder, String uri, OptionWording wording) {
     try {
+      Typos.checkResolved(uri);
       builder.store(uri);
     } catch (IllegalArgumentException e) {
       // The message leaves out the URI, which may hold a password.
