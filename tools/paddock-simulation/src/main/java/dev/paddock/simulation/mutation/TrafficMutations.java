@@ -118,7 +118,7 @@ final class TrafficMutations {
             "waiters get the exception object of the load that timed out",
             ENGINE + "load/BlankFailure.java",
             "return plan.factory.create();",
-            "return original;"),
+            "plan.factory.create(); return original;"),
         of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
