@@ -48,16 +48,31 @@ final class RunQueue implements AutoCloseable {
     }
   }
 
+  private final class Task implements Runnable {
+    private final Run run;
+
+    Task(Run run) {
+      this.run = run;
+    }
+
+    @Override
+    public void run() {
+      execute(run);
+    }
+  }
+
   /** Queues a run, or throws {@link IllegalArgumentException} if the plan is invalid. */
   Run submit(LivePlan plan) throws FullException {
     plan.validate();
     lock.lock();
     try {
+      // Free the places of the runs that were stopped while they waited.
+      runner.getQueue().removeIf(task -> task instanceof Task queued && queued.run.isOver());
       Run run = new Run(Long.toString(++lastId), plan);
       if (runsById.values().stream().anyMatch(each -> !each.isOver())) {
         run.publish(Json.write(Map.of("t", "progress", "text", "Waiting for another page's run.")));
       }
-      runner.execute(() -> run(run));
+      runner.execute(new Task(run));
       runsById.put(run.id(), run);
       evictOldRuns();
       return run;
@@ -81,7 +96,7 @@ final class RunQueue implements AutoCloseable {
     }
   }
 
-  private void run(Run run) {
+  private void execute(Run run) {
     try {
       if (run.tryBegin()) {
         demo.run(run.plan(), run::publish, run::isCancelled);
