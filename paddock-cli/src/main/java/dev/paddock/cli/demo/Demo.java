@@ -115,8 +115,7 @@ final class Demo implements AutoCloseable {
     try {
       return adjustableClock ? LocalServers.startWithClock() : LocalServers.start(topology);
     } catch (DemoException e) {
-      throw new DemoException(
-          "Redis can't be started (use an existing one with --redis URI): " + e.getMessage(), e);
+      throw new DemoException("Redis can't be started: " + e.getMessage(), e);
     }
   }
 

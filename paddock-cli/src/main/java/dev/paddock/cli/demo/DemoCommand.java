@@ -206,7 +206,7 @@ public final class DemoCommand implements Callable<Integer> {
       PrintStream out,
       PrintStream progress) {
     JsonReport report;
-    try (Demo demo = new Demo(settings, limit, progress)) {
+    try (Demo demo = start(settings, limit, progress)) {
       String version = demo.redisVersion();
       report = JsonReport.of(demo.run(experiments));
       out.print(
@@ -225,6 +225,16 @@ public final class DemoCommand implements Callable<Integer> {
       return reportFailure(progress, "The demo can't run: " + e.getMessage());
     }
     return report.met() ? 0 : 1;
+  }
+
+  private static Demo start(Settings settings, Duration limit, PrintStream progress) {
+    try {
+      return new Demo(settings, limit, progress);
+    } catch (DemoException e) {
+      throw settings.redisUri() == null
+          ? new DemoException(e.getMessage() + "; use an existing Redis with --redis URI", e)
+          : e;
+    }
   }
 
   private static int reportFailure(PrintStream progress, String why) {

@@ -169,6 +169,18 @@ final class DemoIT {
   }
 
   @Test
+  @Tag("full")
+  void demo_redisCannotBeStarted_suggestsAnExistingOne() throws Exception {
+    DemoJar.Run run =
+        new DemoJar(folder, LONG_LEASE)
+            .with(RedisServerProcess.PROPERTY, folder.resolve("missing").toString())
+            .run();
+
+    assertThat(run.exitCode()).isEqualTo(1);
+    assertThat(run.err()).contains("Redis can't be started: ", "--redis URI");
+  }
+
+  @Test
   void demo_redisCannotBeUsed_saysWhyWithoutThePassword() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().text("CONFIG", "SET", "requirepass", "geheim");

@@ -177,7 +177,7 @@ public final class Journal {
                 + timeoutSeconds
                 + " s: still no "
                 + what
-                + "; try fewer --processes or --callers");
+                + "; try fewer processes or callers");
       }
     } finally {
       lock.unlock();

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo.redis;
 
+import dev.paddock.cli.demo.setup.DemoException;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerClocks;
 import java.io.IOException;
@@ -19,16 +20,37 @@ record AdjustableClockServer(RedisServerProcess server, ServerClocks clocks, Pat
     implements LocalServers.WithClock {
 
   static AdjustableClockServer start() {
+    Path folder;
     try {
-      Path folder = Files.createTempDirectory("paddock-clock-");
-      ServerClocks clocks = ServerClocks.in(folder);
-      List<String> command = new ArrayList<>(clocks.command());
-      // Use the installed Redis. The bundled one is statically linked, so its clock can't be faked.
-      command.add(RedisServerProcess.installed().toString());
-      return new AdjustableClockServer(RedisServerProcess.start(command), clocks, folder);
+      folder = Files.createTempDirectory("paddock-clock-");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    try {
+      return startIn(folder);
+    } catch (RuntimeException e) {
+      delete(folder);
+      throw e;
+    }
+  }
+
+  private static AdjustableClockServer startIn(Path folder) {
+    Path program;
+    ServerClocks clocks;
+    try {
+      // Use the installed Redis. The bundled one is statically linked, so its clock can't be faked.
+      program = RedisServerProcess.installed();
+      clocks = ServerClocks.in(folder);
+    } catch (IllegalStateException e) {
+      throw new DemoException(
+          e.getMessage()
+              + ". The clock jump needs Linux, gcc and redis-server. On Debian or Ubuntu, run:"
+              + " apt install gcc redis-server",
+          e);
+    }
+    List<String> command = new ArrayList<>(clocks.command());
+    command.add(program.toString());
+    return new AdjustableClockServer(RedisServerProcess.start(command), clocks, folder);
   }
 
   @Override
@@ -49,6 +71,10 @@ record AdjustableClockServer(RedisServerProcess server, ServerClocks clocks, Pat
   @Override
   public void close() {
     server.close();
+    delete(folder);
+  }
+
+  private static void delete(Path folder) {
     try (var files = Files.list(folder)) {
       for (Path file : files.toList()) {
         Files.deleteIfExists(file);

@@ -24,7 +24,7 @@ final class JournalTest {
         .isThrownBy(() -> journal.await("answer for each caller", entries -> null))
         .withMessage(
             "the warm-up timed out after 0 s: still no answer for each caller; try fewer"
-                + " --processes or --callers");
+                + " processes or callers");
   }
 
   @Test
