@@ -156,9 +156,14 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
     FaultEffects effects = FaultEffects.NONE;
     switch (fault) {
       case KILL -> {
+        if (strategy == Strategy.PADDOCK_STALE) {
+          // Nobody waits for the load, so the holder's callers get their answers and count too.
+          round.await();
+        } else {
+          round.excludeProcess(holder);
+        }
         effects = new FaultEffects(settings.callers(), WallClock.nowMicros(), null);
         context.worker(holder).kill();
-        round.excludeProcess(holder);
         context.unblockLoads();
       }
       case PAUSE -> {
@@ -243,14 +248,12 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
             ? context.loads(spec)
             : context.loads(spec, effects.killedAtMicros());
     int outdated = Statistics.countOutdated(readResults, context.invalidations(spec));
-    int old =
-        fault == Fault.INVALIDATE
-            ? outdated
-            : Statistics.countLoadedBefore(readResults, round.startAtMicros());
+    int stale =
+        Statistics.countStale(readResults, round.startAtMicros(), context.invalidations(spec));
     return RunResult.of(
         loads,
         readResults,
-        isLockOnly() ? 0 : old,
+        isLockOnly() ? 0 : stale,
         commands,
         // Report stalls only for Paddock. The demo retries a run that failed during a stall, but a
         // stall does not excuse the failure of a hand-written recipe.

@@ -72,10 +72,11 @@ final class FailingSource implements Experiment {
       stall = Math.max(stall, result.longestStallMillis());
     } while (context.loads(warm).size() < FAILED_LOADS);
     context.awaitLoadEnd(warm, context.loads(warm).get(FAILED_LOADS - 1).version());
-    context.useNormalLoads();
+    context.blockLoads();
     awaitCoolDown();
-    // Read once to trigger the refresh. This read still gets the stale value.
-    context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+    // Trigger the refresh, and hold it back until each of these reads has got the stale value.
+    meanwhile.addAll(context.readOnce(Strategy.PADDOCK_STALE, warm).await().readResults());
+    context.unblockLoads();
     context.awaitFills(warm, 1);
     Round.Result fresh = context.readOnce(Strategy.PADDOCK_STALE, warm).await();
     @Nullable Long commands = context.commandCount();

@@ -92,10 +92,26 @@ public final class Statistics {
 
   public static int countLoadedBefore(
       Collection<WorkerMessage.ReadResult> readResults, long micros) {
-    return (int)
-        readResults.stream()
-            .filter(answer -> answer.version() != 0 && answer.loadStartMicros() < micros)
-            .count();
+    return countStale(readResults, micros, List.of());
+  }
+
+  /** Counts the reads whose value was loaded before {@code expiryMicros}, or was invalidated. */
+  public static int countStale(
+      Collection<WorkerMessage.ReadResult> readResults,
+      long expiryMicros,
+      Collection<WorkerMessage.Invalidated> invalidations) {
+    int stale = 0;
+    for (WorkerMessage.ReadResult answer : readResults) {
+      long freshFromMicros =
+          invalidations.stream()
+              .filter(invalidation -> invalidation.returnedMicros() <= answer.requestedMicros())
+              .mapToLong(WorkerMessage.Invalidated::beganMicros)
+              .reduce(expiryMicros, Math::max);
+      if (answer.version() != 0 && answer.loadStartMicros() < freshFromMicros) {
+        stale++;
+      }
+    }
+    return stale;
   }
 
   /**
@@ -105,19 +121,7 @@ public final class Statistics {
   public static int countOutdated(
       Collection<WorkerMessage.ReadResult> readResults,
       Collection<WorkerMessage.Invalidated> invalidations) {
-    int outdated = 0;
-    for (WorkerMessage.ReadResult answer : readResults) {
-      long lastMicros =
-          invalidations.stream()
-              .filter(invalidation -> invalidation.returnedMicros() <= answer.requestedMicros())
-              .mapToLong(WorkerMessage.Invalidated::beganMicros)
-              .max()
-              .orElse(Long.MIN_VALUE);
-      if (answer.version() != 0 && answer.loadStartMicros() < lastMicros) {
-        outdated++;
-      }
-    }
-    return outdated;
+    return countStale(readResults, Long.MIN_VALUE, invalidations);
   }
 
   /** Returns how long after the scheduled time the last caller started its read. */

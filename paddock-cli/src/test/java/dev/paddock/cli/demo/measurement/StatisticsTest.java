@@ -111,6 +111,20 @@ final class StatisticsTest {
   }
 
   @Test
+  void countStale_expiredOrInvalidatedValues_countsEachReadOnce() {
+    WorkerMessage.ReadResult expired = answer(50, 10);
+    WorkerMessage.ReadResult invalidated = answer(120, 30);
+    WorkerMessage.ReadResult both = answer(120, 10);
+    WorkerMessage.ReadResult fresh = answer(50, 30);
+    assertThat(
+            Statistics.countStale(
+                List.of(expired, invalidated, both, fresh),
+                20,
+                List.of(new WorkerMessage.Invalidated("cell", 100, 110))))
+        .isEqualTo(3);
+  }
+
+  @Test
   void countOutdated_valueLoadedBeforeACompletedInvalidation_counts() {
     List<WorkerMessage.Invalidated> invalidations =
         List.of(new WorkerMessage.Invalidated("cell", 100, 110));
