@@ -464,7 +464,7 @@ export class SourceChart {
   }
 }
 
-/** How many of the callers had their answer after which time. */
+/** How many of the surviving callers had a value after which time. */
 export class AnswerChart {
   constructor(element) {
     this.element = element;
@@ -474,7 +474,7 @@ export class AnswerChart {
     this.args = [model, max];
     const width = this.element.clientWidth;
     const times = model.answerTimes();
-    const all = Math.max(times.length, model.questions.length, 1);
+    const all = Math.max(times.length, model.survivingReads(), 1);
     const xs = [0];
     const ys = [0];
     times.forEach((t, i) => {

@@ -20,6 +20,15 @@ export function h(tag, attributes = {}, ...children) {
 }
 
 /**
+ * Marks a button as unavailable. Unlike a disabled button, it keeps the keyboard focus, and its listener is still called.
+ * @param {Element} button
+ * @param {boolean} unavailable
+ */
+export function setUnavailable(button, unavailable) {
+  button.setAttribute('aria-disabled', `${unavailable}`);
+}
+
+/**
  * Returns a value that the page is known to have, such as an element that it has built.
  * @template T
  * @param {T | null | undefined} value

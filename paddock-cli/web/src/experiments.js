@@ -1,5 +1,6 @@
 // The experiments that the lab offers, and which settings apply to each.
-import { CHOICES, hasRelease } from './settings.js';
+import { titleOf } from './captions.js';
+import { CHOICES, DEFAULTS, fitLease, hasRelease } from './settings.js';
 
 /** @typedef {typeof import('./settings.js').DEFAULTS} Settings */
 
@@ -44,7 +45,62 @@ export const reads = (settings) => experimentOf(settings).group !== 'leases';
  * Whether the number of source connections can be limited.
  * @param {Settings} settings
  */
-export const limitsSource = (settings) => (settings.experiment === 'free' ? settings.strategy !== 'lock' : !!experimentOf(settings).limitsSource);
+const limitsSource = (settings) => (settings.experiment === 'free' ? settings.strategy !== 'lock' : !!experimentOf(settings).limitsSource);
+
+/**
+ * Says which settings have an effect on a run. The form hides the others.
+ * @param {Settings} s
+ * @returns {Record<keyof Settings, boolean>}
+ */
+export function applicable(s) {
+  const free = s.experiment === 'free';
+  const sized = reads(s) && !experimentOf(s).fixedSizes;
+  return {
+    experiment: true,
+    topology: reads(s),
+    processes: reads(s),
+    callers: sized,
+    loadMillis: sized,
+    leaseMillis: sized && s.experiment !== 'recipe',
+    sourceConnections: limitsSource(s),
+    strategy: free,
+    release: free && hasRelease(s),
+    waiting: free && s.strategy === 'paddock',
+    fault: free,
+  };
+}
+
+/**
+ * Returns the settings to run with. A hidden field may hold an invalid number, so it gets a valid one.
+ * @param {Settings} settings
+ * @returns {Settings}
+ */
+export function effective(settings) {
+  const applies = applicable(settings);
+  const s = { ...settings };
+  for (const name of /** @type {const} */ (['processes', 'callers', 'loadMillis', 'leaseMillis', 'sourceConnections'])) {
+    if (!applies[name]) s[name] = DEFAULTS[name];
+  }
+  if (!applies.leaseMillis) s.leaseMillis = fitLease(s);
+  return s;
+}
+
+/** @type {Record<keyof CHOICES, Record<string, string>>} */
+const labels = CHOICES;
+
+/**
+ * Names a run: an experiment by its title, and a custom run by its strategy and fault.
+ * @param {Settings} s
+ * @returns {string}
+ */
+export function nameOf(s) {
+  const applies = applicable(s);
+  if (!applies.strategy) return titleOf(s.experiment);
+  const parts = [labels.strategy[s.strategy]];
+  if (applies.release) parts.push(`release by ${labels.release[s.release]}`);
+  if (applies.waiting) parts.push(`callers ${labels.waiting[s.waiting]}`);
+  return [...parts, `fault: ${labels.fault[s.fault]}`].join(' · ');
+}
 
 /**
  * Describes the settings in one line.
@@ -52,17 +108,10 @@ export const limitsSource = (settings) => (settings.experiment === 'free' ? sett
  * @returns {string}
  */
 export function planText(s) {
-  /** @type {Record<keyof CHOICES, Record<string, string>>} */
-  const labels = CHOICES;
   if (!reads(s)) return 'dedicated servers';
   if (experimentOf(s).fixedSizes) return `${s.processes} processes · ${labels.topology[s.topology]}`;
   const parts = [`${s.processes} processes of ${s.callers} callers`, `load ${s.loadMillis} ms`, s.experiment === 'recipe' ? 'lock outlasts the load' : `lease ${s.leaseMillis} ms`, labels.topology[s.topology]];
   if (limitsSource(s) && s.sourceConnections) parts.push(`source connections per process: ${s.sourceConnections}`);
-  if (s.experiment === 'free') {
-    parts.push(labels.strategy[s.strategy]);
-    if (hasRelease(s)) parts.push(`released by ${labels.release[s.release]}`);
-    if (s.strategy === 'paddock') parts.push(`callers ${labels.waiting[s.waiting]}`);
-    parts.push(`fault: ${labels.fault[s.fault]}`);
-  }
+  if (s.experiment === 'free') parts.push(nameOf(s));
   return parts.join(' · ');
 }

@@ -1,8 +1,8 @@
 // The form with the settings of one side.
 import { titleOf } from './captions.js';
-import { h, present } from './dom.js';
-import { experimentOf, experiments, limitsSource, reads } from './experiments.js';
-import { CHOICES, hasRelease, topologiesOf } from './settings.js';
+import { h, present, setUnavailable } from './dom.js';
+import { applicable, experimentOf, experiments } from './experiments.js';
+import { CHOICES, leaseRange, topologiesOf } from './settings.js';
 
 /** @import { Settings } from './experiments.js' */
 
@@ -41,10 +41,13 @@ export class SettingsForm {
       }
     }
     this.controls.experiment = experiment;
+    this.runButton = h('button', { type: 'submit', class: 'run' }, `Run ${side.toUpperCase()}`);
     this.element = h(
       'form',
       {
         class: 'settings',
+        // The browser would check the hidden fields too.
+        novalidate: true,
         onsubmit: (e) => {
           e.preventDefault();
           onRun();
@@ -70,7 +73,7 @@ export class SettingsForm {
       select('release'),
       select('waiting'),
       select('fault'),
-      h('button', { type: 'submit', class: 'run' }, `Run ${side.toUpperCase()}`),
+      this.runButton,
     );
   }
 
@@ -79,23 +82,37 @@ export class SettingsForm {
    * @param {Settings} s
    */
   show(s) {
-    const experiment = experimentOf(s);
-    for (const [name, control] of Object.entries(this.controls)) control.value = `${s[/** @type {keyof Settings} */ (name)]}`;
+    const applies = applicable(s);
+    for (const name of /** @type {(keyof Settings)[]} */ (Object.keys(this.controls))) {
+      this.controls[name].value = `${s[name]}`;
+      present(this.controls[name].closest('label')).hidden = !applies[name];
+    }
     const { leaseMillis, topology } = this.controls;
-    const free = s.experiment === 'free';
-    leaseMillis.setAttribute('min', `${free ? 50 : Math.ceil(s.loadMillis / 4)}`);
-    leaseMillis.setAttribute('max', `${free ? 10000 : Math.floor((s.loadMillis * 3) / 4)}`);
-    const possible = topologiesOf(s, experiment);
+    const [min, max] = leaseRange(s);
+    leaseMillis.setAttribute('min', `${min}`);
+    leaseMillis.setAttribute('max', `${max}`);
+    const possible = topologiesOf(s, experimentOf(s));
     for (const option of topology.querySelectorAll('option')) option.disabled = !possible.includes(option.value);
-    /** @type {(name: string, visible: boolean) => unknown} */
-    const show = (name, visible) => (present(this.controls[name].closest('label')).hidden = !visible);
-    show('strategy', free);
-    show('release', free && hasRelease(s));
-    show('waiting', free && s.strategy === 'paddock');
-    show('fault', free);
-    for (const name of ['topology', ...Object.keys(NUMBERS)]) show(name, reads(s));
-    if (experiment.fixedSizes) for (const name of ['callers', 'loadMillis', 'leaseMillis']) show(name, false);
-    if (s.experiment === 'recipe') show('leaseMillis', false);
-    show('sourceConnections', limitsSource(s));
+  }
+
+  /** Returns whether the visible fields are valid, and points the user to one that is not. */
+  reportValidity() {
+    return Object.values(this.controls).every((control) => control.closest('[hidden]') || control.reportValidity());
+  }
+
+  /**
+   * Locks or unlocks the form. The keyboard focus stays in it.
+   * @param {boolean} locked
+   */
+  lock(locked) {
+    setUnavailable(this.runButton, locked);
+    for (const control of Object.values(this.controls)) {
+      if (control instanceof HTMLInputElement) control.readOnly = locked;
+      else {
+        // A list can't be read-only, so it has to give up the focus.
+        if (locked && control === document.activeElement) this.runButton.focus();
+        control.disabled = locked;
+      }
+    }
   }
 }

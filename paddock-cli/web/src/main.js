@@ -1,9 +1,9 @@
 import 'uplot/dist/uPlot.min.css';
 import './style.css';
-import { headline, titleOf } from './captions.js';
+import { headline } from './captions.js';
 import { drawKey } from './charts.js';
-import { h } from './dom.js';
-import { FREE, experiments, reads, setExperiments } from './experiments.js';
+import { h, setUnavailable } from './dom.js';
+import { FREE, experiments, nameOf, reads, setExperiments } from './experiments.js';
 import { save, toHtml, toPng } from './export.js';
 import { RunModel } from './model.js';
 import { DEFAULTS, fromFragment, toFragment, toPlan } from './settings.js';
@@ -86,7 +86,7 @@ async function runOne(side) {
     const response = await fetch('api/runs', {
       method: 'POST',
       headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify(toPlan(side.settings)),
+      body: JSON.stringify(toPlan(side.model.settings)),
     });
     const answer = await response.json();
     if (!response.ok) {
@@ -102,6 +102,7 @@ async function runOne(side) {
     side.say(`The lab does not answer: ${e.message}. Is ./paddock lab still running?`, 'failed');
   } finally {
     current = null;
+    side.revealFailure();
   }
   if (side.model.row) remember(side);
 }
@@ -130,26 +131,28 @@ function follow(side, id) {
       if (events.readyState !== EventSource.OPEN && (gone || ++failures > 3 || events.readyState === EventSource.CLOSED)) {
         events.close();
         side.say('The connection to the lab is lost. Is ./paddock lab still running?', 'failed');
-        stopping = true;
+        stop();
         resolve();
       }
     };
   });
 }
 
-const cancel = () => fetch(`api/runs/${current}`, { method: 'DELETE' });
+/** The request outlives the page. If it fails, the lab has ended, which `follow` reports. */
+const cancel = () => fetch(`api/runs/${current}`, { method: 'DELETE', keepalive: true }).catch(() => {});
 
-async function stop() {
+function stop() {
   stopping = true;
-  document.getElementById('stop').disabled = true;
-  if (current) await cancel();
+  setUnavailable(document.getElementById('stop'), true);
+  if (current) cancel();
 }
 
 function setBusy(value) {
   busy = value;
   root.dataset.state = value ? 'busy' : 'done';
-  for (const button of document.querySelectorAll('.run, #both, #html, #png, .settings select, .settings input')) button.disabled = value;
-  document.getElementById('stop').disabled = !value;
+  for (const side of Object.values(sides)) side.form.lock(value);
+  for (const button of document.querySelectorAll('#both, #html, #png')) setUnavailable(button, value);
+  setUnavailable(document.getElementById('stop'), !value);
 }
 
 function remember(side) {
@@ -162,9 +165,11 @@ const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99',
 function showHistory() {
   const body = document.getElementById('history');
   document.getElementById('history-section').hidden = history.length === 0;
-  body.replaceChildren(
-    ...history.map(({ settings, row, measured }, i) => {
-      const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, titleOf(row.name));
+  // Only add rows, because a link in an old one may have the focus.
+  const shown = body.children.length;
+  body.append(
+    ...history.slice(shown).map(({ settings, row, measured }, i) => {
+      const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, nameOf(settings));
       again.addEventListener('click', (e) => {
         e.preventDefault();
         if (busy) return;
@@ -174,8 +179,8 @@ function showHistory() {
       });
       const { text, good } = headline(row);
       const cells = [
-        [`${i + 1}`, 'num'],
-        [exported ? titleOf(row.name) : again, 'name'],
+        [`${shown + i + 1}`, 'num'],
+        [exported ? nameOf(settings) : again, 'name'],
         ...[row.loads, row.mostLoadsAtOnce, row.staleAnswers, row.waitMillis.p50, row.waitMillis.p99, row.waitMillis.max, row.redisCommands].map((value) =>
           measured ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
         ),
@@ -240,10 +245,10 @@ function page() {
     ? [h('p', { class: 'saved' }, `Saved ${exported.savedAt}. To run it again: `, h('code', {}, `./paddock lab --settings '${exported.fragment}'`))]
     : [
         h('button', { type: 'button', id: 'both', class: 'primary', onclick: () => runAll(['a', 'b']) }, 'Run A, then B'),
-        h('button', { type: 'button', id: 'stop', disabled: true, onclick: stop }, 'Stop'),
+        h('button', { type: 'button', id: 'stop', 'aria-disabled': 'true', onclick: stop }, 'Stop'),
         h('button', { type: 'button', onclick: copyLink }, 'Copy link'),
-        h('button', { type: 'button', id: 'html', onclick: async () => save(new Blob([await exportHtml()], { type: 'text/html' }), `${fileName()}.html`) }, 'Save as HTML'),
-        h('button', { type: 'button', id: 'png', onclick: async () => save(await toPng(sides), `${fileName()}.png`) }, 'Save as PNG'),
+        h('button', { type: 'button', id: 'html', onclick: async () => busy || save(new Blob([await exportHtml()], { type: 'text/html' }), `${fileName()}.html`) }, 'Save as HTML'),
+        h('button', { type: 'button', id: 'png', onclick: async () => busy || save(await toPng(sides), `${fileName()}.png`) }, 'Save as PNG'),
       ];
   const app = document.getElementById('app');
   app.replaceChildren(
@@ -325,6 +330,8 @@ async function start() {
     root.dataset.state = 'ready';
     begin(wanted);
     addEventListener('hashchange', followLink);
+    // No other page can stop this page's run.
+    addEventListener('pagehide', stop);
   }
   redraw();
   new ResizeObserver(redrawSoon).observe(document.getElementById('runs'));

@@ -259,9 +259,18 @@ export class RunModel {
     return { x, y, width };
   }
 
-  /** Times from question to answer, sorted, in ms. */
+  /**
+   * How many reads could have got a value: all but those that were waiting when their process was killed.
+   * @returns {number}
+   */
+  survivingReads() {
+    const killed = new Set(this.pauses.filter((p) => p.dead).map((p) => p.lane));
+    return this.questions.filter((q) => !killed.has(q.lane)).length + this.answers.filter((a) => killed.has(a.lane)).length;
+  }
+
+  /** Times from question to answer, sorted, in ms. A read that ended without a value has none. */
   answerTimes() {
-    return this.answers.map((a) => (a.at - a.since) / MS).sort((a, b) => a - b);
+    return this.answers.filter((a) => a.version).map((a) => (a.at - a.since) / MS).sort((a, b) => a - b);
   }
 
   counts() {

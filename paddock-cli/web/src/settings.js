@@ -129,6 +129,23 @@ export function fromFragment(text, defaults, experiments) {
  */
 export const hasRelease = (settings) => settings.strategy === 'lock' || settings.strategy === 'recipe';
 
+/**
+ * Returns the shortest and the longest lease that the server accepts.
+ * @param {{experiment: string, loadMillis: number}} settings
+ * @returns {[min: number, max: number]}
+ */
+export const leaseRange = ({ experiment, loadMillis }) => (experiment === 'free' ? [50, 10000] : [Math.ceil(loadMillis / 4), Math.floor((loadMillis * 3) / 4)]);
+
+/**
+ * Returns the valid lease that is nearest to the one in the settings.
+ * @param {{experiment: string, loadMillis: number, leaseMillis: number}} settings
+ * @returns {number}
+ */
+export function fitLease(settings) {
+  const [min, max] = leaseRange(settings);
+  return Math.min(max, Math.max(min, settings.leaseMillis));
+}
+
 /** What the server is asked for. */
 export function toPlan(settings) {
   const plan = { ...settings };

@@ -2,10 +2,10 @@
 import { captionOf, headline, titleOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
-import { experimentOf, experiments, planText, reads } from './experiments.js';
+import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
 import { RunModel } from './model.js';
-import { topologiesOf } from './settings.js';
+import { fitLease, topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
 
 /** @import { Settings } from './experiments.js' */
@@ -73,6 +73,8 @@ export class Side {
     const upper = this.name.toUpperCase();
     this.summary = h('p', { class: 'summary' });
     this.form = page.readOnly ? null : new SettingsForm(name, this.change.bind(this), page.onRun);
+    // A number changes only when it loses the focus. To clear then would move the page under a click.
+    this.form?.element.addEventListener('input', () => this.clear());
     this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
     this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' }, page.readOnly ? '' : 'Not run yet.');
     this.preview = h('div', { class: 'preview', hidden: page.readOnly });
@@ -124,30 +126,21 @@ export class Side {
 
   /** Returns whether the settings are valid, and points the user to one that is not. */
   reportValidity() {
-    return this.form?.element.reportValidity() ?? true;
+    return this.form?.reportValidity() ?? true;
   }
 
   /**
-   * Changes one setting, and adjusts those that depend on it.
+   * Changes one setting, adjusts those that depend on it, and clears the result of the old settings.
    * @param {string} name
    * @param {string | number} value
    */
   change(name, value) {
     const s = this.settings;
     Object.assign(s, { [name]: value });
-    if (name === 'experiment') {
-      // What is shown below the name belongs to it.
-      this.model = null;
-      this.preview.hidden = false;
-      this.verdict.hidden = true;
-      this.charts.hidden = true;
-      this.say('Not run yet.');
-    }
+    this.clear();
     const possible = topologiesOf(s, experimentOf(s));
     if (!possible.includes(s.topology)) s.topology = possible[0];
-    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) {
-      s.leaseMillis = Math.min(Math.floor((s.loadMillis * 3) / 4), Math.max(Math.ceil(s.loadMillis / 4), s.leaseMillis));
-    }
+    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) s.leaseMillis = fitLease(s);
     this.sync();
     this.page.onChange();
   }
@@ -164,12 +157,28 @@ export class Side {
     else this.settingsElement.textContent = planText(s);
   }
 
-  /** Clears the panel for a new run. */
-  begin() {
-    this.model = new RunModel({ ...this.settings }, reads(this.settings));
+  /**
+   * Shows the preview instead of a result.
+   * @param {RunModel | null} model the next run, if one is about to start
+   */
+  reset(model) {
+    this.model = model;
     this.preview.hidden = false;
     this.verdict.hidden = true;
     this.charts.hidden = true;
+    // The other side may have shared its scales with the old result.
+    this.page.onData();
+  }
+
+  /** Discards the result, which belongs to other settings. */
+  clear() {
+    this.reset(null);
+    this.say('Not run yet.');
+  }
+
+  /** Clears the panel for a new run. */
+  begin() {
+    this.reset(new RunModel(effective(this.settings), reads(this.settings)));
     this.say('Queued.', 'busy');
     this.readout.textContent = 'Point at a lane, or press the arrow keys in it.';
   }
@@ -182,6 +191,11 @@ export class Side {
   say(text, state) {
     this.status.textContent = text;
     this.element.dataset.state = state ?? '';
+  }
+
+  /** Scrolls to the status line if it reports a failure. */
+  revealFailure() {
+    if (this.element.dataset.state === 'failed') this.status.scrollIntoView({ block: 'nearest' });
   }
 
   /**

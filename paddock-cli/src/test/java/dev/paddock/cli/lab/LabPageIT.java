@@ -6,10 +6,14 @@ package dev.paddock.cli.lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.demo.LiveDemo;
+import dev.paddock.cli.demo.LivePlan;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.process.Subcommands;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -20,6 +24,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -31,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,6 +47,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LabPageIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
   private static final String SMALL = "&pa=2&ca=5&la=300&ea=200";
+
+  private static final String RUN_A = "#side-a button.run";
+
+  /** A run that takes over a minute. */
+  private static final String LONG_RUN = "a=free&sa=lock&pa=2&ca=5&la=5000&ea=10000";
 
   private static LabServer server;
   private static Chromium browser;
@@ -67,12 +79,75 @@ final class LabPageIT {
     }
   }
 
-  private static Run runA(String settings) throws Exception {
+  private static void open(String settings) throws Exception {
     browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#" + settings);
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
-    browser.evaluate("document.querySelector('#side-a button.run').click()");
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    awaitState("ready");
+  }
+
+  private static void awaitState(String state) throws Exception {
+    browser.awaitTrue("document.documentElement?.dataset.state === '" + state + "'", LIMIT);
+  }
+
+  private static String element(String selector) {
+    return "document.querySelector('" + selector + "')";
+  }
+
+  private static void click(String selector) throws Exception {
+    browser.evaluate(element(selector) + ".click()");
+  }
+
+  /** Sets a field of side A. */
+  private static void choose(String field, String value) throws Exception {
+    String control = element("#" + field + "-a");
+    browser.evaluate(control + ".value = '" + value + "'");
+    browser.evaluate(control + ".dispatchEvent(new Event('change'))");
+  }
+
+  private static void pressEnterOn(String selector) throws Exception {
+    browser.evaluate(element(selector) + ".focus()");
+    for (String type : List.of("keyDown", "keyUp")) {
+      browser.command(
+          "Input.dispatchKeyEvent",
+          Map.of("type", type, "key", "Enter", "windowsVirtualKeyCode", 13, "text", "\r"));
+    }
+  }
+
+  private static void assertFocusOn(String selector) throws Exception {
+    // The browser takes the focus from a disabled control when it next renders the page.
+    browser.evaluate("new Promise(r => requestAnimationFrame(() => requestAnimationFrame(r)))");
+    assertThat(browser.evaluate("document.activeElement === " + element(selector)))
+        .as("the focus is on " + selector)
+        .isEqualTo(true);
+  }
+
+  private static void assertInView(String selector) throws Exception {
+    assertThat(
+            browser.evaluate(
+                "(box => box.top > -1 && box.bottom < innerHeight + 1 && box.right <= innerWidth)("
+                    + element(selector)
+                    + ".getBoundingClientRect())"))
+        .as(selector + " is in view")
+        .isEqualTo(true);
+  }
+
+  private static Run runA(String settings) throws Exception {
+    open(settings);
+    return runA();
+  }
+
+  private static Run runA() throws Exception {
+    Run run = startA();
+    awaitState("done");
+    return run;
+  }
+
+  /** Presses Run A, and returns the run as soon as the server has accepted it. */
+  private static Run startA() throws Exception {
+    browser.evaluate("paddockLab.sides.a.runId = null");
+    click(RUN_A);
+    browser.awaitTrue(
+        "!!paddockLab.sides.a.runId || document.documentElement.dataset.state !== 'busy'", LIMIT);
     String id = (String) browser.evaluate("paddockLab.sides.a.runId");
     assertThat(id).describedAs(text("#side-a .status")).isNotNull();
     return Objects.requireNonNull(server.findRun(Objects.requireNonNull(id)));
@@ -161,7 +236,7 @@ final class LabPageIT {
                 + told(marks, "WriteAccepted"));
     assertThat(count(counts, "refused"))
         .isEqualTo(
-            told(marks, "FillEnded", "SUPERSEDED", "INVALIDATED", "REFUSED")
+            told(marks, "FillEnded", "SUPERSEDED", "INVALIDATED", "REFUSED", "DISCARDED")
                 + told(marks, "WriteRefused")
                 + told(marks, "AcquireRefused"));
     assertThat((List<?>) browser.evaluate("paddockLab.signs('a')"))
@@ -197,7 +272,13 @@ final class LabPageIT {
     for (String name : List.of("p50", "p99", "max")) {
       assertThat(text("[data-figure=" + name + "]")).isEqualTo(waits.get(name) + " ms");
     }
-    assertThat(text("#history tr:last-child td.name")).isEqualTo(text("#side-a .title"));
+    if (run.plan().experiment().equals("free")) {
+      assertThat(text("#history tr:last-child td.name"))
+          .startsWith(text("#strategy-a option:checked"))
+          .endsWith(text("#fault-a option:checked"));
+    } else {
+      assertThat(text("#history tr:last-child td.name")).isEqualTo(text("#side-a .title"));
+    }
     assertThat(text("#side-a .name")).isEqualTo(row.get("name"));
   }
 
@@ -294,7 +375,7 @@ final class LabPageIT {
   void page_beforeARun_showsAPreviewOfTheExperiment(String experiment, String topology)
       throws Exception {
     browser.open(server.uri() + "#a=" + experiment + "&ta=" + topology);
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
+    awaitState("ready");
 
     assertThat(text("#side-a .name")).isEqualTo(experiment);
     assertThat(text("#side-a .title"))
@@ -311,7 +392,7 @@ final class LabPageIT {
       throws Exception {
     browser.setViewport(1280, 900, 1, false);
     browser.open(server.uri() + "#a=unprotected&b=paddock-wait&pb=2&cb=10" + SMALL + "&run=1");
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    awaitState("done");
     String alike =
         "['y', 'n'].every(s => paddockLab.sides.a.source.plot.scales[s].max"
             + " === paddockLab.sides.b.source.plot.scales[s].max)";
@@ -337,9 +418,7 @@ final class LabPageIT {
   @Test
   void stopButton_duringTheFirstOfTwoRuns_labelsTheFirstStoppedAndTheSecondNotRun()
       throws Exception {
-    browser.setViewport(1280, 900, 1, false);
-    browser.open(server.uri() + "#a=redlock&b=paddock-wait" + SMALL);
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
+    open("a=redlock&b=paddock-wait" + SMALL);
     browser.evaluate("document.getElementById('both').click()");
     browser.awaitTrue("(paddockLab.counts('a')?.leases ?? 0) > 0", LIMIT);
     assertThat((List<?>) browser.evaluate("paddockLab.lanes('a')"))
@@ -348,7 +427,7 @@ final class LabPageIT {
     assertThat(text("#side-b .status")).isEqualTo("Queued.");
 
     browser.evaluate("document.getElementById('stop').click()");
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    awaitState("done");
 
     assertThat(text("#side-a .status")).isEqualTo("Stopped.");
     assertThat(text("#side-b .status")).isEqualTo("Not run.");
@@ -362,7 +441,7 @@ final class LabPageIT {
       browser.open(ending.uri() + "#a=redlock&run=1");
       browser.awaitTrue("(paddockLab.counts('a')?.leases ?? 0) > 0", LIMIT);
     }
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    awaitState("done");
     assertThat(text("#side-a .status")).isEqualTo("The lab has ended, and this run with it.");
     assertThat(text("#side-b .status")).isEqualTo("Not run.");
   }
@@ -370,11 +449,9 @@ final class LabPageIT {
   @Tag("full")
   @Test
   void page_invalidRunSettings_showsTheReason() throws Exception {
-    browser.setViewport(1280, 900, 1, false);
-    browser.open(server.uri() + "#a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
-    browser.evaluate("document.querySelector('#side-a button.run').click()");
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+    click(RUN_A);
+    awaitState("done");
     assertThat(text("#side-a .status"))
         .startsWith("Not run. fault: failover needs the Paddock strategy");
     // Clear the error that the browser logs for the rejected request.
@@ -436,7 +513,7 @@ final class LabPageIT {
     Path file = Files.writeString(folder.resolve("run.html"), html, UTF_8);
 
     browser.open(file.toUri().toString());
-    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    awaitState("done");
 
     assertThat(browser.evaluate("paddockLab.counts('a')")).isEqualTo(counts);
     assertPageShows(run);
@@ -450,7 +527,7 @@ final class LabPageIT {
     String settings =
         "a=free&pa=3&ca=20&la=400&ea=700&sa=lock&ra=del&fa=kill&b=paddock-stale&cb=10";
     browser.open(server.uri() + "#" + settings);
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
+    awaitState("ready");
 
     assertThat(browser.evaluate("document.getElementById('strategy-a').value")).isEqualTo("lock");
     assertThat(browser.evaluate("document.getElementById('leaseMillis-a').value")).isEqualTo("700");
@@ -465,7 +542,7 @@ final class LabPageIT {
   @Test
   void link_withInvalidSettings_showsANoteAndUsesDefaults() throws Exception {
     browser.open(server.uri() + "#a=nosuch&b=%%");
-    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
+    awaitState("ready");
     assertThat(text("#note"))
         .startsWith("The link has invalid settings: experiment “nosuch” (A), experiment “%%”");
     assertThat(text("#side-a .name")).isEqualTo("unprotected");
@@ -476,5 +553,203 @@ final class LabPageIT {
         "document.querySelector('#side-a .name').textContent === 'paddock-killed'", LIMIT);
     assertThat(text("#note")).isEmpty();
     assertThat(browser.evaluate("document.getElementById('processes-a').value")).isEqualTo("3");
+  }
+
+  @Tag("full")
+  @Test
+  void reload_duringARun_cancelsItAndLetsTheNextOneRun() throws Exception {
+    open(LONG_RUN);
+    Run abandoned = startA();
+    browser.awaitTrue("paddockLab.counts('a').loads > 0", LIMIT);
+
+    browser.command("Page.reload", Map.of());
+
+    await().atMost(LIMIT).until(abandoned::isOver);
+    assertThat(abandoned.isCancelled()).isTrue();
+    assertPageShows(runA("a=unprotected" + SMALL));
+  }
+
+  @Tag("full")
+  @Test
+  void stopButton_behindAnotherPagesRun_freesThePlaceInTheQueue() throws Exception {
+    open(LONG_RUN);
+    String plan =
+        Json.write(
+            new LivePlan("free", "standalone", 2, 5, 5000, 10_000, "lock", "del", null, "none", 0));
+    Object id =
+        browser.evaluate(
+            "fetch('api/runs', {method: 'POST', body: '"
+                + plan
+                + "'}).then(r => r.json()).then(run => run.id)");
+    Run other = Objects.requireNonNull(server.findRun(String.valueOf(id)));
+    try {
+      for (int i = 0; i < 6; i++) {
+        startA();
+        click("#stop");
+        awaitState("done");
+        assertThat(text("#side-a .status")).isEqualTo("Stopped.");
+      }
+      assertThat(other.isCancelled()).isFalse();
+    } finally {
+      other.cancel();
+    }
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @CsvSource({"strategy, in-process", "callers, 7"})
+  void setting_changedAfterARun_clearsTheResultFromThePageAndFromASavedPage(
+      String field, String value, @TempDir Path folder) throws Exception {
+    runA("a=free&sa=unprotected" + SMALL);
+
+    choose(field, value);
+
+    assertThat(browser.evaluate(element("#side-a .verdict") + ".offsetHeight")).isEqualTo(0);
+    assertThat(browser.evaluate(element("#side-a .charts") + ".hidden")).isEqualTo(true);
+    assertThat(text("#side-a .status")).isEqualTo("Not run yet.");
+    assertThat(showsPreview()).isTrue();
+    String html = (String) browser.evaluate("paddockLab.exportHtml()");
+    browser.open(Files.writeString(folder.resolve("run.html"), html, UTF_8).toUri().toString());
+    awaitState("done");
+    assertThat(browser.evaluate(element("#side-a") + ".hidden")).isEqualTo(true);
+    assertThat(text("#history td.name")).startsWith("no protection");
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @CsvSource({"sourceConnections, 500, plain-del", "callers, 1000, failover"})
+  void runButton_invalidFieldThatIsNowHidden_runs(String field, String value, String experiment)
+      throws Exception {
+    open("a=unprotected" + SMALL);
+    choose(field, value);
+    click(RUN_A);
+    assertFocusOn("#" + field + "-a");
+    assertThat(text("#side-a .status")).isEqualTo("Not run yet.");
+
+    choose("experiment", experiment);
+
+    assertPageShows(runA());
+  }
+
+  @Tag("full")
+  @Test
+  void runButton_linkWhoseHiddenLeaseDoesNotFitItsLoad_runs() throws Exception {
+    assertPageShows(runA("a=recipe&pa=2&ca=5&la=700"));
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a=free&wa=stale&fa=invalidate",
+        "a=free&wa=stale&fa=kill",
+        "a=paddock-failing",
+      })
+  void staleFigure_withAFault_countsEveryStaleMark(String settings) throws Exception {
+    long marks = told(marks(runA(settings + SMALL)), "StaleServed");
+
+    assertThat(marks).isPositive();
+    assertThat(text("[data-figure=staleAnswers]")).isEqualTo(Long.toString(marks));
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @ValueSource(strings = {"wa=give-up&fa=pause", "wa=wait&fa=kill"})
+  void answerChart_someCallersGetNoValue_endsAtTheShareThatTheVerdictStates(String choice)
+      throws Exception {
+    runA("a=free&" + choice + SMALL);
+
+    Matcher verdict = Pattern.compile("(\\d+) of (\\d+) answered").matcher(text(".observed"));
+    assertThat(verdict.find()).as(text(".observed")).isTrue();
+    assertThat((Number) browser.evaluate("paddockLab.sides.a.answers.plot.data[1].at(-1)"))
+        .extracting(Number::doubleValue, InstanceOfAssertFactories.DOUBLE)
+        .isCloseTo(
+            100.0 * Integer.parseInt(verdict.group(1)) / Integer.parseInt(verdict.group(2)),
+            within(0.01));
+  }
+
+  @Tag("full")
+  @Test
+  void verdictTable_customRuns_namesTheStrategyAndFaultOfEachWithinANarrowWindow()
+      throws Exception {
+    runA("a=free&sa=recipe&ra=token" + SMALL);
+    choose("strategy", "paddock");
+    choose("waiting", "stale");
+    choose("fault", "invalidate");
+    runA();
+
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('#history .name')].map(e => e.textContent)"))
+        .isEqualTo(
+            List.of(
+                "lock: SET NX PX · release by compare token, DEL · fault: none",
+                "Paddock · callers take a stale value · fault: invalidate in mid-load"));
+    browser.setViewport(360, 640, 1, false);
+    assertThat(
+            browser.evaluate(
+                "(e => e.scrollWidth - e.clientWidth)("
+                    + element("#history-section .scroll")
+                    + ")"))
+        .isEqualTo(0);
+  }
+
+  @Tag("full")
+  @Test
+  void clockJump_withoutRedisServer_saysWhatToInstall(@TempDir Path folder) throws Exception {
+    Path out = folder.resolve("out");
+    ProcessBuilder builder =
+        Subcommands.builder("lab")
+            .redirectOutput(out.toFile())
+            .redirectError(ProcessBuilder.Redirect.DISCARD);
+    builder.environment().put("PATH", folder.toString());
+    Process lab = builder.start();
+    try {
+      await().atMost(LIMIT).until(() -> Files.readString(out, UTF_8).contains("/\n"));
+      String uri = Files.readString(out, UTF_8).strip().replace("The lab is at ", "");
+      browser.open(uri + "#a=free&fa=clock-jump" + SMALL);
+      awaitState("ready");
+      click(RUN_A);
+      awaitState("done");
+
+      assertThat(text("#side-a .status"))
+          .contains("no redis-server on the PATH", "install gcc redis-server")
+          .doesNotContain("--redis");
+    } finally {
+      lab.destroyForcibly().waitFor();
+    }
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @ValueSource(strings = {"start", "end"})
+  void refusal_inANarrowWindow_isInViewWithTheRunButton(String edge) throws Exception {
+    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+    browser.setViewport(360, 480, 1, false);
+    browser.evaluate(element(RUN_A) + ".scrollIntoView({block: '" + edge + "'})");
+
+    click(RUN_A);
+    awaitState("done");
+
+    // Clear the error that the browser logs for the rejected request.
+    browser.clearPageErrors();
+    assertThat(text("#side-a .status")).startsWith("Not run. fault:");
+    assertInView("#side-a .status");
+    assertInView(RUN_A);
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @ValueSource(strings = {RUN_A, "#both", "#callers-a"})
+  void keyboard_startingAndStoppingARun_keepsTheFocus(String control) throws Exception {
+    open(LONG_RUN);
+
+    pressEnterOn(control);
+    awaitState("busy");
+    assertFocusOn(control);
+
+    pressEnterOn("#stop");
+    awaitState("done");
+    assertFocusOn("#stop");
   }
 }
