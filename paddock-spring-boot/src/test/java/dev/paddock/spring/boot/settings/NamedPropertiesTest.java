@@ -38,10 +38,16 @@ final class NamedPropertiesTest {
       "(?<![\\w./-])((?:paddock|spring|management)(?:\\.(?:[a-z][a-z0-9-]*|<name>)(?![A-Za-z]))+)";
 
   /**
-   * Names that only look like properties: meters, spans, tags, and Spring Boot 2.7's Redis prefix.
+   * Names that only look like properties: meters, spans, tags, Spring Boot 2.7's Redis prefix, and
+   * the misplaced prefix of which a message warns.
    */
   private static final Set<String> OTHER_NAMES =
-      Set.of("paddock.load", "paddock.spring.loader", "paddock.waiter", "spring.redis");
+      Set.of(
+          "paddock.load",
+          "paddock.spring.loader",
+          "paddock.waiter",
+          "spring.redis",
+          "spring.paddock");
 
   private static final Set<String> known = new HashSet<>();
 
