@@ -12,8 +12,10 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
@@ -139,6 +141,31 @@ final class TenantLoadsIT {
           .isEqualTo("north here");
     }
     assertThat(log.getAll()).containsOnlyOnce(WARNING);
+  }
+
+  @Test
+  void decoratorThatLosesTheTenantOnce_movesOnlyThatLoad() {
+    AtomicBoolean carries = new AtomicBoolean(true);
+    TaskDecorator decorator =
+        task -> {
+          String tenant = carries.get() ? TENANT.get() : "none";
+          return () ->
+              as(
+                  tenant,
+                  () -> {
+                    task.run();
+                    return true;
+                  });
+        };
+    try (Instance app = start(BY_TENANT, decorator, LOAD_TIMEOUT)) {
+      for (boolean carried : List.of(true, false, true)) {
+        carries.set(carried);
+        String key = UUID.randomUUID().toString();
+
+        assertThat(as("north", () -> app.library.find(key, tenantAndThread())))
+            .isEqualTo(carried ? "north elsewhere" : "north here");
+      }
+    }
   }
 
   @Test

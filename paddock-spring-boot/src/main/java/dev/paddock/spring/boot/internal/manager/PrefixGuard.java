@@ -8,6 +8,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.internal.claim.ThreadBoundLoader.WrongThreadException;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.Set;
@@ -21,9 +22,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Later calls with that prefix stay on their threads from the start. They could otherwise never
  * refresh a value, because the caller of a background refresh has left by the time of the check.
+ * That does not apply to a prefix that has once passed the check. Its decorator works, and fails
+ * only now and then, as when a refresh outlives its web request.
  */
 final class PrefixGuard {
-  private static final int MAX_LOST_CONTEXTS = 10_000;
+  private static final int MAX_CONTEXTS = 10_000;
+
+  /** How soon a lost context is checked again, in case its first check was an unlucky one. */
+  private static final Duration RECHECK_AFTER = Duration.ofMinutes(1);
 
   /** A decorator may carry a prefix that is lost without one, so the two are remembered apart. */
   private record Context(@Nullable String prefix, boolean hasDecorator) {}
@@ -31,16 +37,21 @@ final class PrefixGuard {
   private final RedisCacheSettings settings;
   private final CacheWarnings warnings;
   private final Set<Context> lostContexts =
-      Collections.newSetFromMap(
-          Caffeine.newBuilder()
-              .maximumSize(MAX_LOST_CONTEXTS)
-              .executor(Runnable::run)
-              .<Context, Boolean>build()
-              .asMap());
+      newBoundedSet(Caffeine.newBuilder().expireAfterWrite(RECHECK_AFTER));
+  private final Set<Context> carriedContexts = newBoundedSet(Caffeine.newBuilder());
 
   PrefixGuard(RedisCacheSettings settings) {
     this.settings = settings;
     this.warnings = new CacheWarnings(settings.cacheName());
+  }
+
+  private static Set<Context> newBoundedSet(Caffeine<Object, Object> builder) {
+    return Collections.newSetFromMap(
+        builder
+            .maximumSize(MAX_CONTEXTS)
+            .executor(Runnable::run)
+            .<Context, Boolean>build()
+            .asMap());
   }
 
   /** Wraps a loader. Must be called on the caller's thread. */
@@ -90,15 +101,19 @@ final class PrefixGuard {
 
     private @Nullable Object checkPrefixAndLoad() throws Exception {
       if (computesCallersPrefix()) {
+        carriedContexts.add(context);
         return loader.call();
       }
       needsCallerThread = true;
-      lostContexts.add(context);
+      if (!carriedContexts.contains(context)) {
+        lostContexts.add(context);
+      }
       warnings.warnOnce(
           PrefixGuard.class,
           "some loads run on their caller's thread, without a load timeout or background refresh,"
               + " because Paddock's executor computes another key prefix than the caller. Define a"
-              + " TaskDecorator bean that carries the tenant to a cached method");
+              + " TaskDecorator bean that carries the tenant to a cached method, even after its"
+              + " request has ended");
       throw new WrongThreadException();
     }
 
