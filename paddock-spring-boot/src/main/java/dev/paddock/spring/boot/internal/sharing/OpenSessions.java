@@ -6,10 +6,10 @@ package dev.paddock.spring.boot.internal.sharing;
 
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Logs;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -18,11 +18,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Reloads the entity that a lock's key names, if an open-in-view session has read it before the
+ * Updates the entity that a lock's key names, if an open-in-view session has read it before the
  * lock and its row has changed since. The locked method would otherwise overwrite that change.
  *
- * <p>Other entities are left alone. A refresh replaces an entity's collections, so the caller's
- * references to them go dead, and a loop that locks each row would reload them all each time.
+ * <p>Plain fields are updated in place, unless the caller has changed them. Only a changed
+ * association or embedded value needs a refresh. That replaces the entity's collections and
+ * discards unsaved changes, so it is left out if a collection is loaded or a change is unsaved.
+ * Other entities are left alone, or a loop that locks each row would read them all each time.
  *
  * <p>It calls Hibernate by reflection, because the signatures differ between its versions, and
  * between {@code javax.persistence} and {@code jakarta.persistence}.
@@ -44,6 +46,15 @@ public final class OpenSessions {
   private final Method isVersioned;
   private final Method getDatabaseSnapshot;
   private final Method findModified;
+  private final Method getPropertyTypes;
+  private final Method getPropertyValue;
+  private final Method setPropertyValue;
+  private final Method getFactory;
+  private final Method isAssociation;
+  private final Method isComponent;
+  private final Method isSame;
+  private final Method deepCopy;
+  private final Method isInitialized;
 
   private OpenSessions() throws ReflectiveOperationException {
     ClassLoader loader = OpenSessions.class.getClassLoader();
@@ -70,6 +81,19 @@ public final class OpenSessions {
         persister.getMethod("getDatabaseSnapshot", getId.getReturnType(), contract);
     findModified =
         persister.getMethod("findModified", Object[].class, Object[].class, Object.class, contract);
+    getPropertyTypes = persister.getMethod("getPropertyTypes");
+    getPropertyValue = persister.getMethod("getPropertyValue", Object.class, int.class);
+    setPropertyValue =
+        persister.getMethod("setPropertyValue", Object.class, int.class, Object.class);
+    getFactory = persister.getMethod("getFactory");
+    Class<?> type = getPropertyTypes.getReturnType().getComponentType();
+    isAssociation = type.getMethod("isAssociationType");
+    isComponent = type.getMethod("isComponentType");
+    isSame = type.getMethod("isSame", Object.class, Object.class);
+    deepCopy = type.getMethod("deepCopy", Object.class, getFactory.getReturnType());
+    isInitialized =
+        ClassUtils.forName("org.hibernate.Hibernate", loader)
+            .getMethod("isInitialized", Object.class);
   }
 
   private static @Nullable OpenSessions createIfHibernateIsPresent() {
@@ -94,7 +118,9 @@ public final class OpenSessions {
       try {
         Object session = INSTANCE.sessionOf(resource);
         if (session != null) {
-          INSTANCE.refreshIfOutdated(session, key);
+          for (Map.Entry<?, ?> entry : INSTANCE.entriesNamedBy(session, key)) {
+            INSTANCE.update(session, entry.getKey(), entry.getValue());
+          }
         }
       } catch (ReflectiveOperationException e) {
         // The method may not need this entity, so let it run.
@@ -115,19 +141,9 @@ public final class OpenSessions {
     return sessionType.isInstance(session) ? session : null;
   }
 
-  private void refreshIfOutdated(Object session, String key) throws ReflectiveOperationException {
-    for (Map.Entry<?, ?> entry : entriesNamedBy(session, key)) {
-      // A refresh would discard changes that the caller has not flushed yet.
-      if (isOutdated(session, entry.getKey(), entry.getValue())
-          && !(Boolean) isDirty.invoke(session)) {
-        refreshOrDetach(session, entry.getKey());
-      }
-    }
-  }
-
   /**
-   * Returns the entities whose ID is the key. Without any, returns the one entity that the key
-   * names in another way. If several match, the key names a group, which could cost many queries.
+   * Returns the entities whose ID is the key or its last part, and the one entity that has the key
+   * in a text field. If several do, the key names a group, which could cost many queries.
    */
   private List<Map.Entry<?, ?>> entriesNamedBy(Object session, String key)
       throws ReflectiveOperationException {
@@ -136,18 +152,22 @@ public final class OpenSessions {
     List<Map.Entry<?, ?>> byName = new ArrayList<>();
     for (Map.Entry<?, ?> entry : entries) {
       String id = String.valueOf(getId.invoke(entry.getValue()));
-      if (key.equals(id)) {
+      if (key.equals(id) || endsWithId(key, id)) {
         byId.add(entry);
-      } else if (endsWithId(key, id) || hasNaturalKey(entry.getValue(), key)) {
+      } else if (hasNaturalKey(entry.getValue(), key)) {
         byName.add(entry);
       }
     }
-    return byId.isEmpty() && byName.size() == 1 ? byName : byId;
+    if (byName.size() == 1) {
+      byId.addAll(byName);
+    }
+    return byId;
   }
 
   /** Recognizes a key such as {@code product-7}. */
   private static boolean endsWithId(String key, String id) {
-    return key.endsWith(id) && !Character.isDigit(key.charAt(key.length() - id.length() - 1));
+    return key.endsWith(id)
+        && !Character.isLetterOrDigit(key.charAt(key.length() - id.length() - 1));
   }
 
   private boolean hasNaturalKey(Object entry, String key) throws ReflectiveOperationException {
@@ -157,27 +177,48 @@ public final class OpenSessions {
             .anyMatch(field -> key.equals(field.toString()));
   }
 
-  private boolean isOutdated(Object session, Object entity, Object entry)
+  private void update(Object session, Object entity, Object entry)
       throws ReflectiveOperationException {
     Object persister = getPersister.invoke(entry);
-    Object loaded = getLoadedState.invoke(entry);
+    var loaded = (@Nullable Object @Nullable []) getLoadedState.invoke(entry);
     // A version makes the old entity fail at the commit, and the caller may rely on that.
     if (loaded == null || (Boolean) isVersioned.invoke(persister)) {
-      return false;
+      return;
     }
-    Object row = getDatabaseSnapshot.invoke(persister, getId.invoke(entry), session);
-    return row == null || findModified.invoke(persister, row, loaded, entity, session) != null;
+    var row = (Object[]) getDatabaseSnapshot.invoke(persister, getId.invoke(entry), session);
+    if (row == null) {
+      // The entity may be new, and not yet flushed.
+      if (!(Boolean) isDirty.invoke(session)) {
+        detach.invoke(session, entity);
+      }
+      return;
+    }
+    var modified = (int[]) findModified.invoke(persister, row, loaded, entity, session);
+    var types = (Object[]) getPropertyTypes.invoke(persister);
+    boolean needsRefresh = false;
+    for (int field : modified == null ? new int[0] : modified) {
+      Object type = types[field];
+      if ((Boolean) isAssociation.invoke(type) || (Boolean) isComponent.invoke(type)) {
+        needsRefresh = true;
+      } else if ((Boolean)
+          isSame.invoke(type, loaded[field], getPropertyValue.invoke(persister, entity, field))) {
+        setPropertyValue.invoke(persister, entity, field, row[field]);
+        loaded[field] = deepCopy.invoke(type, row[field], getFactory.invoke(persister));
+      }
+    }
+    if (needsRefresh && !hasLoadedCollection(loaded) && !(Boolean) isDirty.invoke(session)) {
+      refresh.invoke(session, entity);
+    }
   }
 
-  private void refreshOrDetach(Object session, Object entity) throws ReflectiveOperationException {
-    try {
-      refresh.invoke(session, entity);
-    } catch (InvocationTargetException e) {
-      Throwable cause = e.getTargetException();
-      if (!cause.getClass().getName().endsWith(".persistence.EntityNotFoundException")) {
-        throw e;
+  private boolean hasLoadedCollection(@Nullable Object[] fields)
+      throws ReflectiveOperationException {
+    for (Object field : fields) {
+      if ((field instanceof Collection || field instanceof Map)
+          && (Boolean) isInitialized.invoke(null, field)) {
+        return true;
       }
-      detach.invoke(session, entity);
     }
+    return false;
   }
 }
