@@ -67,6 +67,16 @@ final class TagsTest {
   }
 
   @Test
+  void miss_readsTheMarkersBesideItsLeaseRequest_andTakesThreeRoundTrips() {
+    Node a = lagged("a");
+    fleet.countFromHere();
+    fleet.redis.setInterceptor(
+        request -> RequestFate.DELIVERED.delayed(Duration.ofMillis(5), Duration.ofMillis(5)));
+
+    assertThat(settled(a.get("k")).took()).isEqualTo(Fleet.LOAD.plusMillis(30));
+  }
+
+  @Test
   void invalidateTag_immediatelyInvalidatesOnlyValuesWithThatTagLocally() {
     Node a = lagged("a");
     tagLoads("red");
