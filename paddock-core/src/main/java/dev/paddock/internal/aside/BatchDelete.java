@@ -11,19 +11,31 @@ import dev.paddock.internal.claim.Protector;
 import dev.paddock.internal.claim.WriteSequencer.Change;
 import dev.paddock.internal.claim.WriteSequencer.Write;
 import dev.paddock.internal.miss.ActiveLoad;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
 /** Deletes several keys in batches. If a batch fails, any replay is done key by key. */
 final class BatchDelete<V> {
-  private static final int BATCH_SIZE = 250;
+  /** The commands for this many keys block Redis for a few milliseconds. */
+  private static final int BATCH_SIZE = 1_000;
+
+  /** Each of these batches may take one of the application's connections. */
+  private static final int MAX_OVERLAPPING_BATCHES = 3;
 
   private final List<AsideKey<V>> keys;
   private final AsideKey<V> firstKey;
   private final KeyWriter<V> writer;
+
+  /** The writes of the keys whose batches have started, in the order of the keys. */
+  private final List<Write> writes = new ArrayList<>();
+
+  private final Queue<CompletableFuture<?>> runningBatches = new ArrayDeque<>();
+  private int deletedKeyCount;
 
   BatchDelete(List<AsideKey<V>> keys) {
     this.keys = keys;
@@ -38,51 +50,78 @@ final class BatchDelete<V> {
       List<KeyRange> ranges = keys.stream().map(BatchDelete::toKeyRange).toList();
       tracked = !new AsideWrite<>(firstKey, writer).tryBeginUntrackedDelete(ranges);
     }
-    for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
-      List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
-      if (!tracked) {
-        sendPlainDelete(batch);
-        continue;
+    if (!tracked) {
+      for (int from = 0; from < keys.size(); from += BATCH_SIZE) {
+        sendPlainDelete(batchAt(from));
       }
-      List<Write> writes = new ArrayList<>();
-      try {
-        deleteTracked(batch, writes);
-      } catch (RuntimeException | Error e) {
-        // Fail the remaining keys without sending them, so the caller waits for only one timeout.
-        keys.subList(from + writes.size(), keys.size())
-            .forEach(key -> writes.add(registerDelete(key, writer.deleter())));
-        boolean queued = true;
-        for (Write write : writes) {
-          queued &= write.recordFailure(e);
-        }
-        if (queued && firstKey.engine().configuration().returnWhenQueued()) {
-          return;
-        }
+      return;
+    }
+    try {
+      deleteTracked();
+    } catch (RuntimeException | Error e) {
+      // Fail the remaining keys without sending them, so the caller waits for only one timeout.
+      keys.subList(writes.size(), keys.size())
+          .forEach(key -> writes.add(registerDelete(key, writer.deleter())));
+      boolean queued = true;
+      for (Write write : writes.subList(deletedKeyCount, writes.size())) {
+        queued &= write.recordFailure(e);
+      }
+      if (!queued || !firstKey.engine().configuration().returnWhenQueued()) {
         throw e;
       }
-      writes.forEach(Write::succeeded);
     }
   }
 
-  private void deleteTracked(List<AsideKey<V>> batch, List<Write> writes) {
+  private List<AsideKey<V>> batchAt(int from) {
+    return keys.subList(from, Math.min(keys.size(), from + BATCH_SIZE));
+  }
+
+  private void deleteTracked() {
     // In a transaction, use the application's delete, which may be deferred until the commit.
     boolean inTransaction = firstKey.isInTransaction();
-    Function<Deleter, CompletableFuture<?>> start =
+    boolean overlaps = !inTransaction && keys.size() > BATCH_SIZE && writer.combinesBatches();
+    while (deletedKeyCount < keys.size()) {
+      if (!overlaps) {
+        // The caller sends this batch itself, which saves two switches of thread.
+        runningBatches.add(
+            firstKey.send(() -> startBatch(inTransaction), CompletableFuture::isDone));
+      }
+      while (overlaps
+          && runningBatches.size() < MAX_OVERLAPPING_BATCHES
+          && writes.size() < keys.size()) {
+        runningBatches.add(startBatch(false));
+      }
+      finishOldestBatch(inTransaction);
+    }
+  }
+
+  private CompletableFuture<?> startBatch(boolean inTransaction) {
+    int from = writes.size();
+    return writer.startBatch(
         deleter -> {
-          batch.forEach(key -> writes.add(registerDelete(key, deleter)));
-          return runOnAll(writes, inTransaction ? Write::revoke : Write::revokeAndDelete);
-        };
+          batchAt(from).forEach(key -> writes.add(registerDelete(key, deleter)));
+          return runOnAll(
+              writes.subList(from, writes.size()),
+              inTransaction ? Write::revoke : Write::revokeAndDelete);
+        });
+  }
+
+  private void finishOldestBatch(boolean inTransaction) {
     try {
-      firstKey.send(() -> writer.startBatch(start), CompletableFuture::isDone).join();
+      runningBatches.remove().join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause
           ? cause
           : StoreFailures.unknownOutcome("a delete failed", e.getCause());
     }
+    List<AsideKey<V>> batch = batchAt(deletedKeyCount);
+    List<Write> finished = writes.subList(deletedKeyCount, deletedKeyCount + batch.size());
     if (inTransaction) {
-      runOnAll(writes, Write::whenReadyToSend).join();
+      runOnAll(finished, Write::whenReadyToSend).join();
       sendPlainDelete(batch);
     }
+    deletedKeyCount += batch.size();
+    finished.forEach(Write::succeeded);
   }
 
   private void sendPlainDelete(List<AsideKey<V>> batch) {

@@ -37,6 +37,11 @@ public interface KeyWriter<V> {
     return writes.apply(deleter());
   }
 
+  /** Returns whether {@link #startBatch} sends a few commands, instead of some for each key. */
+  default boolean combinesBatches() {
+    return false;
+  }
+
   /** Leaves out Paddock's own keys, such as locks, which a wide pattern matches too. */
   static List<byte[]> withoutPaddockKeys(List<byte[]> keys) {
     return keys.stream().filter(key -> !KeyRange.key(key).text().startsWith("pdk:")).toList();
