@@ -17,6 +17,9 @@ public enum Benchmark {
   /** Measures asynchronous hits, all started by one thread. */
   BURST("burst", "50,000 asynchronous reads of cached keys, against asynchronous Lettuce"),
   BULK("bulk", "getAll of 1,000 keys over a 200 ms round trip"),
+  /** The baselines send one MGET or UNLINK, pipeline their SETs, and protect nothing. */
+  BATCH(
+      "batch", "getAll, invalidateAll and deleteAll of 10 and 10,000 keys, against plain commands"),
   /** Counts the Redis commands of calls that one thread makes. */
   COMMANDS("commands", "Redis commands per hit, cold fill and refresh"),
   /**
@@ -63,6 +66,10 @@ public enum Benchmark {
   SPRING_COST(
       "spring-cost",
       "CPU and allocation per call, puts, evictions, misses against a minimal writer"),
+  /** One thread caches an order of 50 or 5,000 items, which both sides store as JSON. */
+  SPRING_OWN(
+      "spring-own",
+      "allocation per miss and put in Paddock's own manager, against RedisCacheManager"),
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
   SPRING_NEAR(
       "spring-near", "hits and CPU-bound traffic with a near cache, against RedisCacheManager"),

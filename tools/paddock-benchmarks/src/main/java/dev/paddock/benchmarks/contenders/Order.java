@@ -4,7 +4,9 @@
  */
 package dev.paddock.benchmarks.contenders;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A cached object that takes about 5 kB as JSON, including the usual 200-byte value. */
@@ -15,13 +17,17 @@ record Order(byte[] value, List<Item> items) {
   record Item(long id, String name, int quantity, long priceCents, boolean inStock) {}
 
   static Order containing(byte[] value) {
+    return containing(value, ITEMS);
+  }
+
+  static Order containing(byte[] value, int items) {
     return new Order(
         value,
-        IntStream.range(0, ITEMS)
+        IntStream.range(0, items)
             .mapToObj(
                 i ->
                     new Item(
                         100_000L + i, "Product in the catalog " + i, 1 + i % 3, 1_999L + i, true))
-            .toList());
+            .collect(Collectors.toCollection(ArrayList::new)));
   }
 }

@@ -10,6 +10,7 @@ import static dev.paddock.benchmarks.results.Target.ratioAtMost;
 
 import dev.paddock.benchmarks.Benchmark;
 import dev.paddock.benchmarks.Scale;
+import dev.paddock.benchmarks.workload.BatchCall;
 import dev.paddock.benchmarks.workload.ClearRate;
 import dev.paddock.benchmarks.workload.LagSetting;
 import dev.paddock.benchmarks.workload.LaggingKey;
@@ -29,6 +30,9 @@ public final class Rows {
   private static final double HEAP_NOISE_KIB = 1024;
 
   private static final double MAX_OUTAGE_RECOVERY_MILLIS = 2_000;
+
+  /** The numbers of items in the orders of {@code spring-own}. An item takes about 100 bytes. */
+  public static final List<Integer> ORDER_SIZES = List.of(50, 5_000);
 
   private static final List<Row> SCALE_INDEPENDENT_ROWS = new ArrayList<>();
 
@@ -299,6 +303,17 @@ public final class Rows {
     return new Row(Benchmark.SPRING_MISS, label, "ms", null);
   }
 
+  public static Row batch(BatchCall call, BatchCall.Setting setting) {
+    String size = Numbers.format(setting.keys()) + " keys";
+    String label = call.label() + ", " + size + (setting.delayed() ? ", 1 ms away" : "");
+    return new Row(Benchmark.BATCH, label, "us", null);
+  }
+
+  public static Row ownManagerAllocation(boolean put, int items) {
+    String label = (put ? "put" : "miss") + " of " + items / 10 + " kB";
+    return new Row(Benchmark.SPRING_OWN, label, "KiB", ratioAtMost(8));
+  }
+
   public static Row recoveryTime(Scale scale) {
     String label = "max time until cached again";
     return new Row(Benchmark.RECOVERY, label, "ms", atMost(3.0 * scale.queryTimeoutMillis()));
@@ -327,6 +342,12 @@ public final class Rows {
     List<Row> all = new ArrayList<>(SCALE_INDEPENDENT_ROWS);
     all.addAll(
         List.of(herdCommands(scale), springClear(scale), recoveryTime(scale), heapGrowth(scale)));
+    for (BatchCall call : BatchCall.values()) {
+      BatchCall.SETTINGS.forEach(setting -> all.add(batch(call, setting)));
+    }
+    for (int items : ORDER_SIZES) {
+      all.addAll(List.of(ownManagerAllocation(false, items), ownManagerAllocation(true, items)));
+    }
     for (Mix mix : Mix.values()) {
       all.addAll(List.of(traffic(mix).rate(), traffic(mix).loads()));
     }

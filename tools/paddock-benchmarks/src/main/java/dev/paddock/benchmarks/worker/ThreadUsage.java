@@ -11,11 +11,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Sums the CPU time and allocation of this JVM's Java threads, which excludes the JIT and GC. */
-final class ThreadUsage {
+public final class ThreadUsage {
   /** Keeps the last reading of threads that have ended, so that the totals never fall. */
   private final Map<Long, Reply.Usage> byThread = new HashMap<>();
 
-  Reply.Usage total() {
+  public Reply.Usage total() {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     for (long id : threads.getAllThreadIds()) {
       var used = new Reply.Usage(threads.getThreadCpuTime(id), threads.getThreadAllocatedBytes(id));

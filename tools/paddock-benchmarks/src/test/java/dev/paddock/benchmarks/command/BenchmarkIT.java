@@ -168,6 +168,15 @@ final class BenchmarkIT {
   }
 
   @Test
+  void batchAndOwnManagerBenchmarks_measureEachCallAtEachSize() {
+    JsonNode report = measure(EnumSet.of(Benchmark.BATCH, Benchmark.SPRING_OWN));
+
+    assertThat(baseline(report, "batch", "deleteAll, 10,000 keys, 1 ms away")).isGreaterThan(1_000);
+    assertThat(baseline(report, "spring-own", "put of 500 kB")).isGreaterThan(500);
+    assertThat(line(report, "spring-own", "miss of 5 kB").get("ratio").asDouble()).isGreaterThan(1);
+  }
+
+  @Test
   void footprintBenchmark_seesPaddocksClassesThreadsAndMeters() {
     JsonNode report = measure(EnumSet.of(Benchmark.FOOTPRINT));
 
