@@ -108,6 +108,17 @@ public interface FillStore {
   CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis);
 
   /**
+   * Invalidates several keys of one cache in as few commands as possible. One key may fail while
+   * the others succeed. The default calls {@link #invalidate} for each key.
+   *
+   * @param keys distinct keys; the caller does not modify the list afterwards
+   * @return one stage for each key, in the same order
+   */
+  default List<CompletionStage<Void>> invalidateAll(List<StoreKey> keys, long holdOffMillis) {
+    return keys.stream().map(key -> invalidate(key, holdOffMillis)).toList();
+  }
+
+  /**
    * Marks a value as stale, and stops loads that are already running from storing their results. It
    * is idempotent.
    *

@@ -96,7 +96,7 @@ public interface RedisTransport {
    * script again with only its first key, and pass the second key as the last argument.
    *
    * @param sha1 the hash of the script, as 40 hexadecimal digits
-   * @param keys the keys, which all belong to one slot
+   * @param keys the keys, which all belong to one slot unless {@link #allowsScriptsAcrossSlots}
    * @return the bulk strings of an array reply, or a list of one if the reply is a bulk string
    */
   CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args);
@@ -104,10 +104,19 @@ public interface RedisTransport {
   /**
    * Sends EVAL.
    *
-   * @param keys the keys, which all belong to one slot
+   * @param keys the keys, which all belong to one slot unless {@link #allowsScriptsAcrossSlots}
    * @return the bulk strings of an array reply, or a list of one if the reply is a bulk string
    */
   CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args);
+
+  /**
+   * Returns whether Paddock may try a script on keys of several slots, to invalidate them together.
+   *
+   * @return true if all commands go to one primary, including reads; by default false
+   */
+  default boolean allowsScriptsAcrossSlots() {
+    return false;
+  }
 
   /** Sends TIME to the server that has the key, and returns microseconds since the epoch. */
   CompletionStage<Long> timeMicros(byte[] key);

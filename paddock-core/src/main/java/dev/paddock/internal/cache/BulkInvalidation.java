@@ -5,72 +5,71 @@
 package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
-import dev.paddock.spi.StoreKey;
+import dev.paddock.internal.store.EngineContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Invalidates several keys, chunk by chunk, each chunk in one pipeline. */
+/** Invalidates several keys, chunk by chunk. The next chunk is sent while one awaits its reply. */
 final class BulkInvalidation {
   private static final int MAX_SUPPRESSED_EXCEPTIONS = 8;
 
-  private final String cacheName;
-  private final List<StoreKey> keys;
-  private final int chunkSize;
-  private final Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey;
-  private final CompletableFuture<@Nullable Void> completion = new CompletableFuture<>();
+  /** The invalidations of some keys, which {@code send} starts. */
+  record Chunk(Runnable send, List<CompletableFuture<@Nullable Void>> results) {}
 
-  /** The failures so far. The list needs no lock, because chunks run one at a time. */
+  private final EngineContext engine;
+  private final String cacheName;
+  private final List<Chunk> chunks;
+  private final CompletableFuture<@Nullable Void> completion;
+
+  /** The failures so far. The list needs no lock, because chunks are awaited one at a time. */
   private final List<Throwable> failures = new ArrayList<>();
 
-  /** The keys must be distinct. The futures of {@code invalidateKey} complete on the executor. */
   BulkInvalidation(
+      EngineContext engine,
       String cacheName,
-      List<StoreKey> keys,
-      int chunkSize,
-      Function<StoreKey, CompletableFuture<@Nullable Void>> invalidateKey) {
+      List<Chunk> chunks,
+      CompletableFuture<@Nullable Void> completion) {
+    this.engine = engine;
     this.cacheName = cacheName;
-    this.keys = keys;
-    this.chunkSize = chunkSize;
-    this.invalidateKey = invalidateKey;
+    this.chunks = chunks;
+    this.completion = completion;
   }
 
-  CompletableFuture<@Nullable Void> start() {
-    sendChunk(0);
-    return completion;
+  void start() {
+    send(0);
+    awaitFrom(0);
   }
 
-  private void sendChunk(int from) {
-    List<CompletableFuture<@Nullable Void>> chunk = new ArrayList<>();
-    int to = Math.min(keys.size(), from + chunkSize);
-    for (StoreKey key : keys.subList(from, to)) {
-      chunk.add(invalidateKey.apply(key));
+  private void send(int index) {
+    if (index < chunks.size()) {
+      chunks.get(index).send.run();
     }
-    CompletionStage<Void> all = CompletableFuture.allOf(chunk.toArray(CompletableFuture[]::new));
-    all.whenComplete((nothing, failed) -> onChunkDone(chunk, to));
   }
 
-  private void onChunkDone(List<CompletableFuture<@Nullable Void>> chunk, int to) {
-
-    for (CompletableFuture<@Nullable Void> each : chunk) {
-      CompletionStage<@Nullable Void> stage = each;
-      stage.whenComplete(
-          (nothing, failure) -> {
-            if (failure != null) {
-              failures.add(failure);
-            }
-          });
+  private void awaitFrom(int index) {
+    if (index == chunks.size()) {
+      KeyWriteQueues.complete(completion, failures.isEmpty() ? null : combinedFailure());
+      return;
     }
-    if (to < keys.size()) {
-      sendChunk(to);
-    } else if (failures.isEmpty()) {
-      completion.complete(null);
-    } else {
-      completion.completeExceptionally(combinedFailure());
-    }
+    send(index + 1);
+    List<CompletableFuture<@Nullable Void>> results = chunks.get(index).results;
+    Runnable next =
+        () -> {
+          results.stream()
+              .filter(CompletableFuture::isCompletedExceptionally)
+              .forEach(failed -> failures.add(failed.handle((nothing, error) -> error).join()));
+          awaitFrom(index + 1);
+        };
+    CompletionStage<Void> all = CompletableFuture.allOf(results.toArray(CompletableFuture[]::new));
+    all.whenComplete(
+        (nothing, failed) -> {
+          if (!engine.execute(next)) {
+            next.run();
+          }
+        });
   }
 
   private StoreException combinedFailure() {
@@ -80,7 +79,7 @@ final class BulkInvalidation {
             "invalidating "
                 + failures.size()
                 + " of "
-                + keys.size()
+                + chunks.stream().mapToInt(chunk -> chunk.results.size()).sum()
                 + " keys of cache "
                 + cacheName
                 + " failed, starting with: "

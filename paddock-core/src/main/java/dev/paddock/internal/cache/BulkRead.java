@@ -71,6 +71,7 @@ final class BulkRead<K, V> {
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
   private final Map<StoreKey, BulkKeyCall<K, V>> calls = new ConcurrentHashMap<>();
+  private final ChunkReader chunkReader;
   private final BulkLoad<K, V> foregroundLoad;
   private final BulkLoad<K, V> backgroundRefresh;
   private final SerialExecutor serialExecutor = new SerialExecutor(this::onInternalFailure);
@@ -109,7 +110,10 @@ final class BulkRead<K, V> {
     this.distinctKeys = List.copyOf(userKeys.keySet());
     this.unansweredKeyCount = new AtomicInteger(distinctKeys.size());
     this.loadingKeyCount = new AtomicInteger(distinctKeys.size());
-    BulkLoad.StepExecutor onExecutor = step -> engine.execute(step::run);
+    // A near cache must count a key's invalidations before that key is read.
+    boolean mayReadAhead = cache.local().near() == null;
+    this.chunkReader =
+        new ChunkReader(engine.gateway(), distinctKeys, cache.config().maxBulkSize(), mayReadAhead);
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
         .forEach(keysOfEnclosingLoads::add);
@@ -124,7 +128,7 @@ final class BulkRead<K, V> {
             cache,
             loader,
             blocking && !cache.loadsOnExecutor() ? CallerContext.NONE : context,
-            cache.loadsOnExecutor() ? onExecutor : this::tryScheduleStep,
+            this::tryScheduleLoad,
             this::onChunkKeysCollected,
             () -> serialExecutor.execute(this::startNextChunk));
     this.backgroundRefresh =
@@ -167,7 +171,7 @@ final class BulkRead<K, V> {
       chunk.add(call);
     }
     foregroundLoad.expectKeysOf(chunk);
-    readPath.startBatch(chunk);
+    readPath.startChunk(chunk, chunkReader, from);
   }
 
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
@@ -189,6 +193,11 @@ final class BulkRead<K, V> {
       completion.completeExceptionally(failure);
     }
     abandon();
+  }
+
+  private boolean tryScheduleLoad(Call.Step load) {
+    chunkReader.onLoad();
+    return cache.loadsOnExecutor() ? engine.execute(load::run) : tryScheduleStep(load);
   }
 
   /**

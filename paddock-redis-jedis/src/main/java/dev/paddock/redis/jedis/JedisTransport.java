@@ -178,6 +178,11 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   }
 
   @Override
+  public boolean allowsScriptsAcrossSlots() {
+    return !(routes instanceof ClusterRoutes);
+  }
+
+  @Override
   public boolean shardedChannels() {
     return routes.isAtLeastVersion7();
   }

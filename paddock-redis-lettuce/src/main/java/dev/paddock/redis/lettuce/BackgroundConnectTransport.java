@@ -107,6 +107,12 @@ final class BackgroundConnectTransport implements RedisTransport {
   }
 
   @Override
+  public boolean allowsScriptsAcrossSlots() {
+    RedisTransport connected = opener.openedStore();
+    return connected != null && connected.allowsScriptsAcrossSlots();
+  }
+
+  @Override
   public boolean shardedChannels() {
     RedisTransport connected = opener.openedStore();
     return connected != null && connected.shardedChannels();

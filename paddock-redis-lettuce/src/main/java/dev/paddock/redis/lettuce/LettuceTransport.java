@@ -193,6 +193,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   @Override
+  public boolean allowsScriptsAcrossSlots() {
+    return replicaReader == null;
+  }
+
+  @Override
   public boolean shardedChannels() {
     return false;
   }

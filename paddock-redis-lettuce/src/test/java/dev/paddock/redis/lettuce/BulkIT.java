@@ -167,7 +167,12 @@ final class BulkIT {
 
       counter.reset();
       cache.invalidateAll(keys(count));
-      assertThat(counter.counts()).isEqualTo(Map.of("EVALSHA", (long) count));
+      long batches = (count + 124) / 125;
+      assertThat(counter.counts())
+          .isEqualTo(
+              count < 100
+                  ? Map.of("EVALSHA", (long) count)
+                  : Map.of("EVALSHA", batches, "MGET", batches));
       assertThat(cache.lookup("k" + (count - 1)).isMissing()).isTrue();
     }
   }

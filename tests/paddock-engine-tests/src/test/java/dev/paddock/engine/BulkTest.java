@@ -221,6 +221,53 @@ final class BulkTest {
     assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 3L, "EVALSHA", 50L));
   }
 
+  private void delayEachRoundTripByTenMillis() {
+    fleet.redis.setInterceptor(
+        request -> RequestFate.DELIVERED.delayed(Duration.ofMillis(5), Duration.ofMillis(5)));
+  }
+
+  private Node nodeWithChunksOfTwo(List<String> cachedKeys, String value) {
+    Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(2));
+    cachedKeys.forEach(key -> node.put(key, value));
+    fleet.countFromHere();
+    delayEachRoundTripByTenMillis();
+    return node;
+  }
+
+  @Test
+  void twentyCachedChunks_takeFourRoundTrips_withAtMostNineInProgress() {
+    var answer = getAll(nodeWithChunksOfTwo(keys(40), "cached"), keys(40));
+
+    fleet.advance(Duration.ofMillis(19));
+    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 10L));
+    fleet.advance(Duration.ofMillis(21));
+    assertThat(result(answer)).hasSize(40);
+    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 20L));
+  }
+
+  @Test
+  void chunksOfLargeValues_areReadOneAtATime() {
+    var answer = getAll(nodeWithChunksOfTwo(keys(8), "x".repeat(1 << 20)), keys(8));
+
+    fleet.advance(Duration.ofMillis(39));
+    assertThat(answer).isNotDone();
+    fleet.advance(Duration.ofMillis(1));
+    assertThat(result(answer)).hasSize(8);
+  }
+
+  @Test
+  void keyThatChangesDuringAnEarlierChunksLoad_isReadAgain() {
+    List<String> cached = new ArrayList<>(keys(8));
+    cached.remove("k2");
+    Node node = nodeWithChunksOfTwo(cached, "old");
+    table.onLoad = (keys, context) -> node.cache.putAsync("k7", "new").isDone();
+
+    var answer = getAll(node, keys(8));
+    fleet.advance(Duration.ofSeconds(1));
+
+    assertThat(result(answer)).containsEntry("k7", "new").containsEntry("k2", "k2=v1");
+  }
+
   @Test
   void thousandChunks_completingImmediately_doNotOverflowTheStack() {
     Node node = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(1));
@@ -631,11 +678,10 @@ final class BulkTest {
     fleet.countFromHere();
     a.invalidate("x");
     fleet.redis.resetCommandCounts();
-    fleet.redis.setInterceptor(
-        request -> RequestFate.DELIVERED.delayed(Duration.ofMillis(5), Duration.ofMillis(5)));
+    delayEachRoundTripByTenMillis();
     var done = a.cache.invalidateAllAsync(keys(1_000));
-    // Allow two 10 ms round trips, one for each chunk of 500 keys.
-    fleet.advance(Duration.ofMillis(20));
+    // Allow one round trip, because the two chunks of 500 keys overlap.
+    fleet.advance(Duration.ofMillis(10));
     assertThat(done).isCompleted();
     fleet.redis.setInterceptor(request -> RequestFate.DELIVERED);
     assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("EVALSHA", 1_000L));

@@ -30,8 +30,8 @@ final class StalenessMutations {
             "no-invalidation-mark",
             "an invalidation in one of Paddock's own caches leaves no mark",
             REDIS + "invalidate.lua",
-            "if not header and hold_off <= now",
-            "if false"),
+            "= not header and hold_off <= now",
+            "= false"),
         of(
             "clear-mark-ignored",
             "the first load after a clear or a listing is shared like any other",
