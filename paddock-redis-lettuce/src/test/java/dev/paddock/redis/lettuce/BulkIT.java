@@ -167,7 +167,7 @@ final class BulkIT {
 
       counter.reset();
       cache.invalidateAll(keys(count));
-      long batches = (count + 124) / 125;
+      long batches = (count + 124L) / 125;
       assertThat(counter.counts())
           .isEqualTo(
               count < 100
