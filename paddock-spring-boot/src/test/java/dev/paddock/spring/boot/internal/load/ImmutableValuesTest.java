@@ -18,6 +18,6 @@ final class ImmutableValuesTest {
   void record_isImmutable_onlyIfEverythingInItIs() {
     assertThat(isImmutable(new Item(1, new Item(2, Instant.EPOCH)))).isTrue();
     assertThat(isImmutable(new Item(1, new Item(2, new ArrayList<String>())))).isFalse();
-    assertThat(isImmutable(new Item(1, new StringBuilder()))).isFalse();
+    assertThat(isImmutable(new Item(1, new int[] {2}))).isFalse();
   }
 }
