@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * ahead, so that their round trips overlap.
  */
 final class ChunkReader {
-  private static final int MAX_CHUNKS_AHEAD = 8;
+  private static final int MAX_CHUNKS_AHEAD = 3;
 
   /** Limits the replies that Redis has to buffer. The previous chunk gives the estimate. */
   private static final long MAX_BYTES_AHEAD = 2 << 20;

@@ -235,12 +235,12 @@ final class BulkTest {
   }
 
   @Test
-  void twentyCachedChunks_takeFourRoundTrips_withAtMostNineInProgress() {
+  void twentyCachedChunks_takeSixRoundTrips_withAtMostFourInProgress() {
     var answer = getAll(nodeWithChunksOfTwo(keys(40), "cached"), keys(40));
 
     fleet.advance(Duration.ofMillis(19));
-    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 10L));
-    fleet.advance(Duration.ofMillis(21));
+    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 5L));
+    fleet.advance(Duration.ofMillis(41));
     assertThat(result(answer)).hasSize(40);
     assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 20L));
   }
