@@ -21,11 +21,8 @@ import java.util.function.Function;
 
 /** Deletes several keys in batches. If a batch fails, any replay is done key by key. */
 final class BatchDelete<V> {
-  /** The commands for this many keys block Redis for a few milliseconds. */
-  private static final int BATCH_SIZE = 1_000;
-
-  /** Each of these batches may take one of the application's connections. */
-  private static final int MAX_OVERLAPPING_BATCHES = 3;
+  private static final int BATCH_SIZE = 250;
+  private static final int MAX_OVERLAPPING_BATCHES = 8;
 
   private final List<AsideKey<V>> keys;
   private final AsideKey<V> firstKey;
@@ -79,17 +76,16 @@ final class BatchDelete<V> {
   private void deleteTracked() {
     // In a transaction, use the application's delete, which may be deferred until the commit.
     boolean inTransaction = firstKey.isInTransaction();
-    boolean overlaps = !inTransaction && keys.size() > BATCH_SIZE && writer.combinesBatches();
+    boolean overlaps = !inTransaction && keys.size() > BATCH_SIZE && writer.canOverlapBatches();
     while (deletedKeyCount < keys.size()) {
-      if (!overlaps) {
-        // The caller sends this batch itself, which saves two switches of thread.
+      // The first batch goes alone, so that a Redis that refuses or ignores it gets no others.
+      if (overlaps && deletedKeyCount > 0) {
+        while (runningBatches.size() < MAX_OVERLAPPING_BATCHES && writes.size() < keys.size()) {
+          runningBatches.add(startBatch(false));
+        }
+      } else {
         runningBatches.add(
             firstKey.send(() -> startBatch(inTransaction), CompletableFuture::isDone));
-      }
-      while (overlaps
-          && runningBatches.size() < MAX_OVERLAPPING_BATCHES
-          && writes.size() < keys.size()) {
-        runningBatches.add(startBatch(false));
       }
       finishOldestBatch(inTransaction);
     }

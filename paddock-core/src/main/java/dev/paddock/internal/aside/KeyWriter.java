@@ -37,8 +37,8 @@ public interface KeyWriter<V> {
     return writes.apply(deleter());
   }
 
-  /** Returns whether {@link #startBatch} sends a few commands, instead of some for each key. */
-  default boolean combinesBatches() {
+  /** Returns whether a batch is only a few commands, and takes no connection from a pool. */
+  default boolean canOverlapBatches() {
     return false;
   }
 
