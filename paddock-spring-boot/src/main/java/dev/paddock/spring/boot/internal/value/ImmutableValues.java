@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.load;
+package dev.paddock.spring.boot.internal.value;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -15,10 +15,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Recognizes values that nobody can change: the JDK's scalars, and records that hold only such. */
-final class ImmutableValues {
+public final class ImmutableValues {
   private ImmutableValues() {}
 
-  static boolean isImmutable(@Nullable Object value) {
+  public static boolean isImmutable(@Nullable Object value) {
     return value == null
         || value instanceof String
         || value instanceof Enum

@@ -2,9 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.load;
+package dev.paddock.spring.boot.internal.value;
 
-import static dev.paddock.spring.boot.internal.load.ImmutableValues.isImmutable;
+import static dev.paddock.spring.boot.internal.value.ImmutableValues.isImmutable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
