@@ -7,20 +7,15 @@ package dev.paddock.cli;
 import dev.paddock.cli.advise.AdviseCommand;
 import dev.paddock.cli.cache.CacheCommand;
 import dev.paddock.cli.demo.DemoCommand;
-import dev.paddock.cli.demo.worker.WorkerCommand;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lab.LabCommand;
 import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.soak.SoakCommand;
-import dev.paddock.cli.soak.SoakWorkerCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
+import dev.paddock.cli.tool.Logging;
 import dev.paddock.cli.tool.Quoting;
 import java.io.PrintWriter;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,47 +38,21 @@ import picocli.CommandLine.Spec;
       CacheCommand.class,
       CompletionCommand.class,
       LabCommand.class,
-      WorkerCommand.class,
-      SoakWorkerCommand.class,
       CdsTrainingCommand.class,
       CommandLine.HelpCommand.class
     })
 public final class PaddockCommand implements Runnable {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  private static final String NETTY_NO_UNSAFE_PROPERTY = "io.netty.noUnsafe";
-  private static final Logger ENGINE_LOG = Logger.getLogger("dev.paddock");
-
   public static void main(String[] args) {
-    if (System.getProperty(NETTY_NO_UNSAFE_PROPERTY) == null) {
-      // Disable Netty's use of Unsafe before Netty loads, because Java 24 and later warn about it.
-      System.setProperty(NETTY_NO_UNSAFE_PROPERTY, "true");
-    }
+    Logging.configure();
     if (!Arguments.wereDecodedCorrectly(args)) {
       System.err.println(
           "The arguments contain characters that Java can't read in this locale: set"
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");
       System.exit(ExitCodes.USAGE);
     }
-    // Hide the messages that the library logs through its ProblemTracker class. The commands report
-    // store failures themselves, and the demo and the soak test cause such failures on purpose.
-    ENGINE_LOG.setFilter(
-        line -> !String.valueOf(line.getSourceClassName()).endsWith(".ProblemTracker"));
-    escapeLogLines();
     System.exit(commandLine().execute(args));
-  }
-
-  /** Escapes the library's log, which can quote a server. {@code logback.xml} covers Lettuce's. */
-  private static void escapeLogLines() {
-    for (Handler handler : Logger.getLogger("").getHandlers()) {
-      handler.setFormatter(
-          new SimpleFormatter() {
-            @Override
-            public String format(LogRecord line) {
-              return Quoting.printableLines(super.format(line));
-            }
-          });
-    }
   }
 
   static CommandLine commandLine() {

@@ -164,7 +164,7 @@ final class PaddockCommandTest {
       })
   void unknownCommand_isRejectedListingTheValidCommands(String args, String reason, int code) {
     assertThat(execute(args.split(" ", -1))).isEqualTo(code);
-    assertThat(err.toString()).contains(reason).doesNotContain("worker");
+    assertThat(err.toString()).contains(reason).doesNotContain("rehearse");
   }
 
   @Test
@@ -180,9 +180,9 @@ final class PaddockCommandTest {
   }
 
   @Test
-  void topLevelHelp_hidesTheInternalWorkerCommand() {
+  void topLevelHelp_hidesTheInternalCommand() {
     assertThat(execute("--help")).isZero();
-    assertThat(out.toString()).contains("demo").doesNotContain("worker");
+    assertThat(out.toString()).contains("demo").doesNotContain("rehearse");
   }
 
   @ParameterizedTest

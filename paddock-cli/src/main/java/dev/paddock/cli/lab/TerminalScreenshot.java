@@ -11,7 +11,8 @@ import dev.paddock.Codecs;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
-import dev.paddock.cli.process.Subcommands;
+import dev.paddock.cli.PaddockCommand;
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.time.Duration;
@@ -66,7 +67,8 @@ final class TerminalScreenshot {
   }
 
   private static String run(String command, String uri) throws IOException, InterruptedException {
-    ProcessBuilder builder = Subcommands.builder((command + " --timeout 1m").split(" ", -1));
+    ProcessBuilder builder =
+        ChildProcesses.builder(PaddockCommand.class, (command + " --timeout 1m").split(" ", -1));
     builder.environment().keySet().removeAll(List.of("NO_COLOR", "PADDOCK_REDIS_PASSWORD"));
     builder.environment().put("CLICOLOR_FORCE", "1");
     builder.environment().put("PADDOCK_REDIS_URI", uri);

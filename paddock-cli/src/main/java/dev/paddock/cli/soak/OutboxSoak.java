@@ -5,8 +5,8 @@
 package dev.paddock.cli.soak;
 
 import dev.paddock.Paddock;
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.process.Subcommands;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
@@ -228,7 +228,8 @@ final class OutboxSoak {
         };
     startedWriterCount++;
     ChildJvm writer =
-        Subcommands.start("writer " + startedWriterCount, "soak-worker", listener, progress);
+        ChildProcesses.start(
+            "writer " + startedWriterCount, SoakWorkerCommand.class, listener, progress);
     writers.add(writer);
     configureWriter(writer, false);
     if (!readyWriters.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS) || writerFailed) {

@@ -8,6 +8,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
 import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.Logging;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -20,10 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** A soak test worker. It exits when its input ends, so it cannot outlive the coordinator. */
-@Command(name = "soak-worker", hidden = true)
+@Command(name = "soak-worker")
 public final class SoakWorkerCommand implements Callable<Integer> {
   private static final long FLUSH_MILLIS = 200;
   private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -34,6 +36,11 @@ public final class SoakWorkerCommand implements Callable<Integer> {
   private final Counters counts = new Counters();
   private final List<Thread> threads = new ArrayList<>();
   private @Nullable CacheWorkload cacheWorkload;
+
+  public static void main(String[] args) {
+    Logging.configure();
+    System.exit(new CommandLine(new SoakWorkerCommand()).execute(args));
+  }
 
   @Override
   public Integer call() throws InterruptedException {

@@ -4,8 +4,8 @@
  */
 package dev.paddock.cli.soak;
 
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.process.Subcommands;
 import dev.paddock.testkit.internal.ChildJvm;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -101,7 +101,8 @@ final class WorkerPool implements AutoCloseable {
       Worker worker = new Worker(slot + "." + startedCount);
       startedCount++;
       worker.process =
-          Subcommands.start("worker " + worker.name, "soak-worker", listener(worker), stderr);
+          ChildProcesses.start(
+              "worker " + worker.name, SoakWorkerCommand.class, listener(worker), stderr);
       ProxyGroup own = proxies.get(slot);
       worker.process.sendLine(
           Json.write(

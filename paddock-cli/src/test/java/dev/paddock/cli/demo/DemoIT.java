@@ -19,6 +19,8 @@ import dev.paddock.cli.demo.protocol.Instruction;
 import dev.paddock.cli.demo.setup.Settings;
 import dev.paddock.cli.demo.setup.Strategy;
 import dev.paddock.cli.demo.setup.Topology;
+import dev.paddock.cli.demo.worker.WorkerCommand;
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
 import dev.paddock.testkit.RedisServerProcess;
 import io.lettuce.core.RedisClient;
@@ -296,7 +298,7 @@ final class DemoIT {
     // Use a server that never replies, so that the worker hangs while connecting.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Process worker =
-          DemoJar.command("worker")
+          ChildProcesses.builder(WorkerCommand.class)
               .redirectErrorStream(true)
               .redirectOutput(folder.resolve("out").toFile())
               .start();

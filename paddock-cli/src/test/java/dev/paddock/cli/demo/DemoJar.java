@@ -65,7 +65,7 @@ final class DemoJar {
   }
 
   /** Returns a process builder for one of the jar's subcommands. */
-  static ProcessBuilder command(String name) {
+  private static ProcessBuilder command(String name) {
     List<String> words = new ArrayList<>(JAVA);
     words.add(name);
     return new ProcessBuilder(words);

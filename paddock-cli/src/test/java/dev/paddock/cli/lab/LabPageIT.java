@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.demo.LiveDemo;
 import dev.paddock.cli.demo.LivePlan;
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.process.Subcommands;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 /** Runs experiments in a real browser and checks that the page matches the engine's events. */
 @Tag("any-jdk")
@@ -694,12 +695,21 @@ final class LabPageIT {
         .isEqualTo(0);
   }
 
+  /** Runs the lab in a JVM of its own, which can have another {@code PATH}. */
+  static final class Lab {
+    private Lab() {}
+
+    public static void main(String[] args) {
+      System.exit(new CommandLine(new LabCommand()).execute(args));
+    }
+  }
+
   @Tag("full")
   @Test
   void clockJump_withoutRedisServer_saysWhatToInstall(@TempDir Path folder) throws Exception {
     Path out = folder.resolve("out");
     ProcessBuilder builder =
-        Subcommands.builder("lab")
+        ChildProcesses.builder(Lab.class)
             .redirectOutput(out.toFile())
             .redirectError(ProcessBuilder.Redirect.DISCARD);
     builder.environment().put("PATH", folder.toString());

@@ -8,8 +8,9 @@ import dev.paddock.cli.demo.measurement.Journal;
 import dev.paddock.cli.demo.protocol.Instruction;
 import dev.paddock.cli.demo.protocol.WorkerMessage;
 import dev.paddock.cli.demo.setup.DemoException;
+import dev.paddock.cli.demo.worker.WorkerCommand;
+import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.process.Subcommands;
 import dev.paddock.testkit.internal.ChildJvm;
 import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
@@ -32,9 +33,9 @@ public final class WorkerProcess {
       throws IOException {
     int number = init.process();
     ChildJvm process =
-        Subcommands.start(
+        ChildProcesses.start(
             "process " + number,
-            "worker",
+            WorkerCommand.class,
             new ChildJvm.Listener() {
               @Override
               public void onLine(String line) {

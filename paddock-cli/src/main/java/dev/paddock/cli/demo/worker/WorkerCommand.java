@@ -14,6 +14,7 @@ import dev.paddock.cli.demo.setup.CacheSpec;
 import dev.paddock.cli.demo.setup.Strategy;
 import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.Logging;
 import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.cluster.api.sync.RedisClusterCommands;
 import java.io.PrintStream;
@@ -35,13 +36,14 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
  * A demo worker. It reads instructions from standard input and writes messages to standard output,
  * one line of JSON each. It exits when its input ends, so it cannot outlive the coordinator.
  */
-@Command(name = "worker", hidden = true)
+@Command(name = "worker")
 public final class WorkerCommand implements Callable<Integer> {
   /** A long timeout, because all workers start together, possibly on few cores. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
@@ -61,6 +63,11 @@ public final class WorkerCommand implements Callable<Integer> {
             thread.setDaemon(true);
             return thread;
           });
+
+  public static void main(String[] args) {
+    Logging.configure();
+    System.exit(new CommandLine(new WorkerCommand()).execute(args));
+  }
 
   @Override
   public Integer call() throws InterruptedException {
