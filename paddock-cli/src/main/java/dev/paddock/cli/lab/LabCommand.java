@@ -7,7 +7,6 @@ package dev.paddock.cli.lab;
 import dev.paddock.cli.ProgramVersion;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +28,7 @@ import picocli.CommandLine.Spec;
       "The printed URL contains an access token.",
       "Ctrl-C stops the lab and every process that it started.",
       "",
-      "Exit code: 0 on success, 1 if the server or a screenshot fails, 2 for invalid arguments."
+      "Exit code: 0 on success, 1 if the server fails, 2 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -55,29 +54,15 @@ public final class LabCommand implements Callable<Integer> {
   @Option(names = "--open", description = "open the page in the default browser")
   private boolean open;
 
-  @Option(
-      names = "--screenshots",
-      paramLabel = "FOLDER",
-      description =
-          "save the documentation's screenshots there and exit; needs chromium on the"
-              + " PATH or in PADDOCK_CHROMIUM")
-  private @Nullable Path screenshots;
-
   @Override
   public Integer call() {
     int chosen = parsePort();
     String fragment = parseSettings();
     try (LabServer server = new LabServer(chosen)) {
-      Thread atExit = new Thread(server::close, "paddock-lab-exit");
-      Runtime.getRuntime().addShutdownHook(atExit);
+      Runtime.getRuntime().addShutdownHook(new Thread(server::close, "paddock-lab-exit"));
       String uri = server.uri() + (fragment.isEmpty() ? "" : "#" + fragment);
       System.out.println("The lab is at " + uri);
       System.out.flush();
-      if (screenshots != null) {
-        Screenshots.take(server.uri(), screenshots, System.out);
-        Runtime.getRuntime().removeShutdownHook(atExit);
-        return 0;
-      }
       System.err.println("Press Ctrl-C to stop.");
       if (open) {
         openBrowser(uri, System.err);

@@ -406,17 +406,6 @@ final class LabPageIT {
 
   @Tag("full")
   @Test
-  void terminalScreenshot_showsTheCliOutputInColor() throws Exception {
-    browser.open(TerminalScreenshot.page());
-
-    assertThat(text("pre"))
-        .contains("nightly-report: held by", "posts:42: fresh", "outdated by its tag news")
-        .doesNotContain("\u001b");
-    assertThat(text(".code31").strip()).isEqualTo("FAULT");
-  }
-
-  @Tag("full")
-  @Test
   void stopButton_duringTheFirstOfTwoRuns_labelsTheFirstStoppedAndTheSecondNotRun()
       throws Exception {
     open("a=redlock&b=paddock-wait" + SMALL);
