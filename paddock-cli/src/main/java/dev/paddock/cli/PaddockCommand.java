@@ -6,6 +6,9 @@ package dev.paddock.cli;
 
 import dev.paddock.cli.advise.AdviseCommand;
 import dev.paddock.cli.cache.CacheCommand;
+import dev.paddock.cli.common.Logging;
+import dev.paddock.cli.common.ProgramVersion;
+import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.demo.DemoCommand;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lab.LabCommand;
@@ -13,8 +16,6 @@ import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.soak.SoakCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
-import dev.paddock.cli.tool.Logging;
-import dev.paddock.cli.tool.Quoting;
 import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

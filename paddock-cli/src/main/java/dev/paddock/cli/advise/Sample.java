@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.advise;
 
-import dev.paddock.cli.tool.Numbers;
+import dev.paddock.cli.common.Numbers;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;

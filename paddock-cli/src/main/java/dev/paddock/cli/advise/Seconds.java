@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.advise;
 
-import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.common.Durations;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;

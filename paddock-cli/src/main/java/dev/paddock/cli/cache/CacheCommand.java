@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.cache;
 
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.ProgramVersion;
 import dev.paddock.cli.tool.ExitCodes;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

@@ -7,8 +7,8 @@ package dev.paddock.cli.cache;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.PaddockException;
+import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.tool.MasterConnections;
-import dev.paddock.cli.tool.Quoting;
 import dev.paddock.cli.tool.RawCommands;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.StoreFailures;

@@ -5,10 +5,10 @@
 package dev.paddock.cli.cache;
 
 import dev.paddock.PaddockException;
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.Durations;
+import dev.paddock.cli.common.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
-import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.spi.ChangeListener;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.cache;
 
-import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm.FillLease;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
+import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.demo.coordinator.ExperimentContext;
 import dev.paddock.cli.demo.coordinator.WarmUp;
 import dev.paddock.cli.demo.coordinator.WorkerPool;
@@ -21,7 +22,6 @@ import dev.paddock.cli.demo.setup.DemoException;
 import dev.paddock.cli.demo.setup.Settings;
 import dev.paddock.cli.demo.setup.Topology;
 import dev.paddock.cli.process.Shutdown;
-import dev.paddock.cli.tool.Quoting;
 import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.ScanArgs;

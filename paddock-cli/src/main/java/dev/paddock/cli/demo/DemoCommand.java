@@ -5,7 +5,9 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.StoreException;
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.Durations;
+import dev.paddock.cli.common.ProgramVersion;
+import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.demo.experiments.ColdStart;
 import dev.paddock.cli.demo.experiments.Experiment;
 import dev.paddock.cli.demo.experiments.Experiments;
@@ -15,8 +17,6 @@ import dev.paddock.cli.demo.setup.Settings;
 import dev.paddock.cli.demo.setup.Topology;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.process.Shutdown;
-import dev.paddock.cli.tool.Durations;
-import dev.paddock.cli.tool.Quoting;
 import io.lettuce.core.RedisException;
 import java.io.IOException;
 import java.io.PrintStream;

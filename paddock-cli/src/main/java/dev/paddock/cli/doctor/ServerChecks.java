@@ -4,9 +4,9 @@
  */
 package dev.paddock.cli.doctor;
 
+import dev.paddock.cli.common.Durations;
+import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.doctor.ServerInfo.Replica;
-import dev.paddock.cli.tool.Durations;
-import dev.paddock.cli.tool.Quoting;
 import dev.paddock.redis.StoredForm;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@
 package dev.paddock.cli.doctor;
 
 import dev.paddock.PaddockException;
-import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.common.Durations;
 import dev.paddock.internal.StoreFailures;
 import java.time.Duration;
 import java.util.Objects;

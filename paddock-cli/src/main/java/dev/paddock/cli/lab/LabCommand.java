@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.lab;
 
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.ProgramVersion;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.concurrent.Callable;

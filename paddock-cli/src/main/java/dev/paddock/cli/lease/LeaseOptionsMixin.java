@@ -7,9 +7,9 @@ package dev.paddock.cli.lease;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockException;
+import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.AddressOptions;
-import dev.paddock.cli.tool.Durations;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.lettuce.LettuceRedlock;

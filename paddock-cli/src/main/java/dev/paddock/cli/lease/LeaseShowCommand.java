@@ -5,7 +5,7 @@
 package dev.paddock.cli.lease;
 
 import dev.paddock.PaddockException;
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseInspection.Verdict;
-import dev.paddock.cli.tool.Durations;
+import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.lease;
 
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.ProgramVersion;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.redis.RedlockBootstrap;

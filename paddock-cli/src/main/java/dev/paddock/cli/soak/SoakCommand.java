@@ -5,10 +5,10 @@
 package dev.paddock.cli.soak;
 
 import dev.paddock.PaddockException;
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.Durations;
+import dev.paddock.cli.common.Numbers;
+import dev.paddock.cli.common.ProgramVersion;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.tool.Durations;
-import dev.paddock.cli.tool.Numbers;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.sql.SQLException;

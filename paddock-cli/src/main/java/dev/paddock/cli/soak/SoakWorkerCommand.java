@@ -6,9 +6,9 @@ package dev.paddock.cli.soak;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
+import dev.paddock.cli.common.Logging;
 import dev.paddock.cli.process.InstructionReader;
 import dev.paddock.cli.process.Json;
-import dev.paddock.cli.tool.Logging;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.tool;
 
+import dev.paddock.cli.common.Durations;
 import java.io.Console;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ package dev.paddock.cli.tool;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.common.ProgramVersion;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.tool;
 
+import dev.paddock.cli.common.Quoting;
 import java.io.Console;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 /**
- * Utilities shared by the commands: connection options, terminal output, parsers for durations and
- * numbers, exit codes and shell completion.
+ * Utilities shared by the operator's commands: connection options, terminal output, exit codes and
+ * shell completion.
  *
  * <p>Commands get their server from {@code AddressOptions}, and print through {@code Terminal}.
  */

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.paddock.cli.PaddockCommand;
 import dev.paddock.cli.cache.CacheCommand;
+import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.process.Json;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.cli.tool;
+package dev.paddock.cli.common;
 
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.cli.tool;
+package dev.paddock.cli.common;
 
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;

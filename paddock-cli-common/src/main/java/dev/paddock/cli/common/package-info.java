@@ -1,0 +1,12 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/**
+ * What the operator's commands, the demo and the soak test have in common: {@code Durations} and
+ * {@code Numbers} parse options, {@code Quoting} escapes output, and {@code Logging} sets up a JVM.
+ */
+@NullMarked
+package dev.paddock.cli.common;
+
+import org.jspecify.annotations.NullMarked;
