@@ -20,7 +20,7 @@ ci_lanes=(
   "tests/paddock-incident-tests paddock-zookeeper paddock-etcd"
   "tests/paddock-compatibility-tests paddock-redis-lettuce"
   others
-  "paddock-cli paddock-cli-common"
+  "paddock-cli paddock-cli-common tools/paddock-soak"
   tests/paddock-spring-boot-compat
   "tests/paddock-jpa-application examples/trending-posts tests/paddock-tutorial"
 )

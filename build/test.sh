@@ -18,7 +18,7 @@ other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
 # The quick tier leaves these to the next. Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
 late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application
-late_modules+=,tests/paddock-tutorial,examples/trending-posts
+late_modules+=,tests/paddock-tutorial,tools/paddock-soak,examples/trending-posts
 full_only_module=tools/paddock-benchmarks
 # Kotlin has no linter here, and is compiled again in every run, so only its tests build it.
 kotlin_module=tests/paddock-kotlin
@@ -215,8 +215,8 @@ check_lab_page() {
 
 # The soak runs alone, because it starts JVMs on default timeouts and measures recovery in real time.
 check_soak() {
-  [ "${module:-paddock-cli}" = paddock-cli ] || return 0
-  module=paddock-cli name=SoakIT step "The soak" verify_named_test
+  [ "${module:-tools/paddock-soak}" = tools/paddock-soak ] || return 0
+  module=tools/paddock-soak name=SoakIT step "The soak" verify_named_test
 }
 
 check_boot_versions() {

@@ -13,7 +13,6 @@ import dev.paddock.cli.demo.DemoCommand;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lab.LabCommand;
 import dev.paddock.cli.lease.LeaseCommand;
-import dev.paddock.cli.soak.SoakCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
 import java.io.PrintWriter;
@@ -33,7 +32,6 @@ import picocli.CommandLine.Spec;
     subcommands = {
       AdviseCommand.class,
       DemoCommand.class,
-      SoakCommand.class,
       DoctorCommand.class,
       LeaseCommand.class,
       CacheCommand.class,
@@ -70,7 +68,7 @@ public final class PaddockCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "missing command: demo, lab, advise, soak, doctor, lease, cache, completion or help");
+        "missing command: demo, lab, advise, doctor, lease, cache, completion or help");
   }
 
   /**

@@ -194,7 +194,7 @@ final class TestCommandTest {
         .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
     String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
     assertThat(Stream.of(leftOut.replace("!", "").split(",", -1)).distinct())
-        .hasSize(8)
+        .hasSize(9)
         .filteredOn(module -> !module.equals("tools/paddock-benchmarks"))
         .allSatisfy(
             module ->
@@ -210,7 +210,7 @@ final class TestCommandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"quick, 0, --no-lint, 8", "ci, 1, --ci, 1"})
+  @CsvSource({"quick, 0, --no-lint, 9", "ci, 1, --ci, 1"})
   void lanes_testEachModuleOnce_includingANewOne(
       String tier, int exitCode, String option, int leftOut) throws Exception {
     String pom =
@@ -323,7 +323,7 @@ final class TestCommandTest {
     assertThat(mavenCalls("full"))
         .singleElement()
         .asString()
-        .contains("-pl paddock-cli -am", "-Dit.test=SoakIT ");
+        .contains("-pl tools/paddock-soak -am", "-Dit.test=SoakIT ");
   }
 
   @Test

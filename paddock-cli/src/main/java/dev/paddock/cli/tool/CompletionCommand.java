@@ -70,7 +70,9 @@ public final class CompletionCommand implements Callable<Integer> {
                   "--home",
                   "--mutation")),
           "soak",
-          options(List.of("--quorum"), List.of()),
+          options(
+              List.of("--help", "--version", "--json", "--quorum"),
+              List.of("--minutes", "--seed", "--workload", "--topology", "--faults")),
           "install",
           options(List.of("--help"), List.of()),
           "test",

@@ -258,6 +258,7 @@ final class ToolOptionsTest {
         "test; build/test.sh; (--[a-z-]+)(?=\\)| \\|)",
         "explore; build/explore.sh; (--[a-z-]+)(?=\\)| \\|)",
         "soak; paddock; = (--[a-z-]+) ]",
+        "soak; tools/paddock-soak/src/main/java/dev/paddock/soak/SoakCommand.java; names = .(--[a-z-]+)",
         "example; examples/trending-posts/src/test/java/dev/paddock/examples/trending/fleet/Example.java; names = .(--[a-z-]+)"
       })
   void completion_ofALauncherCommand_hasAllItsOptions(String command, String source, String option)
