@@ -11,7 +11,7 @@ concurrent_lanes=4
 # for all modules that no lane names.
 quick_lanes=(
   paddock-spring-boot
-  "tests/paddock-engine-tests paddock-cli paddock-cli-common paddock-zookeeper paddock-redis-jedis paddock-micrometer"
+  "tests/paddock-engine-tests paddock-cli paddock-cli-common paddock-demo paddock-zookeeper paddock-redis-jedis paddock-micrometer"
   others
 )
 ci_lanes=(
@@ -20,7 +20,7 @@ ci_lanes=(
   "tests/paddock-incident-tests paddock-zookeeper paddock-etcd"
   "tests/paddock-compatibility-tests paddock-redis-lettuce"
   others
-  "paddock-cli paddock-cli-common tools/paddock-soak"
+  "paddock-cli paddock-cli-common paddock-demo tools/paddock-soak"
   tests/paddock-spring-boot-compat
   "tests/paddock-jpa-application examples/trending-posts tests/paddock-tutorial"
 )

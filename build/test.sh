@@ -195,17 +195,17 @@ in_copy() { # COMMAND...: keeps its build output apart from the checkout's
 }
 
 test_lab_page() {
-  local page=paddock-cli/src/main/resources/dev/paddock/cli/lab/web
-  install_npm_packages paddock-cli/web
-  (cd paddock-cli/web && npm test && node build.mjs "$scratch/page")
+  local page=paddock-demo/src/main/resources/dev/paddock/cli/lab/web
+  install_npm_packages paddock-demo/web
+  (cd paddock-demo/web && npm test && node build.mjs "$scratch/page")
   diff -rq "$page" "$scratch/page" || {
-    echo "$page is out of date: run npm run build in paddock-cli/web and commit the result" >&2
+    echo "$page is out of date: run npm run build in paddock-demo/web and commit the result" >&2
     return 1
   }
 }
 
 check_lab_page() {
-  [[ ,${module:-paddock-cli}, == *,paddock-cli,* ]] || return 0
+  [[ ,${module:-paddock-demo}, == *,paddock-demo,* ]] || return 0
   if ! command -v npm >/dev/null; then
     record_skip "the lab's JavaScript" "npm is not installed"
     return

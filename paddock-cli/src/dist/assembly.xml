@@ -23,7 +23,7 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>src/main/resources/dev/paddock/cli/lab/web/third-party.txt</source>
+      <source>../paddock-demo/src/main/resources/dev/paddock/cli/lab/web/third-party.txt</source>
       <outputDirectory>licenses</outputDirectory>
       <destName>uplot.txt</destName>
       <fileMode>0644</fileMode>

@@ -418,7 +418,7 @@ final class TestCommandTest {
 
   @Test
   void failedNonMavenStep_summaryShowsItsLastOutputLines() throws Exception {
-    write("paddock-cli/web/package-lock.json", "");
+    write("paddock-demo/web/package-lock.json", "");
     program("npm", "#!/bin/sh\necho \"npm $1: no registry\" >&2\nexit 1");
 
     assertThat(run(1, "--ci"))
@@ -431,8 +431,8 @@ final class TestCommandTest {
   @Test
   void npmPackages_upToDate_areNotReinstalled() throws Exception {
     Files.setLastModifiedTime(
-        write("paddock-cli/web/package-lock.json", ""), FileTime.fromMillis(0));
-    write("paddock-cli/web/node_modules/.package-lock.json", "");
+        write("paddock-demo/web/package-lock.json", ""), FileTime.fromMillis(0));
+    write("paddock-demo/web/node_modules/.package-lock.json", "");
     program("npm", "#!/bin/sh\necho \"npm $1\"\nexit 1");
 
     assertThat(run(1, "--ci")).contains("npm test").doesNotContain("npm ci");

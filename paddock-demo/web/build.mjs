@@ -1,4 +1,4 @@
-// Builds the page into the folder that is given, or into the resources of paddock-cli.
+// Builds the page into the folder that is given, or into the resources of paddock-demo.
 import { build } from 'esbuild';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

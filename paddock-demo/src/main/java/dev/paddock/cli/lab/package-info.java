@@ -1,7 +1,7 @@
 /**
  * Implements {@code paddock lab}, a local web page that charts the demo's experiments live. {@code
  * LabServer} serves the page and its API, and {@code RunQueue} queues experiments for {@link
- * dev.paddock.cli.demo.LiveDemo}. The page's sources are in {@code paddock-cli/web}.
+ * dev.paddock.cli.demo.LiveDemo}. The page's sources are in {@code paddock-demo/web}.
  *
  * <p>The charts show every phase of an experiment, but the numbers cover only the phase that
  * decides whether it passes. The page computes when locks and leases expire. Events that the
